@@ -13,8 +13,8 @@ struct paxos *paxos_new(const struct paxos_config *config)
 {
     struct paxos *paxos = memory_zalloc(sizeof *paxos);
 
-    ASSERT(config->founders.count >= 1 && config->founders.count <= PAXOS_VOTERS_MAX);
-    ASSERT(config->founders.epoch > 0 && config->spares.count <= PAXOS_NODES_MAX);
+    ASSERT(config->initial_members.count >= 1 && config->initial_members.count <= PAXOS_VOTERS_MAX);
+    ASSERT(config->initial_members.epoch > 0 && config->spares.count <= PAXOS_NODES_MAX);
     paxos->config = *config;
     if (config->window == 0 || config->window > PAXOS_WINDOW)
         paxos->config.window = PAXOS_WINDOW;
@@ -22,7 +22,7 @@ struct paxos *paxos_new(const struct paxos_config *config)
         paxos->config.retain = LOG_RETAINED_MAX;
     paxos->reads.number = config->boot << 32; // never matches an answer to an earlier run
     paxos->election.round = (config->boot << 32) + ROUNDS_KEPT;
-    paxos__begin_epoch(paxos, &config->founders);
+    paxos__begin_epoch(paxos, &config->initial_members);
     paxos_log_init(&paxos->log, 0, (struct hash128){0});
     return paxos;
 }

@@ -42,10 +42,10 @@ struct paxos_spares {
 
 // Everything that differs between clusters. Times in microseconds.
 struct paxos_config {
-    uint16_t node;                 // this node
-    uint64_t boot;                 // boot_count of this run
-    struct paxos_members founders; // voters of the first epoch; the log names later ones
-    struct paxos_spares spares;    // updated by PAXOS_SPARES
+    uint16_t node;                        // this node
+    uint64_t boot;                        // boot_count of this run
+    struct paxos_members initial_members; // voters of the first epoch; the log names later ones
+    struct paxos_spares spares;           // updated by PAXOS_SPARES
     uint32_t window; // limit on slots above the applied one, 4..PAXOS_WINDOW; 0: the maximum
     // Executed entries kept for followers, at most PAXOS_WINDOW; 0: the maximum. A node without
     // peers keeps none.

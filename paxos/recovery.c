@@ -36,7 +36,7 @@ enum error paxos_recover_start(struct paxos *paxos, const struct paxos_scalars *
                            scalars->last, applied);
     paxos->execution.checkpoint = *position;
     if (position->members.count == 0)
-        paxos->execution.checkpoint.members = paxos->config.founders;
+        paxos->execution.checkpoint.members = paxos->config.initial_members;
     if (!recover_members(paxos, scalars))
         return failure_set(failure, ERROR_CORRUPT,
                            "the journal starts in epoch %" PRIu64

@@ -65,15 +65,15 @@ struct node_met {
 // members are fixed once it belongs to a cluster. An empty directory is a different acceptor, and
 // gets a new incarnation.
 struct identity {
-    uint8_t cluster[16];     // random, chosen when the cluster is created; zero before
-    uint8_t incarnation[16]; // random, chosen when the directory is initialised
-    uint16_t node;           // 1..65535; 0: the cluster assigns a number when the node joins
-    uint64_t boot_count;     // incremented durably at each start, before anything is sent
-    struct node_runs runs;   // this node's runs, including the current one
-    bool journal_made;       // a journal was created, so a missing one means data loss
-    size_t founder_count;    // 0: it belongs to no cluster yet
-    uint16_t founders[PAXOS_VOTERS_MAX]; // voters of the first epoch, in ascending order
-    size_t member_count;                 // 0: it belongs to no cluster yet
+    uint8_t cluster[16];         // random, chosen when the cluster is created; zero before
+    uint8_t incarnation[16];     // random, chosen when the directory is initialised
+    uint16_t node;               // 1..65535; 0: the cluster assigns a number when the node joins
+    uint64_t boot_count;         // incremented durably at each start, before anything is sent
+    struct node_runs runs;       // this node's runs, including the current one
+    bool journal_made;           // a journal was created, so a missing one means data loss
+    size_t initial_member_count; // 0: it belongs to no cluster yet
+    uint16_t initial_members[PAXOS_VOTERS_MAX]; // voters of the first epoch, in ascending order
+    size_t member_count;                        // 0: it belongs to no cluster yet
     // In ascending order of node. A copy of the state's member rows, once those exist.
     struct cluster_member members[PAXOS_NODES_MAX];
 };

@@ -53,20 +53,20 @@ server_libserver_a_SOURCES = \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
 	server/members/digests.c server/members/digests.h \
 	server/members/directory.c server/members/directory.h \
-	server/members/founding.c server/members/founding.h \
-	server/members/genesis.c server/members/genesis.h \
+	server/members/bootstrap.c server/members/bootstrap.h \
+	server/members/bootstrap_rules.c server/members/bootstrap_rules.h \
 	server/members/handover.c server/members/handover.h \
 	server/members/joining.c server/members/joining.h \
 	server/members/network.c server/members/network.h \
 	server/members/node_status.c server/members/node_status.h \
 	server/members/peer_list.c server/members/peer_list.h \
 	server/members/addresses.c server/members/addresses.h \
-	server/members/recollection.c server/members/recollection.h \
-	server/members/registrar.c server/members/registrar.h \
+	server/members/last_run.c server/members/last_run.h \
+	server/members/registration.c server/members/registration.h \
 	server/members/report.c server/members/report.h \
 	server/members/start_status.c server/members/start_status.h \
-	server/members/steward.c server/members/steward.h \
-	server/members/succession.c server/members/succession.h \
+	server/members/voter_rules.c server/members/voter_rules.h \
+	server/members/voter_change.c server/members/voter_change.h \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \
 	server/replication/flush_group.c server/replication/flush_group.h \

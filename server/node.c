@@ -17,8 +17,8 @@
 #include "server/backup/new_cluster.h"
 #include "server/members/directory.h"
 #include "server/fatal.h"
-#include "server/members/founding.h"
-#include "server/members/genesis.h"
+#include "server/members/bootstrap.h"
+#include "server/members/bootstrap_rules.h"
 #include "server/members/addresses.h"
 #include "server/node_parts.h"
 #include "server/prefault.h"
@@ -72,16 +72,16 @@ static enum error found(struct node *node, struct failure *failure)
 {
     struct cluster_member self = {.node = node->identity.node};
     uint8_t cluster[16];
-    struct founding_settings settings = {
+    struct bootstrap_settings settings = {
         .disk = node->disk, .network = network_of(node), .start = &node->start};
 
     if (node->identity.member_count > 0)
-        return genesis_check_list(&node->identity, &node->list, failure);
+        return bootstrap_check_list(&node->identity, &node->list, failure);
     if (node->self.port != 0)
-        return founding_run(&settings, &node->identity, failure);
+        return bootstrap_run(&settings, &node->identity, failure);
     memcpy(self.incarnation, node->identity.incarnation, sizeof self.incarnation);
     random_bytes(cluster, sizeof cluster);
-    return identity_found(node->disk, &node->identity, cluster, &self, 1, failure);
+    return identity_bootstrap(node->disk, &node->identity, cluster, &self, 1, failure);
 }
 
 // Sets `*resumed` if the database is the one that `curlewd adopt` left.
@@ -109,7 +109,7 @@ static enum error open_state(struct node *node, struct state **state, bool *resu
 static struct paxos_config core_config(const struct node *node)
 {
     const struct identity *identity = &node->identity;
-    struct paxos_config config = {.founders = identity_founders(identity),
+    struct paxos_config config = {.initial_members = identity_initial_members(identity),
                                   .spares = {.count = identity->member_count}};
 
     for (size_t i = 0; i < identity->member_count; i++)
@@ -190,20 +190,20 @@ static void start_catchup(struct node *node)
     node->catchup = catchup_thread_start(&settings, &ports);
 }
 
-static void start_registrar(struct node *node)
+static void start_registration(struct node *node)
 {
-    struct registrar_ports ports = node_registrar_ports(node);
+    struct registration_ports ports = node_registration_ports(node);
 
-    node->registrar = registrar_new(&node->identity, &node->list, &node->self, &ports);
-    registrar_read(node->registrar, node->live);
+    node->registration = registration_new(&node->identity, &node->list, &node->self, &ports);
+    registration_read(node->registration, node->live);
 }
 
-static void start_succession(struct node *node)
+static void start_voter_change(struct node *node)
 {
-    struct succession_ports ports = node_succession_ports(node);
+    struct voter_change_ports ports = node_voter_change_ports(node);
 
-    node->succession = succession_new(&ports, node->options->replace_after_ms);
-    succession_start(node->succession);
+    node->voter_change = voter_change_new(&ports, node->options->replace_after_ms);
+    voter_change_start(node->voter_change);
 }
 
 // A node that has peers needs a peer address. Otherwise it would serve without them, and they
@@ -212,7 +212,7 @@ static enum error require_address(const struct node *node, struct failure *failu
 {
     struct members members;
 
-    registrar_members(node->registrar, &members);
+    registration_members(node->registration, &members);
     if (node->self.port != 0 || (members.count <= 1 && node->list.count == 0))
         return ERROR_OK;
     return failure_set(failure, ERROR_FOREIGN,
@@ -233,7 +233,7 @@ static enum error prepare_loop(struct node *node, struct paxos *paxos, struct fa
 
     node->replica = replica_new(paxos, &node->identity, &settings, &ports);
     node_loop_init(node);
-    start_registrar(node);
+    start_registration(node);
     enum error error = require_address(node, failure);
     if (error != ERROR_OK || node->self.port == 0)
         return error;
@@ -271,7 +271,7 @@ static enum error start_parts(struct node *node, struct failure *failure)
         start_catchup(node);
     node_loop_start(node);
     if (!node_is_alone(node))
-        start_succession(node);
+        start_voter_change(node);
     return ERROR_OK;
 }
 
@@ -492,7 +492,7 @@ void node_stop(struct node *node)
     if (node == NULL)
         return;
     atomic_store(&node->draining, true);
-    succession_stop(node->succession);
+    voter_change_stop(node->voter_change);
     if (node->core.started) {
         reaper_stop(node->reaper);
         session_expiry_drain(node->session_expiry);
@@ -513,8 +513,8 @@ void node_stop(struct node *node)
     reaper_free(node->reaper);
     session_expiry_free(node->session_expiry);
     departures_free(node->departures);
-    registrar_free(node->registrar);
-    succession_free(node->succession);
+    registration_free(node->registration);
+    voter_change_free(node->voter_change);
     waiters_deinit(&node->waiters);
     digests_deinit(&node->digests);
     audit_drain(&node->frontend->audit);

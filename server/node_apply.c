@@ -124,8 +124,8 @@ static void note_members(struct node *node)
 {
     struct members members;
 
-    registrar_read(node->registrar, node->live);
-    registrar_members(node->registrar, &members);
+    registration_read(node->registration, node->live);
+    registration_members(node->registration, &members);
     atomic_store(&node->left,
                  members_is_former(&members, node->identity.node, node->identity.incarnation,
                                    node->identity.boot_count));

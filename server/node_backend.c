@@ -125,7 +125,7 @@ struct node_facts node_facts(struct node *node)
                                .name = node->options->name,
                                .now_ns = clock_monotonic_ns()};
 
-    registrar_members(node->registrar, &facts.members);
+    registration_members(node->registration, &facts.members);
     certificates_expiries(node->certificates, facts.expiries);
     return facts;
 }

@@ -205,13 +205,13 @@ static void on_after_poll(uv_check_t *check)
     node->core.ticked = false;
 }
 
-static void tick_registrar(struct node *node)
+static void tick_registration(struct node *node)
 {
     char address[HOST_PORT_MAX];
     struct joiner moved;
     bool found = !node_is_alone(node) && network_find_moved(node->network, &moved, address);
 
-    registrar_tick(node->registrar, found ? &moved : NULL);
+    registration_tick(node->registration, found ? &moved : NULL);
 }
 
 static void tick(struct node *node, uint64_t now_ns)
@@ -225,7 +225,7 @@ static void tick(struct node *node, uint64_t now_ns)
                   replica_format(node->replica), is_unavailable ? UINT64_MAX : now_ns);
     node_check_upgrade(node);
     session_expiry_tick(node->session_expiry, clock_monotonic_ns());
-    tick_registrar(node);
+    tick_registration(node);
     if (node_is_alone(node))
         return;
     catchup_thread_add(node->catchup, &(struct catchup_task){.kind = CATCHUP_TICK}, NULL);

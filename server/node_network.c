@@ -14,10 +14,10 @@
 #include "base/memory.h"
 #include "server/fatal.h"
 #include "server/replication/forward.h"
-#include "server/members/genesis.h"
+#include "server/members/bootstrap_rules.h"
 #include "server/members/joining.h"
 #include "server/members/addresses.h"
-#include "server/members/recollection.h"
+#include "server/members/last_run.h"
 #include "server/node_parts.h"
 #include "storage/durable/identity.h"
 
@@ -50,7 +50,7 @@ struct network {
     uv_work_t work;
     uint16_t blank[PAXOS_NODES_MAX]; // new nodes that wait for our bootstrap record; 0: unused
     // Each peer's last run, indexed by node number modulo the size.
-    struct recollection known[PAXOS_NODES_MAX];
+    struct last_run known[PAXOS_NODES_MAX];
 };
 
 // ---- Accepting peers ----------------------------------------------------------------------------
@@ -113,15 +113,14 @@ static void take_members(struct network *network, const struct identity *next)
     network->node->core.due = true;
 }
 
-static struct recollection *recollection_of(struct network *network, uint16_t node)
+static struct last_run *last_run_of(struct network *network, uint16_t node)
 {
     return &network->known[node % PAXOS_NODES_MAX];
 }
 
 static void accept_peer(struct network *network, const struct identity_update *identity_update)
 {
-    recollection_note_accepted(recollection_of(network, identity_update->met.node),
-                               &identity_update->met);
+    last_run_note_accepted(last_run_of(network, identity_update->met.node), &identity_update->met);
     if (addresses_note_announced(&network->addresses, network->identity, identity_update->met.node,
                                  &identity_update->address))
         dial_members(network);
@@ -134,7 +133,7 @@ static void refuse_peer(struct network *network, const struct identity_update *i
 {
     const struct node_met *met = &identity_update->met;
 
-    if (!identity_ran_before(met, &recollection_of(network, met->node)->met))
+    if (!identity_ran_before(met, &last_run_of(network, met->node)->met))
         peers_refuse(network->node->peers, identity_update->token, identity_update->failure.text);
 }
 
@@ -237,18 +236,18 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
 {
     struct network *network = context;
     struct failure why = {0};
-    enum genesis_verdict verdict =
-        genesis_judge(network->identity, network->settings.list, hello, &why);
+    enum bootstrap_verdict verdict =
+        bootstrap_judge(network->identity, network->settings.list, hello, &why);
 
-    if (verdict == GENESIS_REFUSE ||
-        (verdict == GENESIS_ACCEPT &&
+    if (verdict == BOOTSTRAP_REFUSE ||
+        (verdict == BOOTSTRAP_ACCEPT &&
          joining_require_member(&network->members, hello, &why) != ERROR_OK) ||
-        recollection_refuses(recollection_of(network, hello->node), hello, &why)) {
+        last_run_refuses(last_run_of(network, hello->node), hello, &why)) {
         peers_refuse(network->node->peers, token, why.text);
         return;
     }
-    mark_new_node(network, hello->node, verdict == GENESIS_GIVE);
-    if (verdict == GENESIS_GIVE)
+    mark_new_node(network, hello->node, verdict == BOOTSTRAP_GIVE);
+    if (verdict == BOOTSTRAP_GIVE)
         peers_accept(network->node->peers, token);
     else
         queue_hello(network, token, hello);
@@ -300,7 +299,7 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
     struct failure why = {0};
 
     measure_silence(network, &view);
-    enum error error = genesis_same_list(network->identity, network->settings.list, hello, &why);
+    enum error error = bootstrap_same_list(network->identity, network->settings.list, hello, &why);
     if (error == ERROR_OK)
         error = joining_judge(&view, hello, &why);
     if (error != ERROR_OK) {
@@ -313,14 +312,14 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
     struct joiner joiner = {.wish = hello->node, .address = address};
     memcpy(joiner.incarnation, hello->incarnation, sizeof joiner.incarnation);
     log_write(LOG_INFO, "a new node asks to join", "address=%s", address);
-    registrar_join(network->node->registrar, &joiner);
+    registration_join(network->node->registration, &joiner);
 }
 
 static void on_up(void *context, uint16_t node, enum peer_channel channel)
 {
     struct network *network = context;
     struct buffer frame = {0};
-    struct genesis genesis;
+    struct bootstrap_record record;
 
     if (channel != PEER_CONTROL)
         return;
@@ -330,10 +329,10 @@ static void on_up(void *context, uint16_t node, enum peer_channel channel)
         network->node->core.due = true;
         return;
     }
-    genesis_of(network->identity, &genesis);
-    if (!genesis_set_departures(&genesis, network->identity, &network->members, node))
+    bootstrap_record_of(network->identity, &record);
+    if (!bootstrap_set_departures(&record, network->identity, &network->members, node))
         return; // a node with a newer state will send it
-    genesis_encode(&genesis, &frame);
+    bootstrap_record_encode(&record, &frame);
     peers_send(network->node->peers, node, PEER_CONTROL, frame.data, frame.length);
     peers_flush(network->node->peers);
     buffer_deinit(&frame);
@@ -347,7 +346,7 @@ static void take_report(struct network *network, uint16_t from, const void *data
 
     if (report_decode(data, length, &report) != ERROR_OK)
         return;
-    recollection_note_executed(recollection_of(network, from), from, report.applied);
+    last_run_note_executed(last_run_of(network, from), from, report.applied);
     node_peers_take_report(network->node, from, &report);
 }
 
@@ -407,7 +406,7 @@ void network_follow(struct network *network)
 {
     const struct identity *identity = network->identity;
 
-    registrar_members(network->node->registrar, &network->members);
+    registration_members(network->node->registration, &network->members);
     const struct member *own = members_of(&network->members, identity->incarnation);
     if (own == NULL || own->node != identity->node)
         return;

@@ -26,8 +26,8 @@
 #include "server/members/network.h"
 #include "server/members/node_status.h"
 #include "server/members/peer_list.h"
-#include "server/members/registrar.h"
-#include "server/members/succession.h"
+#include "server/members/registration.h"
+#include "server/members/voter_change.h"
 #include "server/sessions/departures.h"
 #include "server/sessions/reaper.h"
 #include "server/sessions/session_expiry.h"
@@ -85,8 +85,8 @@ struct node {
     struct applier *applier;
     struct maintenance *maintenance;
     struct catchup_thread *catchup; // NULL: the node is alone
-    struct registrar *registrar;
-    struct succession *succession; // NULL: the node is alone
+    struct registration *registration;
+    struct voter_change *voter_change; // NULL: the node is alone
     struct heard_time heard;
     struct session_expiry *session_expiry;
     struct departures *departures;
@@ -136,8 +136,8 @@ struct replica_ports node_replica_ports(struct node *node);
 struct session_expiry_ports node_session_ports(struct node *node);
 struct departures_ports node_departures_ports(struct node *node);
 struct transfer_ports node_transfer_ports(struct node *node);
-struct registrar_ports node_registrar_ports(struct node *node);
-struct succession_ports node_succession_ports(struct node *node);
+struct registration_ports node_registration_ports(struct node *node);
+struct voter_change_ports node_voter_change_ports(struct node *node);
 void node_on_room(void *context, bool full, uint64_t disk_free_bytes);
 
 // ---- node_apply.c -------------------------------------------------------------------------------

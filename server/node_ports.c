@@ -221,9 +221,9 @@ static bool leads(void *context)
     return core_loop_serving(node->loop);
 }
 
-struct registrar_ports node_registrar_ports(struct node *node)
+struct registration_ports node_registration_ports(struct node *node)
 {
-    return (struct registrar_ports){.context = node, .submit = node_submit, .leads = leads};
+    return (struct registration_ports){.context = node, .submit = node_submit, .leads = leads};
 }
 
 // ---- Ports of voter changes ---------------------------------------------------------------------
@@ -244,15 +244,15 @@ static void dismiss(void *context, uint16_t member)
 {
     struct node *node = context;
 
-    registrar_dismiss(node->registrar, member);
+    registration_dismiss(node->registration, member);
 }
 
-struct succession_ports node_succession_ports(struct node *node)
+struct voter_change_ports node_voter_change_ports(struct node *node)
 {
-    return (struct succession_ports){.context = node,
-                                     .live = node->live,
-                                     .leads = leads,
-                                     .status = look_at_members,
-                                     .change = change_members,
-                                     .dismiss = dismiss};
+    return (struct voter_change_ports){.context = node,
+                                       .live = node->live,
+                                       .leads = leads,
+                                       .status = look_at_members,
+                                       .change = change_members,
+                                       .dismiss = dismiss};
 }

@@ -42,8 +42,8 @@ THREADED_TESTS = \
 	tests/unit/paxos/net/test_peers \
 	tests/unit/paxos/net/test_tls \
 	tests/unit/server/catchup/test_maintenance \
-	tests/unit/server/members/test_founding \
-	tests/unit/server/members/test_registrar \
+	tests/unit/server/members/test_bootstrap \
+	tests/unit/server/members/test_registration \
 	tests/unit/server/replication/test_core_loop \
 	tests/unit/storage/durable/test_journal \
 	tests/unit/storage/durable/test_journal_read \

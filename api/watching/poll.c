@@ -88,7 +88,7 @@ static enum error check_for_change(struct poll *poll, struct view *view, bool *d
 
     poll->behind = false;
     // A zxid from before this cluster's creation describes the state of another cluster.
-    *differs = poll->since < view_position(view)->founded;
+    *differs = poll->since < view_position(view)->bootstrapped;
     if (*differs)
         return ERROR_OK;
     enum error error = view_get(view, request_path(request), request->path_length, false, &node);

@@ -166,7 +166,7 @@ static enum error found(struct new_cluster *cluster, uint16_t node)
         return error;
     memcpy(self.incarnation, identity->incarnation, sizeof self.incarnation);
     random_bytes(id, sizeof id);
-    return identity_found(cluster->disk, identity, id, &self, 1, cluster->failure);
+    return identity_bootstrap(cluster->disk, identity, id, &self, 1, cluster->failure);
 }
 
 static enum error start_nothing(void *context, const struct paxos_scalars *scalars,

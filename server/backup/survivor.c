@@ -190,8 +190,8 @@ static enum error identify(struct survivor *survivor, struct failure *failure)
         return failure_set(failure, error, "%s: %s", survivor->directory, survivor->damage.text);
     *identity = (struct identity){.boot_count = UINT64_MAX / 2, .journal_made = true};
     error = journal_owner(survivor->disk, identity, failure);
-    identity->founders[0] = identity->node;
-    identity->founder_count = 1;
+    identity->initial_members[0] = identity->node;
+    identity->initial_member_count = 1;
     return error;
 }
 
@@ -216,10 +216,11 @@ void survivor_close(struct survivor *survivor)
 enum error survivor_recover(struct survivor *survivor, struct state *state, struct failure *failure)
 {
     struct identity *identity = &survivor->identity;
-    struct recovery_settings settings = {.config = {.founders = identity_founders(identity),
-                                                    .heartbeat_us = HEARTBEAT_US,
-                                                    .retransmit_us = HEARTBEAT_US},
-                                         .up_to_damage = survivor->up_to_damage};
+    struct recovery_settings settings = {
+        .config = {.initial_members = identity_initial_members(identity),
+                   .heartbeat_us = HEARTBEAT_US,
+                   .retransmit_us = HEARTBEAT_US},
+        .up_to_damage = survivor->up_to_damage};
     struct recovery_result recovered;
 
     paxos_free(survivor->paxos);

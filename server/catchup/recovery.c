@@ -256,7 +256,7 @@ static enum error try_below(struct disk *disk, struct identity *identity,
     *result = (struct recovery_result){0};
     enum error error = load_checkpoint(disk, identity, below, state, result, failure);
     if (error == ERROR_OK && result->checkpoint.position.applied == 0)
-        state_found(state, &config.founders);
+        state_bootstrap(state, &config.initial_members);
     if (error == ERROR_OK)
         error = replay_journal(disk, identity, settings, &config, state, result, failure);
     if (error == ERROR_OK)

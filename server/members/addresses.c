@@ -124,8 +124,8 @@ static struct host_port listed_address(const struct identity *identity,
 {
     const struct peer_entry *entry = peer_list_find(list, node);
 
-    return entry != NULL && identity_is_founder(identity, node) ? place_of(entry)
-                                                                : (struct host_port){0};
+    return entry != NULL && identity_is_initial_member(identity, node) ? place_of(entry)
+                                                                       : (struct host_port){0};
 }
 
 static bool is_free(const struct identity *identity, const struct host_port *endpoint)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "server/members/genesis.h"
+#include "server/members/bootstrap_rules.h"
 #include "storage/durable/identity.h"
 
 enum {
@@ -116,11 +116,12 @@ static enum error require_number(const struct joining_view *view, const char *ad
                                  struct failure *failure)
 {
     const struct members *members = view->members;
-    const struct paxos_members founders = identity_founders(view->identity);
+    const struct paxos_members initial_members = identity_initial_members(view->identity);
     unsigned above = MEMBER_NUMBER_MAX - members->last;
-    unsigned below = founders.count > 0 ? founders.node[founders.count - 1] : 0; // an upper bound
+    unsigned below = initial_members.count > 0 ? initial_members.node[initial_members.count - 1]
+                                               : 0; // an upper bound
 
-    if (above == 0 && members_unused(members, &founders) == 0 && members->freed == 0)
+    if (above == 0 && members_unused(members, &initial_members) == 0 && members->freed == 0)
         return failure_set(failure, ERROR_FOREIGN,
                            "all member numbers are used up, so the node at %s cannot join: restore "
                            "a backup as a new cluster",

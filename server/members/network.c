@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "server/members/genesis.h"
+#include "server/members/bootstrap_rules.h"
 
 // A member without an address cannot be dialed, but it may dial this node.
 static struct peer_address address_of(const struct cluster_member *member)
@@ -38,7 +38,7 @@ struct peers_settings network_peers(const struct network_settings *settings,
                                     const struct identity *identity,
                                     struct network_addresses *addresses)
 {
-    struct hello hello = genesis_hello(identity, settings->list);
+    struct hello hello = bootstrap_hello(identity, settings->list);
 
     hello.address = settings->self;
     hello.log_end = settings->log_end;

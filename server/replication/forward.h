@@ -12,8 +12,8 @@ enum frame_kind {
     FRAME_OFFER = 3, // a checkpoint that the receiver may ask for
     FRAME_WANT = 4,  // a request for a range of its bytes
     FRAME_RANGE = 5, // the requested bytes
-    // Used by server/members/genesis.c.
-    FRAME_GENESIS = 6, // the members of the new cluster
+    // Used by server/members/bootstrap_rules.c.
+    FRAME_BOOTSTRAP_RECORD = 6, // the members of the new cluster
     // Used by server/members/report.c.
     FRAME_REPORT = 7, // the sender's status
     // Used by server/sessions/touch_frame.c.

@@ -39,13 +39,13 @@ enum {
     MEMBER_INCARNATION_AT = 8,
     MEMBER_BOOT_AT = 24,
     MEMBER_RUN_AT = 32,
-    FOUNDERS_AT = 560,
+    INITIAL_MEMBERS_AT = 560,
     RUNS_AT = 640,
     ADDRESSES_AT = 1024,
     ADDRESS_BYTES = sizeof(uint16_t) + HOST_MAX,
 };
-_Static_assert(MEMBERS_AT + PAXOS_NODES_MAX * MEMBER_BYTES <= FOUNDERS_AT &&
-                   FOUNDERS_AT + PAXOS_VOTERS_MAX * 2 <= RUNS_AT &&
+_Static_assert(MEMBERS_AT + PAXOS_NODES_MAX * MEMBER_BYTES <= INITIAL_MEMBERS_AT &&
+                   INITIAL_MEMBERS_AT + PAXOS_VOTERS_MAX * 2 <= RUNS_AT &&
                    RUNS_AT + PAXOS_RUNS_KEPT * 8 <= ADDRESSES_AT &&
                    ADDRESSES_AT + PAXOS_NODES_MAX * ADDRESS_BYTES <= COPY_BYTES,
                "the parts of a block do not overlap");
@@ -102,8 +102,9 @@ static void copy_encode(uint8_t *block, const struct identity *identity, uint64_
     block[MEMBER_COUNT_AT] = (uint8_t)identity->member_count;
     for (size_t i = 0; i < identity->member_count; i++)
         member_encode(block, i, &identity->members[i]);
-    for (size_t i = 0; i < identity->founder_count; i++)
-        bytes_put_u16(block + FOUNDERS_AT + i * sizeof(uint16_t), identity->founders[i]);
+    for (size_t i = 0; i < identity->initial_member_count; i++)
+        bytes_put_u16(block + INITIAL_MEMBERS_AT + i * sizeof(uint16_t),
+                      identity->initial_members[i]);
     for (size_t i = 0; i < PAXOS_RUNS_KEPT; i++)
         bytes_put_u64(block + RUNS_AT + i * sizeof(uint64_t), identity->runs.of[i]);
     bytes_put_u64(block + CHECKSUM_AT, hash64(block + CHECKED_AT, COPY_BYTES - CHECKED_AT, 0));
@@ -131,9 +132,9 @@ static void copy_decode(const uint8_t *block, struct copy *copy)
     for (size_t i = 0; copy->valid && i < identity->member_count; i++)
         member_decode(block, i, &identity->members[i]);
     for (size_t i = 0; i < PAXOS_VOTERS_MAX; i++) {
-        uint16_t founder = bytes_get_u16(block + FOUNDERS_AT + i * sizeof(uint16_t));
-        if (founder != 0)
-            identity->founders[identity->founder_count++] = founder;
+        uint16_t initial_member = bytes_get_u16(block + INITIAL_MEMBERS_AT + i * sizeof(uint16_t));
+        if (initial_member != 0)
+            identity->initial_members[identity->initial_member_count++] = initial_member;
     }
 }
 
@@ -346,7 +347,7 @@ static enum error require_node(uint16_t node, const struct copy *copy, struct fa
     const struct identity *stored = &copy->identity;
 
     if (node == 0 || stored->node == 0 || node == stored->node ||
-        (stored->member_count > 0 && !identity_is_founder(stored, stored->node)))
+        (stored->member_count > 0 && !identity_is_initial_member(stored, stored->node)))
         return ERROR_OK;
     if (stored->member_count <= 1)
         return failure_set(
@@ -471,28 +472,29 @@ enum error identity_note_journal(struct disk *disk, struct identity *identity,
 
 // ---- Members -----------------------------------------------------------------------------------
 
-enum error identity_found(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
-                          const struct cluster_member *members, size_t count,
-                          struct failure *failure)
+enum error identity_bootstrap(struct disk *disk, struct identity *identity,
+                              const uint8_t cluster[16], const struct cluster_member *members,
+                              size_t count, struct failure *failure)
 {
-    uint16_t founders[PAXOS_VOTERS_MAX];
+    uint16_t initial_members[PAXOS_VOTERS_MAX];
 
     ASSERT(count <= PAXOS_VOTERS_MAX);
     for (size_t i = 0; i < count; i++)
-        founders[i] = members[i].node;
-    return identity_join(disk, identity, cluster, founders, count, members, count, failure);
+        initial_members[i] = members[i].node;
+    return identity_join(disk, identity, cluster, initial_members, count, members, count, failure);
 }
 
 enum error identity_join(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
-                         const uint16_t *founders, size_t founder_count,
+                         const uint16_t *initial_members, size_t initial_member_count,
                          const struct cluster_member *members, size_t count,
                          struct failure *failure)
 {
     ASSERT(identity->member_count == 0 && count >= 1 && count <= PAXOS_NODES_MAX);
-    ASSERT(founder_count >= 1 && founder_count <= PAXOS_VOTERS_MAX);
+    ASSERT(initial_member_count >= 1 && initial_member_count <= PAXOS_VOTERS_MAX);
     memcpy(identity->cluster, cluster, sizeof identity->cluster);
-    identity->founder_count = founder_count;
-    memcpy(identity->founders, founders, founder_count * sizeof *founders);
+    identity->initial_member_count = initial_member_count;
+    memcpy(identity->initial_members, initial_members,
+           initial_member_count * sizeof *initial_members);
     identity->member_count = count;
     memcpy(identity->members, members, count * sizeof *members);
     const struct cluster_member *self = identity_member(identity, identity->node);
@@ -501,10 +503,10 @@ enum error identity_join(struct disk *disk, struct identity *identity, const uin
     return update(disk, identity, COPIES, failure);
 }
 
-bool identity_is_founder(const struct identity *identity, uint16_t node)
+bool identity_is_initial_member(const struct identity *identity, uint16_t node)
 {
-    for (size_t i = 0; i < identity->founder_count; i++) {
-        if (identity->founders[i] == node)
+    for (size_t i = 0; i < identity->initial_member_count; i++) {
+        if (identity->initial_members[i] == node)
             return true;
     }
     return false;
@@ -526,13 +528,13 @@ const struct cluster_member *identity_member(const struct identity *identity, ui
     return NULL;
 }
 
-struct paxos_members identity_founders(const struct identity *identity)
+struct paxos_members identity_initial_members(const struct identity *identity)
 {
-    struct paxos_members founders = {.epoch = 1};
+    struct paxos_members initial_members = {.epoch = 1};
 
-    for (size_t i = 0; i < identity->founder_count; i++)
-        founders.node[founders.count++] = identity->founders[i];
-    return founders;
+    for (size_t i = 0; i < identity->initial_member_count; i++)
+        initial_members.node[initial_members.count++] = identity->initial_members[i];
+    return initial_members;
 }
 
 // Returns whether the peer's list of runs contains the run that this node saw last. A peer that has

@@ -30,13 +30,13 @@ enum error identity_boot(struct disk *disk, uint16_t node, struct identity *iden
 // Durably makes the node an initial member of a new cluster. `members` must be in ascending order
 // of node, and include this node with its incarnation (asserted). The identity must come from
 // identity_boot and belong to no cluster yet (asserted).
-enum error identity_found(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
-                          const struct cluster_member *members, size_t count,
-                          struct failure *failure);
-// Like identity_found, for a node that an existing cluster has admitted, so the initial members are
+enum error identity_bootstrap(struct disk *disk, struct identity *identity,
+                              const uint8_t cluster[16], const struct cluster_member *members,
+                              size_t count, struct failure *failure);
+// Like identity_bootstrap, for a node that an existing cluster has admitted, so the initial members are
 // passed separately. The node may have received its number with the admission.
 enum error identity_join(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
-                         const uint16_t *founders, size_t founder_count,
+                         const uint16_t *initial_members, size_t initial_member_count,
                          const struct cluster_member *members, size_t count,
                          struct failure *failure);
 // Durably stores the identity after the caller has changed its members.
@@ -44,11 +44,11 @@ enum error identity_note_members(struct disk *disk, const struct identity *ident
                                  struct failure *failure);
 // Returns whether the node voted in the first epoch. The current voters are in the state's position
 // and in paxos_status.
-bool identity_is_founder(const struct identity *identity, uint16_t node);
+bool identity_is_initial_member(const struct identity *identity, uint16_t node);
 // Returns the member with that number, or NULL if there is none.
 const struct cluster_member *identity_member(const struct identity *identity, uint16_t node);
 // Returns the voters of the first epoch.
-struct paxos_members identity_founders(const struct identity *identity);
+struct paxos_members identity_initial_members(const struct identity *identity);
 // Checks the identity that another member presents, and durably records its boot_count if that is
 // new. Call it before trusting any message from that member. Errors, described in `failure`:
 // FOREIGN (not a member; another incarnation, so its disk was wiped; an older boot_count, or the

@@ -375,7 +375,7 @@ enum error adoption_complete(struct adoption *adoption, struct adopted_start *st
         error = add_anonymous(adoption, start);
     position->applied = 1; // a checkpoint needs a slot
     position->members = start->members;
-    position->zxid = position->founded = position->history_start = start->zxid;
+    position->zxid = position->bootstrapped = position->history_start = start->zxid;
     position->wall_ms = start->wall_ms;
     position->log_time_us = start->wall_ms * 1000;
     position->format = start->format;

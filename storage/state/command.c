@@ -300,7 +300,7 @@ static bool member_plausible(const struct op *op)
     if (member->wish > (op->type == OP_MEMBER_WISH ? MEMBER_LEAVES : most))
         return false;
     if (member->address_length == 0)
-        return op->type == OP_MEMBER_FOUND || op->type == OP_MEMBER_GONE ||
+        return op->type == OP_MEMBER_BOOTSTRAP || op->type == OP_MEMBER_GONE ||
                op->type == OP_MEMBER_WISH;
     return !has_nul(member->address, member->address_length);
 }

@@ -51,7 +51,7 @@ enum erase_kind {
     ERASE_CHANGES = 1, // all changes, with their paths; the path must be /
 };
 
-// The preferred role of a member. The leader applies it: server/members/steward.h.
+// The preferred role of a member. The leader applies it: server/members/voter_rules.h.
 enum member_wish {
     MEMBER_AS_NEEDED,    // votes if that makes the number of voters odd, or to replace a lost voter
     MEMBER_ALWAYS_VOTES, // even if that makes the number of voters even

@@ -273,14 +273,14 @@ bool members_is_former(const struct members *members, uint16_t node, const uint8
     return was_given(members, node) && members_first_boot(members->departures) > boot;
 }
 
-uint16_t members_unused(const struct members *members, const struct paxos_members *founders)
+uint16_t members_unused(const struct members *members, const struct paxos_members *initial_members)
 {
     uint32_t next = 1u + (members->filled > LISTED_NUMBERS ? members->filled : LISTED_NUMBERS);
 
-    for (size_t i = 0; i < founders->count; i++) { // in ascending order
-        if (next < founders->node[i])
+    for (size_t i = 0; i < initial_members->count; i++) { // in ascending order
+        if (next < initial_members->node[i])
             return (uint16_t)next;
-        next += next == founders->node[i];
+        next += next == initial_members->node[i];
     }
     return 0;
 }
@@ -599,7 +599,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
         return ERROR_STARTING; // the initial members are about to be added
     copy_address(address, op->member.address, op->member.address_length);
     switch (op->type) {
-    case OP_MEMBER_FOUND:
+    case OP_MEMBER_BOOTSTRAP:
         return found(transaction, &members, &op->member);
     case OP_MEMBER_JOIN:
         return join(tree, &members, &op->member, address, result);

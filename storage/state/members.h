@@ -3,7 +3,7 @@
 // invited addresses.
 //
 // A node that lost its disk returns as a new member. A new node at the address of a member replaces
-// that member. Both are members until the leader has seen the new one (server/members/steward.h). A
+// that member. Both are members until the leader has seen the new one (server/members/voter_rules.h). A
 // member that has left has no row, and later commands with its number have no effect. The initial
 // members are also added by a command, so a new cluster briefly has no rows. A change of members
 // uses no zxid.
@@ -86,7 +86,7 @@ static inline uint64_t members_first_boot(uint32_t departures)
 // Returns the next never-used number below that of the highest initial member, or 0. The rows do
 // not record the initial members, so the node that proposes a join names this number
 // (JOIN_UNUSED_NUMBER).
-uint16_t members_unused(const struct members *members, const struct paxos_members *founders);
+uint16_t members_unused(const struct members *members, const struct paxos_members *initial_members);
 // Returns the member that `member` is to replace, or NULL. That is the member that had its address
 // and has not moved since.
 const struct member *members_replaced(const struct members *members, const struct member *member);

@@ -30,7 +30,7 @@ void position_write(struct buffer *into, const struct state_position *position)
     buffer_u16(into, position->ballot.node);
     write_members(into, &position->members);
     buffer_u64(into, position->zxid);
-    buffer_u64(into, position->founded);
+    buffer_u64(into, position->bootstrapped);
     buffer_u64(into, position->log_time_us);
     buffer_u64(into, position->wall_ms);
     buffer_u32(into, position->format);
@@ -56,7 +56,7 @@ void position_read(struct reader *reader, struct state_position *position)
     position->ballot.node = reader_u16(reader);
     read_members(reader, &position->members);
     position->zxid = reader_u64(reader);
-    position->founded = reader_u64(reader);
+    position->bootstrapped = reader_u64(reader);
     position->log_time_us = reader_u64(reader);
     position->wall_ms = reader_u64(reader);
     position->format = reader_u32(reader);

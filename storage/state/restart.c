@@ -112,7 +112,7 @@ static enum error reset_for_new_cluster(struct state *state, uint64_t *sessions)
         error = empty_table(&state->writer, TABLE_ORIGIN);
     if (error == ERROR_OK)
         error = empty_table(&state->writer, TABLE_MEMBER);
-    position->history_start = position->founded = position->zxid;
+    position->history_start = position->bootstrapped = position->zxid;
     position->history_zxids = position->history_bytes = 0;
     position->access_zxid = position->zxid;
     note_rows(state);

@@ -121,7 +121,7 @@ void state_release_unused(struct state *state, uint64_t end)
         tables_release_unused(state->tables, end);
 }
 
-void state_found(struct state *state, const struct paxos_members *members)
+void state_bootstrap(struct state *state, const struct paxos_members *members)
 {
     ASSERT(state->position.applied == 0);
     state->position.members = *members;

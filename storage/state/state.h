@@ -24,7 +24,7 @@ struct state_position {
     uint64_t zxid;                // of the last change; 0 in a new cluster
     // The zxid at which the cluster began: 0, or that of its restore (restart.h). Lower zxids come
     // from another cluster.
-    uint64_t founded;
+    uint64_t bootstrapped;
     uint64_t log_time_us; // of the entry at `applied`
     uint64_t wall_ms;
     uint32_t format;       // the active format: format.h
@@ -52,7 +52,7 @@ enum error state_open(const char *directory, uint64_t map_bytes, struct state **
 // Closes the state and removes its files. Requires that no view is open. NULL is allowed.
 void state_close(struct state *state);
 // Sets the voters that decide the first slot. Requires that nothing was executed or loaded yet.
-void state_found(struct state *state, const struct paxos_members *members);
+void state_bootstrap(struct state *state, const struct paxos_members *members);
 
 // state_room reports how much the environment can still grow, within its address space and its file
 // system. It counts free pages only if less than `enough` is free without them. Errors: IO. Thread:

@@ -31,7 +31,7 @@ static struct paxos *new_core(const struct cluster *cluster, uint16_t node, uint
 {
     struct paxos_config config = {.node = node,
                                   .boot = boot,
-                                  .founders = cluster->founders,
+                                  .initial_members = cluster->initial_members,
                                   .window = cluster->window,
                                   .retain = cluster->retain,
                                   .heartbeat_us = HEARTBEAT_US,
@@ -53,9 +53,9 @@ struct cluster *cluster_new_of(size_t count, size_t voters)
 
     cluster->count = count;
     cluster->random = 7;
-    cluster->founders = (struct paxos_members){.epoch = 1, .count = (uint8_t)voters};
+    cluster->initial_members = (struct paxos_members){.epoch = 1, .count = (uint8_t)voters};
     for (uint16_t i = 0; i < voters; i++)
-        cluster->founders.node[i] = i + 1;
+        cluster->initial_members.node[i] = i + 1;
     for (uint16_t i = 1; i <= count; i++) {
         node_of(cluster, i)->boot = 1;
         node_of(cluster, i)->paxos = new_core(cluster, i, 1);
@@ -158,7 +158,7 @@ static void note_members(struct cluster *cluster, const struct entry *entry)
 // Returns the voters that decide the slot after `slot`.
 static struct paxos_members members_behind(const struct cluster *cluster, paxos_slot slot)
 {
-    struct paxos_members members = cluster->founders;
+    struct paxos_members members = cluster->initial_members;
 
     while (cluster->ends[members.epoch] != 0 && cluster->ends[members.epoch] <= slot)
         members = cluster->members[members.epoch];

@@ -60,7 +60,7 @@ struct cluster {
     struct hash128 executed[CLUSTER_SLOTS_MAX]; // hash of the entry executed at each slot
     bool forgets;            // a disk was rolled back: histories may differ, and faults are allowed
     uint32_t window, retain; // see paxos_config
-    struct paxos_members founders;
+    struct paxos_members initial_members;
     paxos_slot ends[CLUSTER_EPOCHS_MAX];              // last slot of each epoch; 0: not ended
     struct paxos_members members[CLUSTER_EPOCHS_MAX]; // the voters after each epoch
 };

@@ -148,7 +148,7 @@ MUTANTS = [
      'replace_log(paxos, position);'),
     ('only_a_leader_sends_missing_entries', 'paxos/epochs.c', E, 'message->decided < paxos->decided',
      'message->decided < paxos->decided && paxos->role == PAXOS_LEADER'),
-    ('voter_rules_count_unfit_nodes', 'server/members/steward.c', E,
+    ('voter_rules_count_unfit_nodes', 'server/members/voter_rules.c', E,
      '2 * size_of(next & caught_up(view)) <= size_of(next)', 'false'),
     # Detection of leaders and candidates that make no progress.
     ('candidate_is_never_given_up', 'paxos/health.c', E, 'paxos->candidacy.awaited_us', 'UINT64_MAX'),

@@ -10,7 +10,7 @@
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/releases.h"
-#include "tests/sim/steward.h"
+#include "tests/sim/voter_changes.h"
 
 struct job {
     struct fifo_link link;
@@ -196,7 +196,7 @@ static void install(struct node *node)
     ASSERT(view_origin(view, node->id, node->identity.boot_count, &next) == ERROR_OK);
     view_close(view);
     replica_installed(node->replica, next);
-    steward_executed(node);
+    voter_changes_executed(node);
     enum error error = bulk_installed(node, &info);
     if (error != ERROR_OK)
         node_fatal(node, error);
@@ -236,7 +236,7 @@ void apply_on_run(struct world *world, struct event *event)
     replica_note_format(node->replica, format);
     node_sessions_changed(node);
     hand_out(node, &outcomes);
-    steward_executed(node);
+    voter_changes_executed(node);
     notifier_changed(node);
     executed(node, slot);
 }

@@ -63,15 +63,15 @@ void epochs_free(struct world *world)
     free(world->epochs);
 }
 
-struct paxos_members epochs_founders(const struct world *world)
+struct paxos_members epochs_initial_members(const struct world *world)
 {
-    struct paxos_members founders = {.epoch = 1};
+    struct paxos_members initial_members = {.epoch = 1};
 
-    while (founders.count < world->swarm.voters) {
-        founders.node[founders.count] = founders.count + 1;
-        founders.count++;
+    while (initial_members.count < world->swarm.voters) {
+        initial_members.node[initial_members.count] = initial_members.count + 1;
+        initial_members.count++;
     }
-    return founders;
+    return initial_members;
 }
 
 static bool follows_from_its_state(const struct epochs *epochs, const struct entry *entry,

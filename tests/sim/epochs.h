@@ -9,7 +9,7 @@ typedef uint32_t node_set;
 
 void epochs_make(struct world *world);
 void epochs_free(struct world *world);
-struct paxos_members epochs_founders(const struct world *world);
+struct paxos_members epochs_initial_members(const struct world *world);
 // Records a decided slot. Fails the run if its epoch has ended or has not begun.
 void epochs_decided(struct world *world, const struct entry *entry);
 // Returns the voters of an epoch, or the empty set if it has not begun.

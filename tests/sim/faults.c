@@ -26,9 +26,10 @@ void faults_start(struct world *world)
         world_schedule(world, choose_delay(&world->choices, swarm->fault_interval_ns),
                        (struct event){.kind = EVENT_FAULT, .node = NODE_NONE});
     if (swarm->change_ns > 0)
-        world_schedule(world, choose_delay(&world->choices, swarm->change_ns),
-                       (struct event){.kind = swarm->steward ? EVENT_VOTER_RULES : EVENT_CHANGE,
-                                      .node = NODE_NONE});
+        world_schedule(
+            world, choose_delay(&world->choices, swarm->change_ns),
+            (struct event){.kind = swarm->uses_voter_rules ? EVENT_VOTER_RULES : EVENT_CHANGE,
+                           .node = NODE_NONE});
     for (uint32_t i = 0; i < swarm->floods; i++)
         world_schedule(world, choose_between(&world->choices, 0, swarm->faults_ns),
                        (struct event){.kind = EVENT_FLOOD, .node = NODE_NONE});

@@ -39,7 +39,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/releases.c tests/sim/releases.h \
 	tests/sim/shadow.c tests/sim/shadow.h \
 	tests/sim/shrink.c tests/sim/shrink.h \
-	tests/sim/steward.c tests/sim/steward.h \
+	tests/sim/voter_changes.c tests/sim/voter_changes.h \
 	tests/sim/swarm.c \
 	tests/sim/tables_memory.c \
 	tests/sim/taker.c tests/sim/taker.h \

@@ -20,7 +20,7 @@
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/releases.h"
-#include "tests/sim/steward.h"
+#include "tests/sim/voter_changes.h"
 #include "tests/sim/uplink.h"
 #include "tests/sim/taker.h"
 #include "tests/sim/watcher.h"
@@ -357,7 +357,7 @@ static struct recovery_settings settings_of(const struct world *world)
     const struct swarm *swarm = &world->swarm;
     struct recovery_settings settings = {
         .segment_bytes = swarm->segment_bytes,
-        .config = {.founders = epochs_founders(world),
+        .config = {.initial_members = epochs_initial_members(world),
                    .window = swarm->window,
                    .retain = swarm->retain,
                    .heartbeat_us = swarm->heartbeat_us,

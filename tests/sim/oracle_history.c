@@ -331,9 +331,9 @@ void oracle_check_history(struct world *world)
     replay.model = model_new(world);
     index_operations(&replay);
     sort_reads(&replay);
-    const struct paxos_members founders = epochs_founders(world);
+    const struct paxos_members initial_members = epochs_initial_members(world);
     ASSERT(state_open("", 0, &replay.state, &failure) == ERROR_OK);
-    state_found(replay.state, &founders);
+    state_bootstrap(replay.state, &initial_members);
     check_reads(&replay, 0);
     note_start(&replay);
     for (paxos_slot slot = 1; slot <= oracle_last(world); slot++)

@@ -422,7 +422,7 @@ void swarm_draw(struct world *world, size_t nodes)
     if (world->mode != MODE_POWER)
         draw_slow_disks(world);
     if (world->swarm.change_ns > 0)
-        world->swarm.steward = choose(&world->choices, 4) == 3;
+        world->swarm.uses_voter_rules = choose(&world->choices, 4) == 3;
     if (world->mode == MODE_POWER)
         world->swarm.power_interval_ns = choose_between(&world->choices, 3, 200) * MILLISECOND_NS;
     // These depend on the seed's number and consume no choice, so they do not affect other seeds.

@@ -17,7 +17,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"
-#include "tests/sim/steward.h"
+#include "tests/sim/voter_changes.h"
 #include "tests/sim/uplink.h"
 #include "tests/sim/taker.h"
 #include "tests/sim/watcher.h"

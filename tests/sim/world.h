@@ -68,7 +68,7 @@ const char *sim_mode_name(enum sim_mode mode);
     E(START, start, node_on_start)              /* the process starts */                           \
     E(CLIENT, client, workload_on_client)       /* a: client */                                    \
     E(CHANGE, change, epochs_on_change)         /* change the voters; a: tries left */             \
-    E(VOTER_RULES, look, steward_on_look)       /* leaders apply the voter rules */                \
+    E(VOTER_RULES, look, voter_changes_on_look) /* leaders apply the voter rules */                \
     E(FAULT, fault, faults_on_due)              /* the next fault */                               \
     E(POWER, power, faults_on_power)            /* power mode: the next power loss */              \
     E(HEAL, heal, faults_on_heal)               /* links heal, or the full disk of node id a */    \
@@ -167,11 +167,11 @@ struct swarm {
     size_t voters; // the first so many nodes vote in epoch 1
     size_t clients;
     size_t keys;
-    uint8_t theme;      // enum sim_theme
-    uint64_t faults_ns; // duration of the fault phase
-    uint64_t change_ns; // mean time between changes of the voters; 0: none
-    bool steward;       // the daemon's rules choose the voters, instead of chance
-    uint64_t away_ns;   // the last node starts only after this time
+    uint8_t theme;         // enum sim_theme
+    uint64_t faults_ns;    // duration of the fault phase
+    uint64_t change_ns;    // mean time between changes of the voters; 0: none
+    bool uses_voter_rules; // the daemon's rules choose the voters, instead of chance
+    uint64_t away_ns;      // the last node starts only after this time
     uint32_t window;
     uint32_t retain;
     uint64_t heartbeat_us;

@@ -119,16 +119,17 @@ int main(int argc, char **argv)
     struct survivor node = {.directory = argv[1]};
     snprintf(node.copy, sizeof node.copy, "%s/copy", argv[2]);
     require(survivor_open(&node, &failure), argv[1], &failure);
-    struct recovery_settings settings = {.config = {.founders = identity_founders(&node.identity),
-                                                    .heartbeat_us = HEARTBEAT_US,
-                                                    .retransmit_us = HEARTBEAT_US}};
+    struct recovery_settings settings = {
+        .config = {.initial_members = identity_initial_members(&node.identity),
+                   .heartbeat_us = HEARTBEAT_US,
+                   .retransmit_us = HEARTBEAT_US}};
     struct state *state = open_state(argv[2], "started");
     require(recovery_run(node.disk, &node.identity, &settings, state, &recovered, &failure),
             argv[1], &failure);
     struct paxos_status status;
     paxos_status(recovered.paxos, &status);
     struct state *again = open_state(argv[2], "again");
-    state_found(again, &settings.config.founders);
+    state_bootstrap(again, &settings.config.initial_members);
     execute_all(again, recovered.journal, status.applied);
     journal_close(recovered.journal);
     paxos_free(recovered.paxos);

@@ -7,7 +7,8 @@
 
 static struct paxos *new_core(void)
 {
-    struct paxos_config config = {.node = 1, .founders = {.epoch = 1, .count = 1, .node = {1}}};
+    struct paxos_config config = {.node = 1,
+                                  .initial_members = {.epoch = 1, .count = 1, .node = {1}}};
 
     return paxos_new(&config);
 }
@@ -326,7 +327,7 @@ static void only_voter_keeps_the_leadership_despite_spares(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_config config = {.node = 1,
-                                  .founders = {.epoch = 1, .count = 1, .node = {1}},
+                                  .initial_members = {.epoch = 1, .count = 1, .node = {1}},
                                   .spares = {.count = 1, .node = {2}},
                                   .heartbeat_us = 100000,
                                   .retransmit_us = 100000};
@@ -364,7 +365,7 @@ static void receive(struct fixture *fixture, enum paxos_message_type type, struc
 static void join_three(struct fixture *fixture)
 {
     struct paxos_config config = {.node = 1,
-                                  .founders = {.epoch = 1, .count = 3, .node = {1, 2, 3}},
+                                  .initial_members = {.epoch = 1, .count = 3, .node = {1, 2, 3}},
                                   .heartbeat_us = 100000,
                                   .retransmit_us = 100000};
 

@@ -23,7 +23,7 @@ static void lead_others(struct fixture *fixture, size_t voter_count)
 {
     struct paxos_config config = {
         .node = 1,
-        .founders = {.epoch = 1, .count = (uint8_t)voter_count, .node = {1, 2, 3}},
+        .initial_members = {.epoch = 1, .count = (uint8_t)voter_count, .node = {1, 2, 3}},
         .retain = 1,
         .heartbeat_us = 100000,
         .retransmit_us = 100000};

@@ -6,7 +6,8 @@
 // Creates a core that leads and has executed its first entry.
 static int setup(void **state)
 {
-    struct paxos_config config = {.node = 1, .founders = {.epoch = 1, .count = 1, .node = {1}}};
+    struct paxos_config config = {.node = 1,
+                                  .initial_members = {.epoch = 1, .count = 1, .node = {1}}};
 
     config.heartbeat_us = config.retransmit_us = 100000;
     struct fixture *fixture = fixture_new(paxos_new(&config));
@@ -90,7 +91,7 @@ static void messages_of_a_removed_spare_are_ignored(void **state)
 static void lead_three(struct fixture *fixture)
 {
     struct paxos_config config = {.node = 1,
-                                  .founders = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
+                                  .initial_members = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
     const struct paxos_message transfer = {
         .type = MESSAGE_TRANSFER, .epoch = 1, .from = 2, .to = 1, .ballot = {1, 1}};
     const struct paxos_message promise = {
@@ -137,7 +138,7 @@ static void a_spare_ignores_a_request_to_lead(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_config config = {.node = 8,
-                                  .founders = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
+                                  .initial_members = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
     const struct paxos_message transfer = {
         .type = MESSAGE_TRANSFER, .epoch = 1, .from = 1, .to = 8, .ballot = {1, 1}};
     struct paxos_status status;

@@ -45,15 +45,15 @@ check_PROGRAMS += tests/unit/server/catchup/test_installer
 tests_unit_server_catchup_test_installer_SOURCES = tests/unit/server/catchup/test_installer.c $(STATE_FIXTURE)
 tests_unit_server_catchup_test_installer_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_peer_list tests/unit/server/members/test_genesis
+check_PROGRAMS += tests/unit/server/members/test_peer_list tests/unit/server/members/test_bootstrap_rules
 tests_unit_server_members_test_peer_list_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-tests_unit_server_members_test_genesis_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+tests_unit_server_members_test_bootstrap_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_directory
 tests_unit_server_members_test_directory_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-check_PROGRAMS += tests/unit/server/members/test_founding
-tests_unit_server_members_test_founding_SOURCES = tests/unit/server/members/test_founding.c $(PEERS_FIXTURE)
-tests_unit_server_members_test_founding_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/members/test_bootstrap
+tests_unit_server_members_test_bootstrap_SOURCES = tests/unit/server/members/test_bootstrap.c $(PEERS_FIXTURE)
+tests_unit_server_members_test_bootstrap_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_digests
 tests_unit_server_members_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
@@ -67,20 +67,20 @@ tests_unit_server_members_test_joining_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/members/test_addresses
 tests_unit_server_members_test_addresses_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_recollection
-tests_unit_server_members_test_recollection_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/members/test_last_run
+tests_unit_server_members_test_last_run_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_steward
-tests_unit_server_members_test_steward_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/members/test_voter_rules
+tests_unit_server_members_test_voter_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_succession
-tests_unit_server_members_test_succession_SOURCES = tests/unit/server/members/test_succession.c $(STATE_FIXTURE)
-tests_unit_server_members_test_succession_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/members/test_voter_change
+tests_unit_server_members_test_voter_change_SOURCES = tests/unit/server/members/test_voter_change.c $(STATE_FIXTURE)
+tests_unit_server_members_test_voter_change_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_registrar
-tests_unit_server_members_test_registrar_SOURCES = tests/unit/server/members/test_registrar.c \
+check_PROGRAMS += tests/unit/server/members/test_registration
+tests_unit_server_members_test_registration_SOURCES = tests/unit/server/members/test_registration.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h
-tests_unit_server_members_test_registrar_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+tests_unit_server_members_test_registration_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 TRANSFER_FIXTURE = tests/unit/server/transfer_fixture.c tests/unit/server/transfer_fixture.h \
 	$(STATE_FIXTURE)

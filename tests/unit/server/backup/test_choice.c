@@ -22,11 +22,12 @@ struct log {
 
 static void start(struct log *log, uint16_t node)
 {
-    const struct paxos_config config = {.node = node,
-                                        .boot = 2,
-                                        .founders = {.epoch = EPOCH, .count = 3, .node = {1, 2, 3}},
-                                        .heartbeat_us = HEARTBEAT_US,
-                                        .retransmit_us = HEARTBEAT_US};
+    const struct paxos_config config = {
+        .node = node,
+        .boot = 2,
+        .initial_members = {.epoch = EPOCH, .count = 3, .node = {1, 2, 3}},
+        .heartbeat_us = HEARTBEAT_US,
+        .retransmit_us = HEARTBEAT_US};
     const struct paxos_scalars scalars = {.epoch = EPOCH};
     const struct paxos_position position = {0};
     struct failure failure;

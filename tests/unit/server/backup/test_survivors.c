@@ -55,7 +55,7 @@ static void directory_make(struct directory *directory)
     assert_int_equal(identity_format(directory->disk, 1, identity, &failure), ERROR_OK);
     assert_int_equal(identity_boot(directory->disk, 1, identity, &failure), ERROR_OK);
     memcpy(members[0].incarnation, identity->incarnation, sizeof identity->incarnation);
-    assert_int_equal(identity_found(directory->disk, identity, cluster, members, 3, &failure),
+    assert_int_equal(identity_bootstrap(directory->disk, identity, cluster, members, 3, &failure),
                      ERROR_OK);
     assert_int_equal(
         journal_open(directory->disk, identity, &handler, &directory->journal, &failure), ERROR_OK);
@@ -97,8 +97,8 @@ static void add_entry(struct directory *directory, uint8_t type, struct blob *va
 static void add_command(struct directory *directory, const struct op *ops, uint32_t count)
 {
     const struct origin origin = {.node = 1, .boot = 1, .sequence = directory->sequence++};
-    const struct fixture unkeyed = {.requester.kind = ops->type < OP_MEMBER_FOUND ? REQUESTER_OPEN
-                                                                                  : REQUESTER_NODE};
+    const struct fixture unkeyed = {
+        .requester.kind = ops->type < OP_MEMBER_BOOTSTRAP ? REQUESTER_OPEN : REQUESTER_NODE};
     struct buffer command = {0}, batch = {0};
 
     encode(&command, &unkeyed, count > 1, ops, count);
@@ -139,10 +139,11 @@ static void add_member(struct directory *directory, enum op_type type, uint16_t 
 // Nodes 4 and 5 join, and vote together with node 1. Nodes 2 and 3 become spares.
 static void replace_voters(struct directory *directory)
 {
-    const struct op founders[] = {on_member(OP_MEMBER_FOUND, 1), on_member(OP_MEMBER_FOUND, 2),
-                                  on_member(OP_MEMBER_FOUND, 3)};
+    const struct op initial_members[] = {on_member(OP_MEMBER_BOOTSTRAP, 1),
+                                         on_member(OP_MEMBER_BOOTSTRAP, 2),
+                                         on_member(OP_MEMBER_BOOTSTRAP, 3)};
 
-    add_command(directory, founders, 3);
+    add_command(directory, initial_members, 3);
     add_member(directory, OP_MEMBER_JOIN, 4);
     add_member(directory, OP_MEMBER_JOIN, 5);
     end_epoch(directory, (struct paxos_members){.count = 3, .node = {1, 4, 5}});

@@ -36,7 +36,7 @@ static enum error start_node(struct fixture *fixture)
 
     assert_int_equal(identity_boot(fixture->disk, 0, &fixture->identity, failure), ERROR_OK);
     struct recovery_settings settings = {
-        .config = {.founders = {.epoch = 1, .count = 1, .node = {fixture->identity.node}}}};
+        .config = {.initial_members = {.epoch = 1, .count = 1, .node = {fixture->identity.node}}}};
     assert_int_equal(state_open(fixture->directory, MAP_BYTES, &fixture->state, failure), ERROR_OK);
     return recovery_run(fixture->disk, &fixture->identity, &settings, fixture->state,
                         &fixture->recovered, failure);

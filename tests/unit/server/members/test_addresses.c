@@ -72,7 +72,7 @@ static const struct members rows = {
 
 static void a_replacement_takes_over_the_address(void **state)
 {
-    struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
+    struct identity identity = {.node = 1, .initial_member_count = 2, .initial_members = {1, 3}};
 
     (void)state;
     addresses_follow(&identity, &none, &rows);
@@ -86,7 +86,7 @@ static void a_replacement_takes_over_the_address(void **state)
 static void an_announced_address_counts_until_the_row_changes(void **state)
 {
     const struct host_port place = at("c"), moved = at("d");
-    struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
+    struct identity identity = {.node = 1, .initial_member_count = 2, .initial_members = {1, 3}};
     struct members next = rows;
 
     (void)state;
@@ -108,7 +108,7 @@ static void an_announced_address_counts_until_the_row_changes(void **state)
 // that this list gives to another address.
 static void the_list_has_newer_addresses_than_the_rows(void **state)
 {
-    struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
+    struct identity identity = {.node = 1, .initial_member_count = 2, .initial_members = {1, 3}};
     struct members old = rows;
 
     (void)state;
@@ -118,7 +118,7 @@ static void the_list_has_newer_addresses_than_the_rows(void **state)
     addresses_take_list(&identity, &list);
     expect_at(&identity, 1, "a");
     expect_at(&identity, 2, "c");
-    identity.founders[0] = 2;
+    identity.initial_members[0] = 2;
     addresses_follow(&identity, &none, &old);
     addresses_take_list(&identity, &list);
     expect_at(&identity, 1, "old"); // node 1 is not an initial member here
@@ -126,7 +126,7 @@ static void the_list_has_newer_addresses_than_the_rows(void **state)
 
 static void all_known_addresses_of_a_member_are_tried_in_turn(void **state)
 {
-    struct identity identity = {.node = 1, .founder_count = 1, .founders = {3}};
+    struct identity identity = {.node = 1, .initial_member_count = 1, .initial_members = {3}};
     const struct host_port moved = at("moved");
     struct members old = {.count = 2,
                           .row = {{.node = 1, .incarnation = "1", .address = "a:1"},
@@ -157,7 +157,7 @@ static void all_known_addresses_of_a_member_are_tried_in_turn(void **state)
 // The member is being dialled at an old address, and another node uses the one in its row.
 static void a_member_without_a_usable_address_is_dialled_at_the_listed_one(void **state)
 {
-    struct identity identity = {.node = 1, .founder_count = 1, .founders = {3}};
+    struct identity identity = {.node = 1, .initial_member_count = 1, .initial_members = {3}};
     struct members old = {.count = 2,
                           .row = {{.node = 1, .incarnation = "1", .address = "row:1"},
                                   {.node = 3, .incarnation = "3", .address = "gone:1"}}};

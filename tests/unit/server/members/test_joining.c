@@ -119,7 +119,7 @@ static void the_refusal_says_which_numbers_are_left(void **state)
     expect(&members, &invited, true, NOW_MS, NULL);
     members.last = 65535;
     expect(&members, &invited, true, NOW_MS, "all member numbers are used up");
-    high.founders[high.founder_count++] = 65535;
+    high.initial_members[high.initial_member_count++] = 65535;
     expect_of(&view, &other, "switch the cluster to format 19");
     members.format = FORMAT_19;
     expect_of(&view, &other, NULL);

@@ -17,7 +17,7 @@ static int set_up(void **state)
 {
     static const struct identity identity = {.node = NODE, .boot_count = 4};
     static const struct paxos_config config = {
-        .node = NODE, .founders = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
+        .node = NODE, .initial_members = {.epoch = 1, .count = 3, .node = {1, 2, 3}}};
     static const struct replica_settings settings = {.heartbeat_us = 1000000, .seed = 1};
     static const struct replica_ports ports = {0};
 

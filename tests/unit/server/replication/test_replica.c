@@ -300,9 +300,10 @@ static void receive_message(struct fixture *fixture, const struct paxos_message 
 // Replaces the fixture's replica with one that follows node OTHER.
 static void follow(struct fixture *fixture)
 {
-    struct paxos_config config = {.node = NODE,
-                                  .founders = {.epoch = 1, .count = 2, .node = {NODE, OTHER}},
-                                  .heartbeat_us = 100000};
+    struct paxos_config config = {
+        .node = NODE,
+        .initial_members = {.epoch = 1, .count = 2, .node = {NODE, OTHER}},
+        .heartbeat_us = 100000};
     struct identity identity = {.node = NODE, .boot_count = 4};
     struct replica_settings settings = {.seed = 1, .heartbeat_us = 100000};
     struct replica_ports ports = {.context = fixture,

@@ -120,14 +120,14 @@ static struct identity booted(struct context *context)
 }
 
 // Creates a cluster of nodes 7 and 9.
-static struct identity founded(struct context *context)
+static struct identity bootstrapped(struct context *context)
 {
     struct identity identity = booted(context);
     struct cluster_member members[2] = {{.node = 7}, {.node = 9, .incarnation = "another disk"}};
 
     memcpy(members[0].incarnation, identity.incarnation, sizeof identity.incarnation);
     assert_int_equal(
-        identity_found(context->disk, &identity, cluster_id, members, 2, &context->failure),
+        identity_bootstrap(context->disk, &identity, cluster_id, members, 2, &context->failure),
         ERROR_OK);
     return identity;
 }
@@ -137,7 +137,7 @@ static void members_are_known_after_the_cluster_is_created(void **state)
     struct context *context = *state;
 
     assert_int_equal(booted(context).member_count, 0);
-    founded(context);
+    bootstrapped(context);
     struct identity identity = booted(context);
     assert_memory_equal(identity.cluster, cluster_id, sizeof cluster_id);
     assert_int_equal(identity.member_count, 2);
@@ -166,7 +166,7 @@ static void initial_members_are_stored_in_both_copies(void **state)
 {
     struct context *context = *state;
 
-    founded(context);
+    bootstrapped(context);
     disk_fake_flip(context->disk, "identity", 100, 0);
     assert_int_equal(booted(context).member_count, 2);
     disk_fake_flip(context->disk, "identity", COPY_BYTES + 100, 0);
@@ -188,7 +188,7 @@ static enum error meet(struct context *context, struct identity *identity, uint6
 static void rolled_back_member_is_refused_however_often_it_starts(void **state)
 {
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
 
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
@@ -223,7 +223,7 @@ static void earlier_run_of_the_same_directory_is_recognized(void **state)
 static void member_that_was_away_for_many_runs_is_accepted(void **state)
 {
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
 
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
     assert_int_equal(meet(context, &identity, 3 + PAXOS_RUNS_KEPT, 1, 0), ERROR_OK);
@@ -244,7 +244,7 @@ static void runs_are_remembered_and_differ(void **state)
 static void unknown_peer_and_member_with_a_new_disk_are_refused(void **state)
 {
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
     struct node_met met = {.node = 8, .boot = 1};
 
     assert_int_equal(identity_meet(context->disk, &identity, &met, &context->failure),
@@ -349,7 +349,7 @@ static void lost_file_is_rebuilt_from_the_second_file(void **state)
 {
     static const uint8_t zeros[2 * COPY_BYTES];
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
     uint64_t boot_count = identity.boot_count;
 
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
@@ -369,7 +369,7 @@ static void lost_file_is_rebuilt_from_the_second_file(void **state)
 static void unreadable_file_is_rebuilt_while_the_node_runs(void **state)
 {
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
 
     disk_fake_spoil(context->disk, "identity", 0);
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
@@ -402,7 +402,7 @@ static void both_files_survive_every_crash(void **state)
 static void peer_is_recorded_even_on_a_full_disk(void **state)
 {
     struct context *context = *state;
-    struct identity identity = founded(context);
+    struct identity identity = bootstrapped(context);
 
     disk_fake_set_free(context->disk, 0);
     for (uint64_t start = 1; start <= 4; start++)

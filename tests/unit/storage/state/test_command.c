@@ -233,7 +233,7 @@ static void operations_on_members_keep_every_field(void **context)
 static void member_operations_are_validated_and_joining_needs_an_address(void **context)
 {
     const struct command one = {.op_count = 1}, multi = {.op_count = 1, .multi = true};
-    struct op op = {.type = OP_MEMBER_FOUND, .member.node = 1};
+    struct op op = {.type = OP_MEMBER_BOOTSTRAP, .member.node = 1};
 
     (void)context;
     assert_int_equal(decode_one(&one, &op), ERROR_OK);

@@ -171,10 +171,10 @@ static struct entry members_entry(struct fixture *fixture, struct paxos_members 
 static void last_entry_of_an_epoch_names_the_next_voters(void **context)
 {
     struct fixture *fixture = *context;
-    const struct paxos_members founders = {.epoch = 3, .count = 1, .node = {1}};
+    const struct paxos_members initial_members = {.epoch = 3, .count = 1, .node = {1}};
     const struct paxos_members next = {.count = 3, .node = {2, 3, 9}};
 
-    state_found(fixture->state, &founders);
+    state_bootstrap(fixture->state, &initial_members);
     struct entry first = next_entry(fixture, ENTRY_LEADER_START);
     assert_int_equal(execute_entry(fixture, &first), ERROR_OK);
     assert_int_equal(position_of(fixture).members.count, 1);

@@ -49,7 +49,7 @@ static struct members members_now(struct fixture *fixture)
 static void begin(struct fixture *fixture, struct paxos_members voters)
 {
     voters.epoch = 1;
-    state_found(fixture->state, &voters);
+    state_bootstrap(fixture->state, &voters);
 }
 
 // Ends the epoch and makes `voters` the voters of the next one.
@@ -74,9 +74,9 @@ static int found(void **context)
 {
     fixture_setup(context);
     begin(*context, (struct paxos_members){.count = 3, .node = {1, 2, 3}});
-    assert_int_equal(RUN_MULTI(*context, op_on_member(OP_MEMBER_FOUND, 1, 'a', "a:1"),
-                               op_on_member(OP_MEMBER_FOUND, 2, 'b', "b:1"),
-                               op_on_member(OP_MEMBER_FOUND, 3, 'c', "c:1")),
+    assert_int_equal(RUN_MULTI(*context, op_on_member(OP_MEMBER_BOOTSTRAP, 1, 'a', "a:1"),
+                               op_on_member(OP_MEMBER_BOOTSTRAP, 2, 'b', "b:1"),
+                               op_on_member(OP_MEMBER_BOOTSTRAP, 3, 'c', "c:1")),
                      ERROR_OK);
     return 0;
 }
@@ -106,8 +106,8 @@ static void initial_members_are_added_atomically_and_only_once(void **context)
     assert_int_equal(members.row[2].node, 3);
     assert_int_equal(members.row[2].role, MEMBER_VOTER);
     assert_string_equal(members.row[2].address, "c:1");
-    assert_int_equal(RUN_MULTI(*context, op_on_member(OP_MEMBER_FOUND, 4, 'd', "d:1"),
-                               op_on_member(OP_MEMBER_FOUND, 1, 'e', "e:1")),
+    assert_int_equal(RUN_MULTI(*context, op_on_member(OP_MEMBER_BOOTSTRAP, 4, 'd', "d:1"),
+                               op_on_member(OP_MEMBER_BOOTSTRAP, 1, 'e', "e:1")),
                      ERROR_MEMBER_EXISTS);
     assert_int_equal(members_now(*context).count, 3);
 }
@@ -238,7 +238,7 @@ static void number_of_members_is_limited(void **context)
 // After 65535 would come 0, which no node can read, so the whole cluster would stop permanently.
 static void member_numbers_do_not_wrap_around(void **context)
 {
-    assert_int_equal(run(*context, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(run(*context, op_on_member(OP_MEMBER_BOOTSTRAP, 65533, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(*context, 'd', "d:1", 0), 65534);
     assert_int_equal(join(*context, 'e', "d:1", 0), 65535);
     assert_int_equal(join(*context, 'f', "d:1", 0), 0);
@@ -261,23 +261,23 @@ static uint16_t join_unused(struct fixture *fixture, char disk, const char *addr
 
 static void unused_numbers_are_given_after_65535(void **context)
 {
-    const struct paxos_members founders = {.count = 3, .node = {2, 9, 11}};
+    const struct paxos_members initial_members = {.count = 3, .node = {2, 9, 11}};
     struct fixture *fixture = *context;
 
-    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65535, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 65535, 'v', "v:1")), ERROR_OK);
     fixture->format = FORMAT_19;
     // A requested number is no proof that the number is unused.
     assert_int_equal(join(fixture, 'd', "d:1", 20), 0);
     struct members members = members_now(fixture);
-    assert_int_equal(members_unused(&members, &founders), 8);
+    assert_int_equal(members_unused(&members, &initial_members), 8);
     assert_int_equal(join_unused(fixture, 'd', "d:1", 8), 8);
     assert_int_equal(run(fixture, op_gone(8)), ERROR_OK);
     assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // a concurrent proposal
     members = members_now(fixture);
-    assert_int_equal(members_unused(&members, &founders), 10);
+    assert_int_equal(members_unused(&members, &initial_members), 10);
     assert_int_equal(join_unused(fixture, 'e', "e:1", 10), 10);
     members = members_now(fixture);
-    assert_int_equal(members_unused(&members, &founders), 0);
+    assert_int_equal(members_unused(&members, &initial_members), 0);
 }
 
 static void a_join_with_an_unused_number_needs_format_19(void **context)
@@ -298,7 +298,7 @@ static void a_spare_that_always_starts_empty_never_runs_out_of_numbers(void **co
     struct fixture *fixture = *context;
 
     fixture->format = FORMAT_19;
-    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65530, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 65530, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(fixture, 'd', "d:1", 0), 65531);
     for (unsigned i = 0; i < 20; i++) {
         // The number that was freed first is reused first.
@@ -318,7 +318,7 @@ static void numbers_of_possible_voters_are_not_given_again(void **context)
 {
     struct fixture *fixture = *context;
 
-    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 65533, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(fixture, 'd', "d:1", 0), 65534); // its row has no epoch
     fixture->format = FORMAT_19;
     assert_int_equal(join(fixture, 'e', "e:1", 0), 65535);
@@ -368,7 +368,7 @@ static void refusal_to_remove_a_voter_is_not_stored_under_its_key(void **context
 static void last_voter_cannot_be_removed(void **context)
 {
     begin(*context, (struct paxos_members){.count = 1, .node = {1}});
-    run(*context, op_on_member(OP_MEMBER_FOUND, 1, 'a', ""));
+    run(*context, op_on_member(OP_MEMBER_BOOTSTRAP, 1, 'a', ""));
     assert_int_equal(run(*context, op_gone(1)), ERROR_LAST_VOTER);
 }
 
@@ -511,7 +511,7 @@ static void new_holder_of_a_number_inherits_nothing(void **context)
     uint8_t old[16];
 
     fixture->format = FORMAT_19;
-    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 65533, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(fixture, 'd', "d:1", 0), 65534);
     assert_int_equal(join(fixture, 'e', "d:1", 0), 65535);
     const struct members first = members_now(fixture);
@@ -588,38 +588,38 @@ static void invitations_are_limited_and_expired_ones_are_removed(void **context)
 
 int main(void)
 {
-#define FOUNDED(test) cmocka_unit_test_setup_teardown(test, found, fixture_teardown)
-#define EMPTY(test)   cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
+#define BOOTSTRAPPED(test) cmocka_unit_test_setup_teardown(test, found, fixture_teardown)
+#define EMPTY(test)        cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        FOUNDED(initial_members_are_added_atomically_and_only_once),
-        FOUNDED(members_take_no_zxid),
+        BOOTSTRAPPED(initial_members_are_added_atomically_and_only_once),
+        BOOTSTRAPPED(members_take_no_zxid),
         EMPTY(no_node_joins_before_the_initial_members),
-        FOUNDED(joining_node_gets_a_number_that_no_member_has),
-        FOUNDED(member_can_change_its_address),
-        FOUNDED(copy_of_a_new_disk_becomes_another_member),
-        FOUNDED(new_disk_is_to_replace_the_member_at_its_address),
-        FOUNDED(only_the_newest_replacement_for_an_address_stays),
-        FOUNDED(number_of_spares_is_limited),
-        FOUNDED(number_of_members_is_limited),
-        FOUNDED(member_numbers_do_not_wrap_around),
-        FOUNDED(unused_numbers_are_given_after_65535),
-        FOUNDED(a_join_with_an_unused_number_needs_format_19),
-        FOUNDED(a_spare_that_always_starts_empty_never_runs_out_of_numbers),
-        FOUNDED(numbers_of_possible_voters_are_not_given_again),
-        FOUNDED(new_holder_of_a_number_inherits_nothing),
-        FOUNDED(former_member_cannot_rejoin),
-        FOUNDED(voter_cannot_be_removed),
-        FOUNDED(refusal_to_remove_a_voter_is_not_stored_under_its_key),
-        FOUNDED(at_least_one_member_must_stay_willing_to_vote),
+        BOOTSTRAPPED(joining_node_gets_a_number_that_no_member_has),
+        BOOTSTRAPPED(member_can_change_its_address),
+        BOOTSTRAPPED(copy_of_a_new_disk_becomes_another_member),
+        BOOTSTRAPPED(new_disk_is_to_replace_the_member_at_its_address),
+        BOOTSTRAPPED(only_the_newest_replacement_for_an_address_stays),
+        BOOTSTRAPPED(number_of_spares_is_limited),
+        BOOTSTRAPPED(number_of_members_is_limited),
+        BOOTSTRAPPED(member_numbers_do_not_wrap_around),
+        BOOTSTRAPPED(unused_numbers_are_given_after_65535),
+        BOOTSTRAPPED(a_join_with_an_unused_number_needs_format_19),
+        BOOTSTRAPPED(a_spare_that_always_starts_empty_never_runs_out_of_numbers),
+        BOOTSTRAPPED(numbers_of_possible_voters_are_not_given_again),
+        BOOTSTRAPPED(new_holder_of_a_number_inherits_nothing),
+        BOOTSTRAPPED(former_member_cannot_rejoin),
+        BOOTSTRAPPED(voter_cannot_be_removed),
+        BOOTSTRAPPED(refusal_to_remove_a_voter_is_not_stored_under_its_key),
+        BOOTSTRAPPED(at_least_one_member_must_stay_willing_to_vote),
         EMPTY(member_changes_report_starting_until_initial_members_exist),
-        FOUNDED(preferred_role_of_a_member_is_kept),
-        FOUNDED(new_voter_cannot_be_removed_but_a_former_voter_can),
-        FOUNDED(no_node_joins_while_spares_exceed_the_limit),
+        BOOTSTRAPPED(preferred_role_of_a_member_is_kept),
+        BOOTSTRAPPED(new_voter_cannot_be_removed_but_a_former_voter_can),
+        BOOTSTRAPPED(no_node_joins_while_spares_exceed_the_limit),
         EMPTY(last_voter_cannot_be_removed),
-        FOUNDED(commands_of_a_node_that_has_left_have_no_effect),
-        FOUNDED(node_can_remove_itself_and_its_later_commands_have_no_effect),
-        FOUNDED(an_invitation_holds_for_an_hour_or_until_it_is_used),
-        FOUNDED(invitations_are_limited_and_expired_ones_are_removed),
+        BOOTSTRAPPED(commands_of_a_node_that_has_left_have_no_effect),
+        BOOTSTRAPPED(node_can_remove_itself_and_its_later_commands_have_no_effect),
+        BOOTSTRAPPED(an_invitation_holds_for_an_hour_or_until_it_is_used),
+        BOOTSTRAPPED(invitations_are_limited_and_expired_ones_are_removed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,7 +52,7 @@ static void zxid_moves_forward_and_the_history_is_empty(void **context)
     assert_true(same_stat(&before, &after)); // ETags stay valid
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_position(view)->zxid, LATER);
-    assert_int_equal(view_position(view)->founded, LATER);
+    assert_int_equal(view_position(view)->bootstrapped, LATER);
     assert_int_equal(view_position(view)->members.node[0], 5);
     assert_int_equal(view_history_start(view), LATER);
     assert_int_equal(view_position(view)->history_bytes, 0);
@@ -76,20 +76,21 @@ static void commands_of_the_first_boot_are_executed(void **context)
 static void members_are_those_of_the_new_cluster(void **context)
 {
     static const uint8_t disk[16] = "first";
-    const struct op founder = {.type = OP_MEMBER_FOUND, .member = {.node = 1, .incarnation = disk}};
+    const struct op initial_member = {.type = OP_MEMBER_BOOTSTRAP,
+                                      .member = {.node = 1, .incarnation = disk}};
     struct fixture *fixture = *context;
     struct members members;
     struct view *view;
 
-    assert_int_equal(run(fixture, founder), ERROR_OK);
-    assert_int_equal(run(fixture, founder), ERROR_MEMBER_EXISTS);
+    assert_int_equal(run(fixture, initial_member), ERROR_OK);
+    assert_int_equal(run(fixture, initial_member), ERROR_MEMBER_EXISTS);
     restart(fixture);
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_members(view, &members), ERROR_OK);
     view_close(view);
     assert_int_equal(members.count, 0);
     fixture->sequence = 0;
-    assert_int_equal(run(fixture, founder), ERROR_OK);
+    assert_int_equal(run(fixture, initial_member), ERROR_OK);
 }
 
 static void zxids_of_a_restored_cluster_are_above_the_old_ones(void **context)

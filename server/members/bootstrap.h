@@ -11,7 +11,7 @@
 #include "server/members/start_status.h"
 #include "storage/durable/disk.h"
 
-struct founding_settings {
+struct bootstrap_settings {
     struct disk *disk;
     struct network_settings network;
     struct start_status *start; // receives the text that says what the node waits for
@@ -19,5 +19,5 @@ struct founding_settings {
 
 // Returns once the identity durably belongs to a cluster. Errors: IO (cannot listen on the peer
 // address, or a disk error), with a message.
-enum error founding_run(const struct founding_settings *settings, struct identity *identity,
-                        struct failure *failure);
+enum error bootstrap_run(const struct bootstrap_settings *settings, struct identity *identity,
+                         struct failure *failure);

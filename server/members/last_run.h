@@ -7,15 +7,14 @@
 #include "base/failure.h"
 #include "paxos/net/peers.h"
 
-struct recollection {
+struct last_run {
     struct node_met met; // node 0: none was accepted
     paxos_slot executed; // as the peer reported; decided, and durable there
 };
 
-void recollection_note_accepted(struct recollection *recollection, const struct node_met *met);
-void recollection_note_executed(struct recollection *recollection, uint16_t node,
-                                paxos_slot executed);
+void last_run_note_accepted(struct last_run *last_run, const struct node_met *met);
+void last_run_note_executed(struct last_run *last_run, uint16_t node, paxos_slot executed);
 // Returns whether a later run of the node started with a log that ends before what an earlier run
 // had executed. If so, sets `why` to a message for the operator.
-bool recollection_refuses(const struct recollection *recollection, const struct hello *hello,
-                          struct failure *why);
+bool last_run_refuses(const struct last_run *last_run, const struct hello *hello,
+                      struct failure *why);

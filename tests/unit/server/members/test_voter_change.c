@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Voter changes: the leader's steps follow from the newest state, and from what it has observed
 // during its own ballot.
-#include "server/members/succession.h"
+#include "server/members/voter_change.h"
 
 #include <string.h>
 
@@ -14,7 +14,7 @@ static const uint64_t LOOK_NS = 200000000, S = 1000000000;
 struct stage {
     struct fixture *fixture;
     struct live *live;
-    struct succession *succession;
+    struct voter_change *voter_change;
     uint64_t now_ns;
     bool leads;
     struct node_status status;
@@ -88,13 +88,13 @@ static struct op op_on_member(enum op_type type, uint16_t node, const char *addr
 
 static void make_members(struct stage *stage)
 {
-    const struct paxos_members founders = {.epoch = 1, .count = 3, .node = {1, 2, 3}};
+    const struct paxos_members initial_members = {.epoch = 1, .count = 3, .node = {1, 2, 3}};
     struct fixture *fixture = stage->fixture;
 
-    state_found(fixture->state, &founders);
-    assert_int_equal(RUN_MULTI(fixture, op_on_member(OP_MEMBER_FOUND, 1, "a:1"),
-                               op_on_member(OP_MEMBER_FOUND, 2, "b:1"),
-                               op_on_member(OP_MEMBER_FOUND, 3, "c:1")),
+    state_bootstrap(fixture->state, &initial_members);
+    assert_int_equal(RUN_MULTI(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 1, "a:1"),
+                               op_on_member(OP_MEMBER_BOOTSTRAP, 2, "b:1"),
+                               op_on_member(OP_MEMBER_BOOTSTRAP, 3, "c:1")),
                      ERROR_OK);
     assert_int_equal(run(fixture, op_on_member(OP_MEMBER_JOIN, 4, "d:1")), ERROR_OK);
     assert_int_equal(run(fixture, op_on_member(OP_MEMBER_JOIN, 5, "e:1")), ERROR_OK);
@@ -111,13 +111,13 @@ static int set_up(void **state)
     fixture_setup((void **)&stage.fixture);
     make_members(&stage);
     stage.live = live_new(stage.fixture->state);
-    const struct succession_ports ports = {.context = &stage,
-                                           .live = stage.live,
-                                           .leads = leads,
-                                           .status = tell_status,
-                                           .change = change,
-                                           .dismiss = dismiss};
-    stage.succession = succession_new(&ports, 10000);
+    const struct voter_change_ports ports = {.context = &stage,
+                                             .live = stage.live,
+                                             .leads = leads,
+                                             .status = tell_status,
+                                             .change = change,
+                                             .dismiss = dismiss};
+    stage.voter_change = voter_change_new(&ports, 10000);
     *state = &stage;
     return 0;
 }
@@ -126,7 +126,7 @@ static int tear_down(void **state)
 {
     struct stage *stage = *state;
 
-    succession_free(stage->succession);
+    voter_change_free(stage->voter_change);
     live_free(stage->live);
     stage->fixture->state = NULL;
     return fixture_teardown((void **)&stage->fixture);
@@ -135,7 +135,7 @@ static int tear_down(void **state)
 static void look(struct stage *stage, uint64_t seconds)
 {
     for (uint64_t ns = 0; ns < seconds * S; ns += LOOK_NS)
-        succession_tick(stage->succession, stage->now_ns += LOOK_NS);
+        voter_change_tick(stage->voter_change, stage->now_ns += LOOK_NS);
 }
 
 static void next_voters_follow_from_the_newest_state(void **state)
@@ -160,10 +160,10 @@ static void writes_resume_if_a_voter_change_takes_too_long(void **state)
     stage->refusals = 1000;
     look(stage, 5);
     for (int i = 0; i < 2; i++)
-        succession_tick(stage->succession, stage->now_ns += LOOK_NS);
+        voter_change_tick(stage->voter_change, stage->now_ns += LOOK_NS);
     size_t asked = stage->asked;
     assert_in_range(asked, 1, 100);
-    succession_tick(stage->succession, stage->now_ns += LOOK_NS);
+    voter_change_tick(stage->voter_change, stage->now_ns += LOOK_NS);
     assert_int_equal(stage->asked, asked);
     stage->refusals = 0;
     look(stage, 1);

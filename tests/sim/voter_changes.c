@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the daemon's voter rules on each leader, like server/members/succession.c but without its
+// Runs the daemon's voter rules on each leader, like server/members/voter_change.c but without its
 // thread. The rules see the true condition of every node, and their clock runs faster because a run
 // is short. Members get random preferred roles.
-#include "tests/sim/steward.h"
+#include "tests/sim/voter_changes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,8 +11,8 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "server/members/registrar.h"
-#include "server/members/steward.h"
+#include "server/members/registration.h"
+#include "server/members/voter_rules.h"
 #include "tests/sim/epochs.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/network.h"
@@ -30,8 +30,8 @@ enum {
 #define COMMAND_TIMEOUT_NS SECOND_NS
 
 struct membership {
-    struct registrar *registrar;
-    struct steward_watch watch;
+    struct registration *registration;
+    struct voter_rules_watch watch;
     struct ballot ballot; // the ballot that `watch` belongs to
 };
 
@@ -94,7 +94,7 @@ static void admit_next(struct node *node, const struct members *members)
     struct joiner joiner = {.wish = next, .address = address};
     memset(joiner.incarnation, next, sizeof joiner.incarnation);
     snprintf(address, sizeof address, "n%u:%d", (unsigned)next, PEER_PORT_DEFAULT);
-    registrar_join(node->membership->registrar, &joiner);
+    registration_join(node->membership->registration, &joiner);
 }
 
 // Sometimes sets the preferred role of a random member. In mode quiet no member leaves, because its
@@ -135,18 +135,18 @@ static bool is_fit(const struct node *node, const struct node *other)
 static void see(struct node *node)
 {
     struct membership *own = node->membership;
-    struct steward_observation sights[NODES_MAX];
+    struct voter_rules_observation sights[NODES_MAX];
     size_t count = node->world->swarm.nodes;
 
     if (ballot_compare(own->ballot, node->status.ballot) != 0)
-        own->watch = (struct steward_watch){0};
+        own->watch = (struct voter_rules_watch){0};
     own->ballot = node->status.ballot;
     for (size_t i = 0; i < count; i++) {
         const struct node *other = &node->world->nodes[i];
         sights[i] =
-            (struct steward_observation){.node = other->id, .caught_up = is_fit(node, other)};
+            (struct voter_rules_observation){.node = other->id, .caught_up = is_fit(node, other)};
     }
-    steward_observe(&own->watch, sights, count, node_time(node).monotonic_ns * CLOCK_SPEEDUP);
+    voter_rules_observe(&own->watch, sights, count, node_time(node).monotonic_ns * CLOCK_SPEEDUP);
 }
 
 // A majority of the new voters must be able to vote, so that the cluster can continue.
@@ -170,7 +170,7 @@ static bool change(struct node *node, const struct paxos_members *next,
     check_next(node, next);
     if (!epochs_end(node, position->members.epoch, &change))
         return false;
-    node->membership->watch = (struct steward_watch){0};
+    node->membership->watch = (struct voter_rules_watch){0};
     return true;
 }
 
@@ -184,7 +184,7 @@ static void read_state(struct node *node, struct members *members, struct state_
     view_close(view);
 }
 
-void steward_executed(struct node *node)
+void voter_changes_executed(struct node *node)
 {
     struct state_position position;
     struct members members;
@@ -200,28 +200,28 @@ void steward_executed(struct node *node)
 static uint64_t apply_rules(struct node *node)
 {
     struct membership *own = node->membership;
-    struct steward_view view = {.replace_after_ns = REPLACE_AFTER_NS};
+    struct voter_rules_view view = {.replace_after_ns = REPLACE_AFTER_NS};
     struct state_position position;
-    struct steward_step step;
+    struct voter_rules_step step;
     struct members members;
 
-    registrar_read(own->registrar, node->live);
-    registrar_tick(own->registrar, NULL);
+    registration_read(own->registration, node->live);
+    registration_tick(own->registration, NULL);
     read_state(node, &members, &position);
     wipe_departed(node->world, &members);
     admit_next(node, &members);
     maybe_set_role(node, &members);
     see(node);
-    steward_compare(&own->watch, &members, &view);
-    steward_decide(&view, &step);
-    if (step.verdict == STEWARD_DISMISSES)
-        registrar_dismiss(own->registrar, step.node);
+    voter_rules_compare(&own->watch, &members, &view);
+    voter_rules_decide(&view, &step);
+    if (step.verdict == VOTER_RULES_DISMISSES)
+        registration_dismiss(own->registration, step.node);
     node_wake(node);
-    return step.verdict == STEWARD_CHANGES && !change(node, &step.next, &position) ? RETRY_NS
-                                                                                   : LOOK_NS;
+    return step.verdict == VOTER_RULES_CHANGES && !change(node, &step.next, &position) ? RETRY_NS
+                                                                                       : LOOK_NS;
 }
 
-void steward_on_look(struct world *world, struct event *event)
+void voter_changes_on_look(struct world *world, struct event *event)
 {
     uint64_t next_ns = LOOK_NS;
 
@@ -243,12 +243,12 @@ void steward_on_look(struct world *world, struct event *event)
 
 void membership_start(struct node *node)
 {
-    const struct registrar_ports ports = {
+    const struct registration_ports ports = {
         .context = node, .submit = port_submit, .leads = port_leads};
     struct host_port self = {.port = PEER_PORT_DEFAULT};
     struct peer_list list = {0};
 
-    if (!node->world->swarm.steward)
+    if (!node->world->swarm.uses_voter_rules)
         return;
     snprintf(self.host, sizeof self.host, "n%u", node->id);
     for (uint16_t i = 1; i <= node->world->swarm.voters; i++) {
@@ -257,14 +257,14 @@ void membership_start(struct node *node)
         snprintf(entry->host, sizeof entry->host, "n%u", i);
     }
     node->membership = memory_zalloc(sizeof *node->membership);
-    node->membership->registrar = registrar_new(&node->identity, &list, &self, &ports);
+    node->membership->registration = registration_new(&node->identity, &list, &self, &ports);
 }
 
 void membership_stop(struct node *node)
 {
     if (node->membership == NULL)
         return;
-    registrar_free(node->membership->registrar);
+    registration_free(node->membership->registration);
     free(node->membership);
     node->membership = NULL;
 }

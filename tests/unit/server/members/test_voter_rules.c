@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The voter rules: a table of the next step in each situation, and a check that no step leaves too
 // few voters that are caught up.
-#include "server/members/steward.h"
+#include "server/members/voter_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,10 +17,10 @@ static const uint64_t S = 1000000000, LONG_S = 600;
 //   state    `+` caught up, `~` about to be, `-` not caught up, `x` not for a long time
 //   request  `!` always vote, `o` never vote, `g` leave; none: vote as needed
 //   `=3`     optional: the node has come to replace node 3
-static struct steward_member read_member(const char *word)
+static struct voter_rules_member read_member(const char *word)
 {
     static const char wishes[] = "!og";
-    struct steward_member member = {0};
+    struct voter_rules_member member = {0};
     char *flags;
 
     member.node = (uint16_t)strtoul(word, &flags, 10);
@@ -35,9 +35,9 @@ static struct steward_member read_member(const char *word)
     return member;
 }
 
-static struct steward_view read_view(const char *text)
+static struct voter_rules_view read_view(const char *text)
 {
-    struct steward_view view = {.replace_after_ns = LONG_S * S};
+    struct voter_rules_view view = {.replace_after_ns = LONG_S * S};
     char words[200], *rest;
 
     snprintf(words, sizeof words, "%s", text);
@@ -46,7 +46,7 @@ static struct steward_view read_view(const char *text)
     return view;
 }
 
-static void write_step(const struct steward_step *step, char *text, size_t size)
+static void write_step(const struct voter_rules_step *step, char *text, size_t size)
 {
     static const char *const verdicts[] = {"rests", "waits for", "votes", "dismisses"};
     int length = snprintf(text, size, "%s", verdicts[step->verdict]);
@@ -145,35 +145,35 @@ static void first_step_that_applies_is_taken(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-        struct steward_view view = read_view(table[i].members);
-        struct steward_step step;
-        steward_decide(&view, &step);
+        struct voter_rules_view view = read_view(table[i].members);
+        struct voter_rules_step step;
+        voter_rules_decide(&view, &step);
         write_step(&step, text, sizeof text);
         if (strcmp(text, table[i].step) != 0 || strstr(step.reason, table[i].reason) == NULL)
             fail_msg("%s: %s (%s), not %s", table[i].members, text, step.reason, table[i].step);
-        assert_int_equal(step.verdict == STEWARD_WAITS, step.reason[0] != '\0');
+        assert_int_equal(step.verdict == VOTER_RULES_WAITS, step.reason[0] != '\0');
     }
 }
 
 static void no_voter_is_replaced_if_replace_after_is_zero(void **state)
 {
-    struct steward_view view = read_view("1v+ 2v+ 3vx 4s+");
-    struct steward_step step;
+    struct voter_rules_view view = read_view("1v+ 2v+ 3vx 4s+");
+    struct voter_rules_step step;
 
     (void)state;
     view.replace_after_ns = 0;
-    steward_decide(&view, &step);
-    assert_int_equal(step.verdict, STEWARD_IDLE);
+    voter_rules_decide(&view, &step);
+    assert_int_equal(step.verdict, VOTER_RULES_IDLE);
 }
 
-static struct steward_view make_view(uint32_t random)
+static struct voter_rules_view make_view(uint32_t random)
 {
-    struct steward_view view = {.replace_after_ns = S, .count = 1 + random % PAXOS_NODES_MAX};
+    struct voter_rules_view view = {.replace_after_ns = S, .count = 1 + random % PAXOS_NODES_MAX};
     size_t voters = 0;
 
     for (size_t i = 0; i < view.count; i++) {
         random = random * 1664525 + 1013904223;
-        struct steward_member *member = &view.member[i];
+        struct voter_rules_member *member = &view.member[i];
         member->node = (uint16_t)(i + 1);
         member->votes = (random >> 28 & 1) != 0 && voters < PAXOS_VOTERS_MAX;
         member->caught_up = (random >> 26 & 3) != 0;
@@ -185,18 +185,18 @@ static struct steward_view make_view(uint32_t random)
     return view;
 }
 
-static const struct steward_member *find(const struct steward_view *view, uint16_t node)
+static const struct voter_rules_member *find(const struct voter_rules_view *view, uint16_t node)
 {
     return &view->member[node - 1];
 }
 
-static void check_change(const struct steward_view *view, const struct paxos_members *next)
+static void check_change(const struct voter_rules_view *view, const struct paxos_members *next)
 {
     size_t caught_up = 0;
 
     assert_in_range(next->count, 1, PAXOS_VOTERS_MAX);
     for (size_t i = 0; i < next->count; i++) {
-        const struct steward_member *member = find(view, next->node[i]);
+        const struct voter_rules_member *member = find(view, next->node[i]);
         caught_up += member->caught_up;
         assert_true(member->votes || member->caught_up);
         assert_true(member->votes || member->wish <= MEMBER_ALWAYS_VOTES);
@@ -209,15 +209,15 @@ static void check_change(const struct steward_view *view, const struct paxos_mem
 static void every_sequence_of_steps_is_safe_and_ends(void **state)
 {
     enum { VIEWS = 20000, STEPS_MAX = 2 * PAXOS_NODES_MAX };
-    struct steward_step step;
+    struct voter_rules_step step;
     size_t changes = 0;
 
     (void)state;
     for (uint32_t seed = 0; seed < VIEWS; seed++) {
-        struct steward_view view = make_view(seed * 2654435761u);
+        struct voter_rules_view view = make_view(seed * 2654435761u);
         size_t steps = 0;
-        for (steward_decide(&view, &step); step.verdict == STEWARD_CHANGES;
-             steward_decide(&view, &step)) {
+        for (voter_rules_decide(&view, &step); step.verdict == VOTER_RULES_CHANGES;
+             voter_rules_decide(&view, &step)) {
             check_change(&view, &step.next);
             for (size_t i = 0; i < view.count; i++)
                 view.member[i].votes = paxos_members_contain(&step.next, view.member[i].node);
@@ -233,49 +233,50 @@ static void every_sequence_of_steps_is_safe_and_ends(void **state)
 enum { LOOK_MS = 200 };
 
 // Observes two nodes for `seconds`. Node 1 is caught up, and node 9 is if `caught_up` is set.
-static void look(struct steward_watch *watch, uint64_t *now_ns, uint64_t seconds, bool caught_up)
+static void look(struct voter_rules_watch *watch, uint64_t *now_ns, uint64_t seconds,
+                 bool caught_up)
 {
-    const struct steward_observation sights[] = {{.node = 1, .caught_up = true},
-                                                 {.node = 9, .caught_up = caught_up}};
+    const struct voter_rules_observation sights[] = {{.node = 1, .caught_up = true},
+                                                     {.node = 9, .caught_up = caught_up}};
 
     for (uint64_t ms = 0; ms < seconds * 1000; ms += LOOK_MS) {
         *now_ns += LOOK_MS * 1000000ull;
-        steward_observe(watch, sights, 2, *now_ns);
+        voter_rules_observe(watch, sights, 2, *now_ns);
     }
 }
 
 static void node_counts_as_caught_up_after_five_seconds(void **state)
 {
-    struct steward_watch watch = {0};
+    struct voter_rules_watch watch = {0};
     uint64_t now_ns = 100 * S;
 
     (void)state;
     look(&watch, &now_ns, 5, true);
     // The first observation only starts the clock.
-    assert_false(steward_is_caught_up(steward_seen(&watch, 1)));
+    assert_false(voter_rules_is_caught_up(voter_rules_seen(&watch, 1)));
     look(&watch, &now_ns, 1, false);
-    assert_true(steward_is_caught_up(steward_seen(&watch, 1)));
+    assert_true(voter_rules_is_caught_up(voter_rules_seen(&watch, 1)));
     look(&watch, &now_ns, 4, true);
-    assert_false(steward_is_caught_up(steward_seen(&watch, 9)));
-    assert_int_equal(steward_seen(&watch, 9)->lost_ns, 10 * S - LOOK_MS * 1000000ull);
+    assert_false(voter_rules_is_caught_up(voter_rules_seen(&watch, 9)));
+    assert_int_equal(voter_rules_seen(&watch, 9)->lost_ns, 10 * S - LOOK_MS * 1000000ull);
     look(&watch, &now_ns, 1, true);
-    assert_true(steward_is_caught_up(steward_seen(&watch, 9)));
-    assert_int_equal(steward_seen(&watch, 9)->lost_ns, 0);
-    assert_null(steward_seen(&watch, 2));
-    assert_false(steward_is_caught_up(NULL));
+    assert_true(voter_rules_is_caught_up(voter_rules_seen(&watch, 9)));
+    assert_int_equal(voter_rules_seen(&watch, 9)->lost_ns, 0);
+    assert_null(voter_rules_seen(&watch, 2));
+    assert_false(voter_rules_is_caught_up(NULL));
 }
 
 static void time_without_observations_does_not_count(void **state)
 {
-    struct steward_watch watch = {0};
+    struct voter_rules_watch watch = {0};
     uint64_t now_ns = 100 * S;
 
     (void)state;
     look(&watch, &now_ns, 10, false);
     now_ns += LONG_S * S;
     look(&watch, &now_ns, 1, false);
-    assert_false(steward_is_caught_up(steward_seen(&watch, 1)));
-    assert_in_range(steward_seen(&watch, 9)->lost_ns, 1, S);
+    assert_false(voter_rules_is_caught_up(voter_rules_seen(&watch, 1)));
+    assert_in_range(voter_rules_seen(&watch, 9)->lost_ns, 1, S);
 }
 
 int main(void)

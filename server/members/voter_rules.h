@@ -18,21 +18,21 @@
 
 #include "storage/state/members.h"
 
-enum { STEWARD_REASON_MAX = 200 };
+enum { VOTER_RULES_REASON_MAX = 200 };
 
 // ---- Observing the members ----------------------------------------------------------------------
 
-struct steward_observation {
+struct voter_rules_observation {
     uint16_t node;
     bool caught_up; // caught up at this moment
 };
 
 // The observations so far. A long gap between observations is not counted for any member, because
 // the leader itself may have stalled.
-struct steward_watch {
+struct voter_rules_watch {
     uint64_t seen_ns; // time of the last observation; 0: none yet
     size_t count;
-    struct steward_seen {
+    struct voter_rules_seen {
         uint16_t node;
         uint64_t caught_up_ns; // how long it has been continuously fit to vote
         uint64_t lost_ns;      // how long it has not been caught up; reset once it is
@@ -41,47 +41,49 @@ struct steward_watch {
 
 // Records one observation of all members, including this node. Call it a few times a second. A
 // zeroed `watch` starts afresh.
-void steward_observe(struct steward_watch *watch, const struct steward_observation *sights,
-                     size_t count, uint64_t now_ns);
+void voter_rules_observe(struct voter_rules_watch *watch,
+                         const struct voter_rules_observation *sights, size_t count,
+                         uint64_t now_ns);
 // Returns the observations of `node`, or NULL if there are none.
-const struct steward_seen *steward_seen(const struct steward_watch *watch, uint16_t node);
-bool steward_is_caught_up(const struct steward_seen *seen);
+const struct voter_rules_seen *voter_rules_seen(const struct voter_rules_watch *watch,
+                                                uint16_t node);
+bool voter_rules_is_caught_up(const struct voter_rules_seen *seen);
 
 // ---- Choosing the next step ---------------------------------------------------------------------
 
-struct steward_member {
+struct voter_rules_member {
     uint16_t node;
     uint8_t wish; // its preferred role: enum member_wish
     bool votes;
-    bool caught_up;    // caught up, by steward_is_caught_up
+    bool caught_up;    // caught up, by voter_rules_is_caught_up
     bool coming;       // will be caught up soon, unless it fails
     uint16_t replaces; // rule 5: the member that it replaces; 0: none
     uint64_t lost_ns;
 };
 
-struct steward_view {
+struct voter_rules_view {
     uint64_t replace_after_ns; // rule 4; 0: never
     size_t count;
-    struct steward_member member[PAXOS_NODES_MAX]; // in ascending order of node
+    struct voter_rules_member member[PAXOS_NODES_MAX]; // in ascending order of node
 };
 
 // Fills an empty `view` with the members and their observations.
-void steward_compare(const struct steward_watch *watch, const struct members *members,
-                     struct steward_view *view);
+void voter_rules_compare(const struct voter_rules_watch *watch, const struct members *members,
+                         struct voter_rules_view *view);
 
-enum steward_verdict {
-    STEWARD_IDLE,      // the voters are as wanted
-    STEWARD_WAITS,     // a wanted change is not possible yet; see `reason`
-    STEWARD_CHANGES,   // `next` becomes the set of voters
-    STEWARD_DISMISSES, // `node` no longer votes and must be removed
+enum voter_rules_verdict {
+    VOTER_RULES_IDLE,      // the voters are as wanted
+    VOTER_RULES_WAITS,     // a wanted change is not possible yet; see `reason`
+    VOTER_RULES_CHANGES,   // `next` becomes the set of voters
+    VOTER_RULES_DISMISSES, // `node` no longer votes and must be removed
 };
 
-struct steward_step {
-    enum steward_verdict verdict;
+struct voter_rules_step {
+    enum voter_rules_verdict verdict;
     struct paxos_members next; // without an epoch
     uint16_t node;             // DISMISSES: the node to remove; WAITS: the node waited for
-    char reason[STEWARD_REASON_MAX];
+    char reason[VOTER_RULES_REASON_MAX];
 };
 
 // Sets `step` to the first step that applies.
-void steward_decide(const struct steward_view *view, struct steward_step *step);
+void voter_rules_decide(const struct voter_rules_view *view, struct voter_rules_step *step);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A set of members is a bit mask, indexed by position in the view.
-#include "server/members/steward.h"
+#include "server/members/voter_rules.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +14,8 @@ static const uint64_t NS_PER_S = 1000000000;
 
 // ---- Observing the members ----------------------------------------------------------------------
 
-const struct steward_seen *steward_seen(const struct steward_watch *watch, uint16_t node)
+const struct voter_rules_seen *voter_rules_seen(const struct voter_rules_watch *watch,
+                                                uint16_t node)
 {
     for (size_t i = 0; i < watch->count; i++) {
         if (watch->seen[i].node == node)
@@ -23,45 +24,46 @@ const struct steward_seen *steward_seen(const struct steward_watch *watch, uint1
     return NULL;
 }
 
-bool steward_is_caught_up(const struct steward_seen *seen)
+bool voter_rules_is_caught_up(const struct voter_rules_seen *seen)
 {
     return seen != NULL && seen->caught_up_ns >= CAUGHT_UP_NS;
 }
 
-void steward_observe(struct steward_watch *watch, const struct steward_observation *observations,
-                     size_t count, uint64_t now_ns)
+void voter_rules_observe(struct voter_rules_watch *watch,
+                         const struct voter_rules_observation *observations, size_t count,
+                         uint64_t now_ns)
 {
-    struct steward_watch before = *watch;
+    struct voter_rules_watch before = *watch;
     uint64_t passed_ns = now_ns - before.seen_ns;
 
     ASSERT(count <= PAXOS_NODES_MAX);
     if (before.seen_ns == 0 || passed_ns > OBSERVATION_GAP_MAX_NS)
         before.count = 0;
-    *watch = (struct steward_watch){.seen_ns = now_ns, .count = count};
+    *watch = (struct voter_rules_watch){.seen_ns = now_ns, .count = count};
     for (size_t i = 0; i < count; i++) {
-        const struct steward_seen *known = steward_seen(&before, observations[i].node);
-        struct steward_seen *seen = &watch->seen[i];
+        const struct voter_rules_seen *known = voter_rules_seen(&before, observations[i].node);
+        struct voter_rules_seen *seen = &watch->seen[i];
         seen->node = observations[i].node;
         if (known == NULL)
             continue;
         seen->caught_up_ns = observations[i].caught_up ? known->caught_up_ns + passed_ns : 0;
-        seen->lost_ns = steward_is_caught_up(seen) ? 0 : known->lost_ns + passed_ns;
+        seen->lost_ns = voter_rules_is_caught_up(seen) ? 0 : known->lost_ns + passed_ns;
     }
 }
 
-void steward_compare(const struct steward_watch *watch, const struct members *members,
-                     struct steward_view *view)
+void voter_rules_compare(const struct voter_rules_watch *watch, const struct members *members,
+                         struct voter_rules_view *view)
 {
     for (size_t i = 0; i < members->count; i++) {
         const struct member *row = &members->row[i];
         const struct member *before = members_replaced(members, row);
-        const struct steward_seen *seen = steward_seen(watch, row->node);
-        view->member[view->count++] = (struct steward_member){
+        const struct voter_rules_seen *seen = voter_rules_seen(watch, row->node);
+        view->member[view->count++] = (struct voter_rules_member){
             .node = row->node,
             .wish = row->wish,
             .votes = row->role == MEMBER_VOTER,
-            .caught_up = steward_is_caught_up(seen),
-            .coming = !steward_is_caught_up(seen) && seen != NULL && seen->caught_up_ns > 0,
+            .caught_up = voter_rules_is_caught_up(seen),
+            .coming = !voter_rules_is_caught_up(seen) && seen != NULL && seen->caught_up_ns > 0,
             .replaces = before != NULL ? before->node : 0,
             .lost_ns = seen != NULL ? seen->lost_ns : 0};
     }
@@ -79,12 +81,12 @@ static size_t size_of(uint32_t set)
     return (size_t)__builtin_popcount(set);
 }
 
-static const struct steward_member *first_of(const struct steward_view *view, uint32_t set)
+static const struct voter_rules_member *first_of(const struct voter_rules_view *view, uint32_t set)
 {
     return &view->member[__builtin_ctz(set)];
 }
 
-static uint32_t voters(const struct steward_view *view)
+static uint32_t voters(const struct voter_rules_view *view)
 {
     uint32_t set = 0;
 
@@ -93,7 +95,7 @@ static uint32_t voters(const struct steward_view *view)
     return set;
 }
 
-static uint32_t caught_up(const struct steward_view *view)
+static uint32_t caught_up(const struct voter_rules_view *view)
 {
     uint32_t set = 0;
 
@@ -102,7 +104,7 @@ static uint32_t caught_up(const struct steward_view *view)
     return set;
 }
 
-static uint32_t coming(const struct steward_view *view)
+static uint32_t coming(const struct voter_rules_view *view)
 {
     uint32_t set = 0;
 
@@ -111,7 +113,7 @@ static uint32_t coming(const struct steward_view *view)
     return set;
 }
 
-static uint32_t with_preferred_role(const struct steward_view *view, enum member_wish wish)
+static uint32_t with_preferred_role(const struct voter_rules_view *view, enum member_wish wish)
 {
     uint32_t set = 0;
 
@@ -122,7 +124,7 @@ static uint32_t with_preferred_role(const struct steward_view *view, enum member
 
 // Picks `count` members of the set, or none if it has too few. Prefers those with
 // MEMBER_ALWAYS_VOTES.
-static uint32_t pick(const struct steward_view *view, uint32_t set, size_t count)
+static uint32_t pick(const struct voter_rules_view *view, uint32_t set, size_t count)
 {
     uint32_t preferred = set & with_preferred_role(view, MEMBER_ALWAYS_VOTES);
     uint32_t picked = 0;
@@ -136,7 +138,7 @@ static uint32_t pick(const struct steward_view *view, uint32_t set, size_t count
     return picked;
 }
 
-static uint32_t willing_spares(const struct steward_view *view)
+static uint32_t willing_spares(const struct voter_rules_view *view)
 {
     return (with_preferred_role(view, MEMBER_AS_NEEDED) |
             with_preferred_role(view, MEMBER_ALWAYS_VOTES)) &
@@ -147,15 +149,16 @@ static uint32_t willing_spares(const struct steward_view *view)
 
 // Sets the verdict to WAITS. Returns true only the first time, because only the first reason is
 // reported.
-static bool must_wait(struct steward_step *step)
+static bool must_wait(struct voter_rules_step *step)
 {
-    bool first = step->verdict == STEWARD_IDLE;
+    bool first = step->verdict == VOTER_RULES_IDLE;
 
-    step->verdict = STEWARD_WAITS;
+    step->verdict = VOTER_RULES_WAITS;
     return first;
 }
 
-static void explain_risk(const struct steward_view *view, uint32_t next, struct steward_step *step)
+static void explain_risk(const struct voter_rules_view *view, uint32_t next,
+                         struct voter_rules_step *step)
 {
     if (!must_wait(step))
         return;
@@ -168,14 +171,15 @@ static void explain_risk(const struct steward_view *view, uint32_t next, struct 
 }
 
 // Changes the voters to `next` if rule 6 allows it.
-static bool change_to(const struct steward_view *view, uint32_t next, struct steward_step *step)
+static bool change_to(const struct voter_rules_view *view, uint32_t next,
+                      struct voter_rules_step *step)
 {
     ASSERT(next != 0 && size_of(next) <= PAXOS_VOTERS_MAX);
     if (2 * size_of(next & caught_up(view)) <= size_of(next)) {
         explain_risk(view, next, step);
         return false;
     }
-    *step = (struct steward_step){.verdict = STEWARD_CHANGES};
+    *step = (struct voter_rules_step){.verdict = VOTER_RULES_CHANGES};
     for (size_t i = 0; i < view->count; i++) {
         if ((next & bit(i)) != 0)
             step->next.node[step->next.count++] = view->member[i].node;
@@ -183,13 +187,13 @@ static bool change_to(const struct steward_view *view, uint32_t next, struct ste
     return true;
 }
 
-static bool dismiss_one(const struct steward_member *member, struct steward_step *step)
+static bool dismiss_one(const struct voter_rules_member *member, struct voter_rules_step *step)
 {
-    *step = (struct steward_step){.verdict = STEWARD_DISMISSES, .node = member->node};
+    *step = (struct voter_rules_step){.verdict = VOTER_RULES_DISMISSES, .node = member->node};
     return true;
 }
 
-static bool dismiss(const struct steward_view *view, struct steward_step *step)
+static bool dismiss(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
     uint32_t gone = with_preferred_role(view, MEMBER_LEAVES) & ~voters(view);
 
@@ -198,7 +202,8 @@ static bool dismiss(const struct steward_view *view, struct steward_step *step)
 
 // Removes one of `leaving` from the voters. With an even number of voters no spare replaces it,
 // because one fewer is just as good.
-static bool demote_one(const struct steward_view *view, uint32_t leaving, struct steward_step *step)
+static bool demote_one(const struct voter_rules_view *view, uint32_t leaving,
+                       struct voter_rules_step *step)
 {
     uint32_t present = voters(view);
     uint32_t spare = pick(view, willing_spares(view) & caught_up(view), 1);
@@ -217,8 +222,9 @@ static bool demote_one(const struct steward_view *view, uint32_t leaving, struct
     return false;
 }
 
-static void explain_replacement(const struct steward_member *member,
-                                const struct steward_member *before, struct steward_step *step)
+static void explain_replacement(const struct voter_rules_member *member,
+                                const struct voter_rules_member *before,
+                                struct voter_rules_step *step)
 {
     step->node = member->node;
     snprintf(step->reason, sizeof step->reason,
@@ -227,7 +233,7 @@ static void explain_replacement(const struct steward_member *member,
 }
 
 // Removes voters that are not caught up first, because the quorum needs the others.
-static bool demote_leaving(const struct steward_view *view, struct steward_step *step)
+static bool demote_leaving(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
     uint32_t spares = willing_spares(view);
     uint32_t leaving =
@@ -244,7 +250,7 @@ static bool demote_leaving(const struct steward_view *view, struct steward_step 
            demote_one(view, leaving & caught_up(view), step);
 }
 
-static const struct steward_member *find(const struct steward_view *view, uint16_t node)
+static const struct voter_rules_member *find(const struct voter_rules_view *view, uint16_t node)
 {
     for (size_t i = 0; i < view->count; i++) {
         if (view->member[i].node == node)
@@ -255,8 +261,8 @@ static const struct steward_member *find(const struct steward_view *view, uint16
 
 // Returns whether the lost member is back at its address, which means that its replacement is not
 // there.
-static bool is_unneeded_replacement(const struct steward_member *member,
-                                    const struct steward_member *before)
+static bool is_unneeded_replacement(const struct voter_rules_member *member,
+                                    const struct voter_rules_member *before)
 {
     return before->caught_up && !member->votes && !member->caught_up && !member->coming &&
            member->lost_ns >= CAUGHT_UP_NS;
@@ -264,11 +270,12 @@ static bool is_unneeded_replacement(const struct steward_member *member,
 
 // Rule 5. A replacement that is caught up was reached at the address, so the old member is not
 // there.
-static bool replace_at_same_address(const struct steward_view *view, struct steward_step *step)
+static bool replace_at_same_address(const struct voter_rules_view *view,
+                                    struct voter_rules_step *step)
 {
     for (size_t i = 0; i < view->count; i++) {
-        const struct steward_member *member = &view->member[i];
-        const struct steward_member *before = find(view, member->replaces);
+        const struct voter_rules_member *member = &view->member[i];
+        const struct voter_rules_member *before = find(view, member->replaces);
         if (before != NULL && is_unneeded_replacement(member, before))
             return dismiss_one(member, step);
         if (before == NULL || before->caught_up || before->coming)
@@ -287,13 +294,13 @@ static bool replace_at_same_address(const struct steward_view *view, struct stew
 }
 
 // Rule 4.
-static bool replace(const struct steward_view *view, struct steward_step *step)
+static bool replace(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
     uint32_t spare = pick(view, willing_spares(view) & caught_up(view), 1);
     uint32_t present = voters(view);
 
     for (size_t i = 0; i < view->count && view->replace_after_ns != 0; i++) {
-        const struct steward_member *member = &view->member[i];
+        const struct voter_rules_member *member = &view->member[i];
         if (!member->votes || member->caught_up || member->lost_ns < view->replace_after_ns)
             continue;
         if (spare != 0 && change_to(view, (present & ~bit(i)) | spare, step))
@@ -308,7 +315,7 @@ static bool replace(const struct steward_view *view, struct steward_step *step)
 }
 
 // Returns which of these spares to add (rule 2).
-static uint32_t addition(const struct steward_view *view, uint32_t spares)
+static uint32_t addition(const struct voter_rules_view *view, uint32_t spares)
 {
     size_t present = size_of(voters(view));
     uint32_t added = pick(view, spares, present % 2 == 1 ? 2 : 1);
@@ -320,7 +327,7 @@ static uint32_t addition(const struct steward_view *view, uint32_t spares)
 
 // At the maximum number of voters, a spare with MEMBER_ALWAYS_VOTES replaces a voter with
 // MEMBER_AS_NEEDED.
-static bool prefer(const struct steward_view *view, struct steward_step *step)
+static bool prefer(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
     uint32_t present = voters(view);
     uint32_t preferred = pick(
@@ -332,7 +339,7 @@ static bool prefer(const struct steward_view *view, struct steward_step *step)
            change_to(view, (present & ~yielding) | preferred, step);
 }
 
-static bool grow(const struct steward_view *view, struct steward_step *step)
+static bool grow(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
     uint32_t spares = willing_spares(view);
     uint32_t added = addition(view, spares & caught_up(view));
@@ -346,9 +353,9 @@ static bool grow(const struct steward_view *view, struct steward_step *step)
     return false;
 }
 
-void steward_decide(const struct steward_view *view, struct steward_step *step)
+void voter_rules_decide(const struct voter_rules_view *view, struct voter_rules_step *step)
 {
-    *step = (struct steward_step){.verdict = STEWARD_IDLE};
+    *step = (struct voter_rules_step){.verdict = VOTER_RULES_IDLE};
     if (voters(view) == 0) // the initial members are not registered yet
         return;
     if (!dismiss(view, step) && !replace_at_same_address(view, step) &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Carries out, on the leader, the voter changes that server/members/steward.h decides.
+// Carries out, on the leader, the voter changes that server/members/voter_rules.h decides.
 //
 // The next voters must be computed from exactly the state that precedes their log entry. If that
 // state was not the end of the log, they are computed again while proposals are held back; see
@@ -10,9 +10,9 @@
 #include "paxos/paxos.h"
 #include "storage/state/live.h"
 
-struct succession;
+struct voter_change;
 
-struct succession_ports {
+struct voter_change_ports {
     void *context;
     struct live *live;
     // Returns whether this node leads and serves. If so, the voters of the epoch have decided its
@@ -24,12 +24,13 @@ struct succession_ports {
     void (*dismiss)(void *context, uint16_t node);
 };
 
-struct succession *succession_new(const struct succession_ports *ports, uint64_t replace_after_ms);
+struct voter_change *voter_change_new(const struct voter_change_ports *ports,
+                                      uint64_t replace_after_ms);
 // Requires that the thread has stopped. NULL is allowed.
-void succession_free(struct succession *succession);
+void voter_change_free(struct voter_change *voter_change);
 // Observes the members once and takes the resulting step. The thread calls this five times a
 // second.
-void succession_tick(struct succession *succession, uint64_t now_ns);
-void succession_start(struct succession *succession);
+void voter_change_tick(struct voter_change *voter_change, uint64_t now_ns);
+void voter_change_start(struct voter_change *voter_change);
 // Stops the thread, after which no voters change. Accepts NULL, and an instance without a thread.
-void succession_stop(struct succession *succession);
+void voter_change_stop(struct voter_change *voter_change);

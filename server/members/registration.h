@@ -10,7 +10,7 @@
 #include "storage/state/members.h"
 
 struct live;
-struct registrar;
+struct registration;
 
 // A node that asks to join, or a member whose address has changed.
 struct joiner {
@@ -19,7 +19,7 @@ struct joiner {
     const char *address;
 };
 
-struct registrar_ports {
+struct registration_ports {
     void *context;
     void (*submit)(void *context, struct submission *submission);
     bool (*leads)(void *context);
@@ -27,21 +27,22 @@ struct registrar_ports {
 
 // Takes the initial members from `identity` and their addresses from `list`. `self` is this node's
 // address, with port 0 if it has none. These three are read only during the call.
-struct registrar *registrar_new(const struct identity *identity, const struct peer_list *list,
-                                const struct host_port *self, const struct registrar_ports *ports);
+struct registration *registration_new(const struct identity *identity, const struct peer_list *list,
+                                      const struct host_port *self,
+                                      const struct registration_ports *ports);
 // Requires that all submitted commands have completed. NULL is allowed.
-void registrar_free(struct registrar *registrar);
+void registration_free(struct registration *registration);
 // Rereads the member rows. Thread: apply, or any before that thread starts.
-void registrar_read(struct registrar *registrar, struct live *live);
+void registration_read(struct registration *registration, struct live *live);
 // Copies the rows that were read last. Until the initial members are registered, it returns them
 // instead. Thread: any.
-void registrar_members(struct registrar *registrar, struct members *members);
+void registration_members(struct registration *registration, struct members *members);
 // On the leader, registers the initial members if that is not done yet, or the new address of a
 // member that has moved. Does nothing on other nodes. `moved`: another member whose address differs
 // from its row, or NULL. Call it a few times a second, from one thread.
-void registrar_tick(struct registrar *registrar, const struct joiner *moved);
+void registration_tick(struct registration *registration, const struct joiner *moved);
 // Proposes the node as a member and returns without waiting. The result appears in the member rows.
 // Idempotent: repeat it while the node asks to join. Thread: any.
-void registrar_join(struct registrar *registrar, const struct joiner *joiner);
+void registration_join(struct registration *registration, const struct joiner *joiner);
 // Proposes, in the same way, that the spare `node` is removed permanently.
-void registrar_dismiss(struct registrar *registrar, uint16_t node);
+void registration_dismiss(struct registration *registration, uint16_t node);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Observations of the members are valid for one ballot only. A new leader starts again, and so does
 // this node after each step.
-#include "server/members/succession.h"
+#include "server/members/voter_change.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "server/fatal.h"
-#include "server/members/steward.h"
+#include "server/members/voter_rules.h"
 #include "storage/state/members.h"
 
 enum {
@@ -30,10 +30,10 @@ enum {
 
 static const uint64_t NS_PER_MS = 1000000;
 
-struct succession {
-    struct succession_ports ports;
+struct voter_change {
+    struct voter_change_ports ports;
     uint64_t replace_after_ns;
-    struct steward_watch watch;
+    struct voter_rules_watch watch;
     struct ballot ballot;        // the ballot of the observations
     struct paxos_members wanted; // the voters that the last tick wanted; empty: no change
     uint64_t wanted_ns;          // when they were first wanted
@@ -48,16 +48,16 @@ struct succession {
     bool stopping;
 };
 
-static bool pause_or_stop(struct succession *succession, uint64_t pause_ms)
+static bool pause_or_stop(struct voter_change *voter_change, uint64_t pause_ms)
 {
     struct timespec until = condition_after(pause_ms * NS_PER_MS);
     int waited = 0;
 
-    pthread_mutex_lock(&succession->lock);
-    while (!succession->stopping && waited == 0)
-        waited = pthread_cond_timedwait(&succession->wake, &succession->lock, &until);
-    bool stopping = succession->stopping;
-    pthread_mutex_unlock(&succession->lock);
+    pthread_mutex_lock(&voter_change->lock);
+    while (!voter_change->stopping && waited == 0)
+        waited = pthread_cond_timedwait(&voter_change->wake, &voter_change->lock, &until);
+    bool stopping = voter_change->stopping;
+    pthread_mutex_unlock(&voter_change->lock);
     return stopping;
 }
 
@@ -68,45 +68,45 @@ static bool is_fit(const struct member_status *member)
     return member->reason[0] == '\0' && !member->disk_full && member->lag_slots < LAG_SLOTS;
 }
 
-static void observe(struct succession *succession, const struct node_status *status,
+static void observe(struct voter_change *voter_change, const struct node_status *status,
                     uint64_t now_ns)
 {
-    struct steward_observation observations[PAXOS_NODES_MAX];
+    struct voter_rules_observation observations[PAXOS_NODES_MAX];
 
-    if (ballot_compare(status->ballot, succession->ballot) != 0)
-        succession->watch = (struct steward_watch){0};
-    succession->ballot = status->ballot;
+    if (ballot_compare(status->ballot, voter_change->ballot) != 0)
+        voter_change->watch = (struct voter_rules_watch){0};
+    voter_change->ballot = status->ballot;
     for (size_t i = 0; i < status->member_count; i++)
-        observations[i] = (struct steward_observation){.node = status->members[i].id,
-                                                       .caught_up = is_fit(&status->members[i])};
-    steward_observe(&succession->watch, observations, status->member_count, now_ns);
+        observations[i] = (struct voter_rules_observation){
+            .node = status->members[i].id, .caught_up = is_fit(&status->members[i])};
+    voter_rules_observe(&voter_change->watch, observations, status->member_count, now_ns);
 }
 
-static void read_state(struct succession *succession, struct members *members,
+static void read_state(struct voter_change *voter_change, struct members *members,
                        struct state_position *position)
 {
     struct live_view live;
-    enum error error = live_acquire(succession->ports.live, &live);
+    enum error error = live_acquire(voter_change->ports.live, &live);
 
     if (error == ERROR_OK) {
         *position = *view_position(live.view);
         error = view_members(live.view, members);
-        live_release(succession->ports.live, &live);
+        live_release(voter_change->ports.live, &live);
     }
     if (error != ERROR_OK)
         fatal_exit("the members could not be read from the database", error);
 }
 
 // Computes the next step from the current state, and sets `position` to that state's position.
-static void decide(struct succession *succession, struct steward_step *step,
+static void decide(struct voter_change *voter_change, struct voter_rules_step *step,
                    struct state_position *position)
 {
-    struct steward_view view = {.replace_after_ns = succession->replace_after_ns};
+    struct voter_rules_view view = {.replace_after_ns = voter_change->replace_after_ns};
     struct members members;
 
-    read_state(succession, &members, position);
-    steward_compare(&succession->watch, &members, &view);
-    steward_decide(&view, step);
+    read_state(voter_change, &members, position);
+    voter_rules_compare(&voter_change->watch, &members, &view);
+    voter_rules_decide(&view, step);
 }
 
 // ---- Steps --------------------------------------------------------------------------------------
@@ -129,151 +129,152 @@ static void log_change(const struct paxos_members *before, const struct paxos_me
               before->epoch + 1);
 }
 
-static bool try_change(struct succession *succession, const struct steward_step *step,
+static bool try_change(struct voter_change *voter_change, const struct voter_rules_step *step,
                        const struct state_position *position)
 {
     const struct paxos_change change = {.members = step->next, .slot = position->applied};
 
-    if (!succession->ports.change(succession->ports.context, &change))
+    if (!voter_change->ports.change(voter_change->ports.context, &change))
         return false;
     log_change(&position->members, &step->next);
-    succession->watch = (struct steward_watch){0};
-    succession->timeout_ms = TIMEOUT_MIN_MS;
+    voter_change->watch = (struct voter_rules_watch){0};
+    voter_change->timeout_ms = TIMEOUT_MIN_MS;
     return true;
 }
 
 // A member that has just died still counts as caught up. So a majority of the next voters must have
 // been heard from since the step was first wanted: a request to remove one voter may arrive just
 // after another has died.
-static bool is_confirmed(struct succession *succession, const struct steward_step *step,
+static bool is_confirmed(struct voter_change *voter_change, const struct voter_rules_step *step,
                          const struct node_status *status, uint64_t now_ns)
 {
     const struct paxos_members *next = &step->next;
-    struct paxos_members *wanted = &succession->wanted;
+    struct paxos_members *wanted = &voter_change->wanted;
     size_t heard = 0;
 
     if (next->count != wanted->count || memcmp(next->node, wanted->node, sizeof next->node) != 0) {
         *wanted = *next;
-        succession->wanted_ns = now_ns;
+        voter_change->wanted_ns = now_ns;
     }
     for (size_t i = 0; i < status->member_count; i++)
         heard += paxos_members_contain(next, status->members[i].id) &&
-                 status->members[i].heard_ns > succession->wanted_ns;
+                 status->members[i].heard_ns > voter_change->wanted_ns;
     return 2 * heard > next->count;
 }
 
 // Retries the change until it is accepted or times out. Each refused attempt holds back writes
 // briefly. If the timeout is too short for the entries in flight, writes run for a long time before
 // the next attempt, which has twice the timeout.
-static void apply_change(struct succession *succession, struct steward_step *step,
+static void apply_change(struct voter_change *voter_change, struct voter_rules_step *step,
                          struct state_position *position, uint64_t now_ns)
 {
-    uint64_t timeout_ns = succession->timeout_ms * NS_PER_MS;
+    uint64_t timeout_ns = voter_change->timeout_ms * NS_PER_MS;
     uint64_t until_ns = clock_monotonic_ns() + timeout_ns;
 
-    while (step->verdict == STEWARD_CHANGES && !try_change(succession, step, position)) {
-        if (pause_or_stop(succession, RETRY_MS))
+    while (step->verdict == VOTER_RULES_CHANGES && !try_change(voter_change, step, position)) {
+        if (pause_or_stop(voter_change, RETRY_MS))
             return;
         if (clock_monotonic_ns() >= until_ns) {
-            succession->rest_until_ns = now_ns + REST_TIMES * timeout_ns;
-            if (succession->timeout_ms < TIMEOUT_MAX_MS)
-                succession->timeout_ms *= 2;
+            voter_change->rest_until_ns = now_ns + REST_TIMES * timeout_ns;
+            if (voter_change->timeout_ms < TIMEOUT_MAX_MS)
+                voter_change->timeout_ms *= 2;
             return;
         }
-        decide(succession, step, position);
+        decide(voter_change, step, position);
     }
 }
 
 // Logs once for each node that a change of voters waits for, and only after LOG_DELAY_MS: a new leader
 // needs a few seconds to see which nodes are caught up. There is no test, because only the log
 // shows it.
-static void note_waiting(struct succession *succession, const struct steward_step *step,
+static void note_waiting(struct voter_change *voter_change, const struct voter_rules_step *step,
                          uint64_t now_ns)
 {
-    uint16_t node = step->verdict == STEWARD_WAITS ? step->node : 0;
+    uint16_t node = step->verdict == VOTER_RULES_WAITS ? step->node : 0;
 
-    if (node != succession->waits_for)
-        succession->log_at_ns = now_ns + LOG_DELAY_MS * NS_PER_MS;
-    succession->waits_for = node;
-    if (node == 0 || now_ns < succession->log_at_ns)
+    if (node != voter_change->waits_for)
+        voter_change->log_at_ns = now_ns + LOG_DELAY_MS * NS_PER_MS;
+    voter_change->waits_for = node;
+    if (node == 0 || now_ns < voter_change->log_at_ns)
         return;
     log_write(LOG_INFO, "voters cannot change yet", "reason=%s", step->reason);
-    succession->log_at_ns = UINT64_MAX;
+    voter_change->log_at_ns = UINT64_MAX;
 }
 
-void succession_tick(struct succession *succession, uint64_t now_ns)
+void voter_change_tick(struct voter_change *voter_change, uint64_t now_ns)
 {
     struct state_position position;
     struct node_status status;
-    struct steward_step step;
+    struct voter_rules_step step;
 
-    if (!succession->ports.leads(succession->ports.context)) {
-        succession->watch = (struct steward_watch){0};
-        succession->waits_for = 0;
+    if (!voter_change->ports.leads(voter_change->ports.context)) {
+        voter_change->watch = (struct voter_rules_watch){0};
+        voter_change->waits_for = 0;
         return;
     }
-    succession->ports.status(succession->ports.context, &status);
-    observe(succession, &status, now_ns);
-    if (now_ns < succession->rest_until_ns)
+    voter_change->ports.status(voter_change->ports.context, &status);
+    observe(voter_change, &status, now_ns);
+    if (now_ns < voter_change->rest_until_ns)
         return;
-    decide(succession, &step, &position);
-    note_waiting(succession, &step, now_ns);
-    if (step.verdict == STEWARD_DISMISSES)
-        succession->ports.dismiss(succession->ports.context, step.node);
-    if (is_confirmed(succession, &step, &status, now_ns))
-        apply_change(succession, &step, &position, now_ns);
+    decide(voter_change, &step, &position);
+    note_waiting(voter_change, &step, now_ns);
+    if (step.verdict == VOTER_RULES_DISMISSES)
+        voter_change->ports.dismiss(voter_change->ports.context, step.node);
+    if (is_confirmed(voter_change, &step, &status, now_ns))
+        apply_change(voter_change, &step, &position, now_ns);
 }
 
 // ---- Start and stop -----------------------------------------------------------------------------
 
-struct succession *succession_new(const struct succession_ports *ports, uint64_t replace_after_ms)
+struct voter_change *voter_change_new(const struct voter_change_ports *ports,
+                                      uint64_t replace_after_ms)
 {
-    struct succession *succession = memory_zalloc(sizeof *succession);
+    struct voter_change *voter_change = memory_zalloc(sizeof *voter_change);
 
-    succession->ports = *ports;
-    succession->replace_after_ns = replace_after_ms * NS_PER_MS;
-    succession->timeout_ms = TIMEOUT_MIN_MS;
-    pthread_mutex_init(&succession->lock, NULL);
-    condition_init(&succession->wake);
-    return succession;
+    voter_change->ports = *ports;
+    voter_change->replace_after_ns = replace_after_ms * NS_PER_MS;
+    voter_change->timeout_ms = TIMEOUT_MIN_MS;
+    pthread_mutex_init(&voter_change->lock, NULL);
+    condition_init(&voter_change->wake);
+    return voter_change;
 }
 
 static void *run(void *argument)
 {
-    struct succession *succession = argument;
+    struct voter_change *voter_change = argument;
 
     pthread_setname_np(pthread_self(), "steward");
-    while (!pause_or_stop(succession, PAUSE_MS))
-        succession_tick(succession, clock_monotonic_ns());
+    while (!pause_or_stop(voter_change, PAUSE_MS))
+        voter_change_tick(voter_change, clock_monotonic_ns());
     return NULL;
 }
 
-void succession_start(struct succession *succession)
+void voter_change_start(struct voter_change *voter_change)
 {
-    int failed = pthread_create(&succession->thread, NULL, run, succession);
+    int failed = pthread_create(&voter_change->thread, NULL, run, voter_change);
 
     ASSERT(failed == 0);
-    succession->started = true;
+    voter_change->started = true;
 }
 
-void succession_stop(struct succession *succession)
+void voter_change_stop(struct voter_change *voter_change)
 {
-    if (succession == NULL || !succession->started)
+    if (voter_change == NULL || !voter_change->started)
         return;
-    pthread_mutex_lock(&succession->lock);
-    succession->stopping = true;
-    pthread_cond_signal(&succession->wake);
-    pthread_mutex_unlock(&succession->lock);
-    pthread_join(succession->thread, NULL);
-    succession->started = false;
+    pthread_mutex_lock(&voter_change->lock);
+    voter_change->stopping = true;
+    pthread_cond_signal(&voter_change->wake);
+    pthread_mutex_unlock(&voter_change->lock);
+    pthread_join(voter_change->thread, NULL);
+    voter_change->started = false;
 }
 
-void succession_free(struct succession *succession)
+void voter_change_free(struct voter_change *voter_change)
 {
-    if (succession == NULL)
+    if (voter_change == NULL)
         return;
-    ASSERT(!succession->started);
-    pthread_cond_destroy(&succession->wake);
-    pthread_mutex_destroy(&succession->lock);
-    free(succession);
+    ASSERT(!voter_change->started);
+    pthread_cond_destroy(&voter_change->wake);
+    pthread_mutex_destroy(&voter_change->lock);
+    free(voter_change);
 }

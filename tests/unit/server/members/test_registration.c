@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Member registration: how initial members and joining nodes become rows of the state.
-#include "server/members/registrar.h"
+#include "server/members/registration.h"
 
 #include <string.h>
 
@@ -12,8 +12,8 @@ static const uint64_t PATIENCE_NS = 60000000000;
 
 struct fixture {
     struct fake_backend backend;
-    struct registrar *registrar;
-    struct registrar_ports ports;
+    struct registration *registration;
+    struct registration_ports ports;
     bool leads;
     size_t submitted;
 };
@@ -36,8 +36,8 @@ static struct fixture *open_fixture(void)
     static struct fixture fixture;
     const struct identity identity = {
         .node = 2,
-        .founder_count = 2,
-        .founders = {1, 2},
+        .initial_member_count = 2,
+        .initial_members = {1, 2},
         .member_count = 2,
         .members = {{.node = 1, .incarnation = "a"}, {.node = 2, .incarnation = "b"}}};
     const struct peer_list list = {
@@ -48,8 +48,8 @@ static struct fixture *open_fixture(void)
     fixture = (struct fixture){.leads = true,
                                .ports = {.context = &fixture, .submit = submit, .leads = leads}};
     backend_start(&fixture.backend);
-    fixture.registrar = registrar_new(&identity, &list, &self, &fixture.ports);
-    registrar_read(fixture.registrar, fixture.backend.live);
+    fixture.registration = registration_new(&identity, &list, &self, &fixture.ports);
+    registration_read(fixture.registration, fixture.backend.live);
     return &fixture;
 }
 
@@ -57,7 +57,7 @@ static struct fixture *open_fixture(void)
 static void close_fixture(struct fixture *fixture)
 {
     backend_stop(&fixture->backend);
-    registrar_free(fixture->registrar);
+    registration_free(fixture->registration);
 }
 
 // Polls the state until it has `count` member rows, and returns them.
@@ -73,7 +73,7 @@ static struct members await_rows(struct fixture *fixture, size_t count)
         assert_int_equal(view_members(view.view, &members), ERROR_OK);
         live_release(fixture->backend.live, &view);
     }
-    registrar_read(fixture->registrar, fixture->backend.live);
+    registration_read(fixture->registration, fixture->backend.live);
     return members;
 }
 
@@ -84,16 +84,16 @@ static void the_leader_registers_the_initial_members_once(void **state)
 
     (void)state;
     fixture->leads = false;
-    registrar_tick(fixture->registrar, NULL);
+    registration_tick(fixture->registration, NULL);
     assert_int_equal(fixture->submitted, 0);
-    registrar_members(fixture->registrar, &told); // though there are no rows yet
+    registration_members(fixture->registration, &told); // though there are no rows yet
     assert_int_equal(told.count, 2);
     fixture->leads = true;
-    registrar_tick(fixture->registrar, NULL);
+    registration_tick(fixture->registration, NULL);
     struct members rows = await_rows(fixture, 2);
     assert_string_equal(rows.row[1].address, "b:1");
     assert_memory_equal(rows.row[1].incarnation, "b", 2);
-    registrar_tick(fixture->registrar, NULL);
+    registration_tick(fixture->registration, NULL);
     assert_int_equal(fixture->submitted, 1);
     close_fixture(fixture);
 }
@@ -105,31 +105,32 @@ static void a_joining_node_becomes_a_spare(void **state)
     struct members told;
 
     (void)state;
-    registrar_tick(fixture->registrar, NULL);
+    registration_tick(fixture->registration, NULL);
     await_rows(fixture, 2);
-    registrar_join(fixture->registrar, &joiner);
-    registrar_join(fixture->registrar, &joiner);
+    registration_join(fixture->registration, &joiner);
+    registration_join(fixture->registration, &joiner);
     await_rows(fixture, 3);
-    registrar_members(fixture->registrar, &told);
+    registration_members(fixture->registration, &told);
     assert_int_equal(members_of(&told, joiner.incarnation)->node, 3);
     assert_int_equal(members_find(&told, 3)->role, MEMBER_SPARE);
     close_fixture(fixture);
 }
 
-static struct registrar *start_alone(struct fixture *fixture, const struct host_port *place)
+static struct registration *start_alone(struct fixture *fixture, const struct host_port *place)
 {
     const struct identity identity = {.node = 1,
                                       .incarnation = "a",
-                                      .founder_count = 1,
-                                      .founders = {1},
+                                      .initial_member_count = 1,
+                                      .initial_members = {1},
                                       .member_count = 1,
                                       .members = {{.node = 1, .incarnation = "a"}}};
     const struct peer_list nobody = {0};
-    struct registrar *registrar = registrar_new(&identity, &nobody, place, &fixture->ports);
+    struct registration *registration =
+        registration_new(&identity, &nobody, place, &fixture->ports);
 
-    registrar_read(registrar, fixture->backend.live);
-    registrar_tick(registrar, NULL);
-    return registrar;
+    registration_read(registration, fixture->backend.live);
+    registration_tick(registration, NULL);
+    return registration;
 }
 
 static void the_only_voter_gets_an_address_later(void **state)
@@ -139,17 +140,17 @@ static void the_only_voter_gets_an_address_later(void **state)
     struct fixture *fixture = open_fixture();
 
     (void)state;
-    struct registrar *first = start_alone(fixture, &nowhere);
+    struct registration *first = start_alone(fixture, &nowhere);
     assert_string_equal(await_rows(fixture, 1).row[0].address, "");
-    struct registrar *second = start_alone(fixture, &place);
+    struct registration *second = start_alone(fixture, &place);
     while (strcmp(await_rows(fixture, 1).row[0].address, "a:1") != 0)
         assert_true(clock_monotonic_ns() < until_ns);
-    struct registrar *third = start_alone(fixture, &place);
+    struct registration *third = start_alone(fixture, &place);
     assert_int_equal(fixture->submitted, 2); // the third start submits nothing
     close_fixture(fixture);
-    registrar_free(first);
-    registrar_free(second);
-    registrar_free(third);
+    registration_free(first);
+    registration_free(second);
+    registration_free(third);
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A node that restarts with a shorter log than its last run had executed.
-#include "server/members/recollection.h"
+#include "server/members/last_run.h"
 
 #include <string.h>
 
@@ -9,17 +9,17 @@
 enum { NODE = 3, BOOT = 5, RUN = 50, EXECUTED = 100 };
 
 // Node 3 was admitted at its fifth start, and has executed slot 100 since.
-static struct recollection met_before(void)
+static struct last_run met_before(void)
 {
-    struct recollection recollection = {0};
+    struct last_run last_run = {0};
     struct node_met met = {.node = NODE, .incarnation = {NODE}, .boot = BOOT};
 
     met.runs.of[BOOT % PAXOS_RUNS_KEPT] = RUN;
-    recollection_note_accepted(&recollection, &met);
-    recollection_note_executed(&recollection, NODE, EXECUTED);
-    recollection_note_executed(&recollection, NODE, EXECUTED - 1);
-    recollection_note_executed(&recollection, NODE + PAXOS_NODES_MAX, EXECUTED + 1);
-    return recollection;
+    last_run_note_accepted(&last_run, &met);
+    last_run_note_executed(&last_run, NODE, EXECUTED);
+    last_run_note_executed(&last_run, NODE, EXECUTED - 1);
+    last_run_note_executed(&last_run, NODE + PAXOS_NODES_MAX, EXECUTED + 1);
+    return last_run;
 }
 
 static struct hello next_start(void)
@@ -30,9 +30,9 @@ static struct hello next_start(void)
 
 static bool is_refused(const struct hello *hello)
 {
-    struct recollection recollection = met_before();
+    struct last_run last_run = met_before();
     struct failure why = {0};
-    bool refused = recollection_refuses(&recollection, hello, &why);
+    bool refused = last_run_refuses(&last_run, hello, &why);
 
     assert_int_equal(refused, strstr(why.text, "older copy of its data directory") != NULL);
     return refused;

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "server/members/genesis.h"
+#include "server/members/bootstrap_rules.h"
 #include "storage/state/members.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -25,53 +25,53 @@ static struct identity blank(uint16_t node)
     return identity;
 }
 
-static void take(struct identity *identity, const struct genesis *genesis)
+static void take(struct identity *identity, const struct bootstrap_record *record)
 {
-    memcpy(identity->cluster, genesis->cluster, sizeof identity->cluster);
-    identity->founder_count = genesis->founder_count;
-    memcpy(identity->founders, genesis->founders, sizeof genesis->founders);
-    identity->member_count = genesis->count;
-    memcpy(identity->members, genesis->members, sizeof genesis->members);
+    memcpy(identity->cluster, record->cluster, sizeof identity->cluster);
+    identity->initial_member_count = record->initial_member_count;
+    memcpy(identity->initial_members, record->initial_members, sizeof record->initial_members);
+    identity->member_count = record->count;
+    memcpy(identity->members, record->members, sizeof record->members);
 }
 
-static struct genesis made_by_1(const struct peer_list *list)
+static struct bootstrap_record made_by_1(const struct peer_list *list)
 {
     struct identity one = blank(1);
     struct hello hellos[2];
-    struct genesis genesis;
+    struct bootstrap_record record;
 
     for (uint16_t node = 2; node <= 3; node++) {
         struct identity other = blank(node);
-        hellos[3 - node] = genesis_hello(&other, list);
+        hellos[3 - node] = bootstrap_hello(&other, list);
     }
-    struct hello own = genesis_hello(&one, list);
-    genesis_make(&own, hellos, 2, &genesis);
-    return genesis;
+    struct hello own = bootstrap_hello(&one, list);
+    bootstrap_record_make(&own, hellos, 2, &record);
+    return record;
 }
 
-static struct identity founded(uint16_t node, const struct peer_list *list)
+static struct identity bootstrapped(uint16_t node, const struct peer_list *list)
 {
     struct identity identity = blank(node);
-    struct genesis genesis = made_by_1(list);
+    struct bootstrap_record record = made_by_1(list);
 
-    take(&identity, &genesis);
+    take(&identity, &record);
     memcpy(identity.cluster, "the same cluster", sizeof identity.cluster);
     return identity;
 }
 
-static void genesis_lists_all_members_in_order_and_is_accepted(void **state)
+static void bootstrap_lists_all_members_in_order_and_is_accepted(void **state)
 {
     struct peer_list list = list_of("a,b,c");
-    struct genesis genesis = made_by_1(&list), taken;
+    struct bootstrap_record record = made_by_1(&list), taken;
     struct identity two = blank(2);
     struct buffer frame = {0};
     struct failure failure = {0};
 
     (void)state;
-    genesis_encode(&genesis, &frame);
-    assert_int_equal(genesis_decode(frame.data, frame.length, &two, &list, &taken, &failure),
-                     ERROR_OK);
-    assert_memory_equal(taken.cluster, genesis.cluster, sizeof genesis.cluster);
+    bootstrap_record_encode(&record, &frame);
+    assert_int_equal(
+        bootstrap_record_decode(frame.data, frame.length, &two, &list, &taken, &failure), ERROR_OK);
+    assert_memory_equal(taken.cluster, record.cluster, sizeof record.cluster);
     assert_int_equal(taken.count, 3);
     for (uint16_t i = 0; i < 3; i++) {
         assert_int_equal(taken.members[i].node, i + 1);
@@ -80,12 +80,12 @@ static void genesis_lists_all_members_in_order_and_is_accepted(void **state)
     buffer_deinit(&frame);
 }
 
-static void genesis_has_the_departures_only_for_a_member_of_format_19(void **state)
+static void bootstrap_has_the_departures_only_for_a_member_of_format_19(void **state)
 {
     struct peer_list list = list_of("a,b,c");
-    struct identity one = founded(1, &list), eight = blank(8);
+    struct identity one = bootstrapped(1, &list), eight = blank(8);
     struct members rows = {.departures = 5, .row = {{.node = 8}}};
-    struct genesis genesis, taken;
+    struct bootstrap_record record, taken;
     struct buffer frame = {0};
     struct failure failure = {0};
 
@@ -93,58 +93,64 @@ static void genesis_has_the_departures_only_for_a_member_of_format_19(void **sta
     one.members[one.member_count++].node = 8;
     memcpy(one.members[3].incarnation, eight.incarnation, sizeof eight.incarnation);
     memcpy(rows.row[0].incarnation, eight.incarnation, sizeof eight.incarnation);
-    genesis_of(&one, &genesis);
-    assert_true(genesis_set_departures(&genesis, &one, &rows, 2)); // an initial member needs no row
-    assert_false(genesis_set_departures(&genesis, &one, &rows, 8));
+    bootstrap_record_of(&one, &record);
+    assert_true(
+        bootstrap_set_departures(&record, &one, &rows, 2)); // an initial member needs no row
+    assert_false(bootstrap_set_departures(&record, &one, &rows, 8));
     rows.count = 1;
     for (uint64_t epoch = 0; epoch < 2; epoch++) {
         rows.row[0].epoch = epoch;
-        assert_true(genesis_set_departures(&genesis, &one, &rows, 8));
-        genesis_encode(&genesis, &frame);
-        assert_int_equal(genesis_decode(frame.data, frame.length, &eight, &list, &taken, &failure),
-                         ERROR_OK);
+        assert_true(bootstrap_set_departures(&record, &one, &rows, 8));
+        bootstrap_record_encode(&record, &frame);
+        assert_int_equal(
+            bootstrap_record_decode(frame.data, frame.length, &eight, &list, &taken, &failure),
+            ERROR_OK);
         assert_int_equal(taken.departures, epoch * 5);
     }
     buffer_deinit(&frame);
 }
 
-static void genesis_for_another_list_or_directory_is_refused(void **state)
+static void bootstrap_for_another_list_or_directory_is_refused(void **state)
 {
     struct peer_list list = list_of("a,b,c"), longer = list_of("a,b,c,d");
-    struct genesis genesis = made_by_1(&list), taken;
+    struct bootstrap_record record = made_by_1(&list), taken;
     struct identity two = blank(2);
     struct buffer frame = {0};
     struct failure failure = {0};
 
     (void)state;
-    genesis_encode(&genesis, &frame);
-    assert_int_equal(genesis_decode(frame.data, frame.length, &two, &longer, &taken, &failure),
-                     ERROR_FOREIGN);
+    bootstrap_record_encode(&record, &frame);
+    assert_int_equal(
+        bootstrap_record_decode(frame.data, frame.length, &two, &longer, &taken, &failure),
+        ERROR_FOREIGN);
     two.incarnation[4] ^= 1;
-    assert_int_equal(genesis_decode(frame.data, frame.length, &two, &list, &taken, &failure),
-                     ERROR_FOREIGN);
+    assert_int_equal(
+        bootstrap_record_decode(frame.data, frame.length, &two, &list, &taken, &failure),
+        ERROR_FOREIGN);
     assert_non_null(strstr(failure.text, "another data directory"));
     buffer_deinit(&frame);
 }
 
 // Encodes the genesis of `one`, and asserts that `other` accepts it.
 static void hand_over(const struct identity *one, const struct identity *other,
-                      const struct peer_list *list, struct buffer *frame, struct genesis *taken)
+                      const struct peer_list *list, struct buffer *frame,
+                      struct bootstrap_record *taken)
 {
     struct failure failure = {0};
-    struct genesis genesis;
+    struct bootstrap_record record;
 
-    genesis_of(one, &genesis);
-    genesis_encode(&genesis, frame);
-    assert_int_equal(genesis_decode(frame->data, frame->length, other, list, taken, &failure),
-                     ERROR_OK);
+    bootstrap_record_of(one, &record);
+    bootstrap_record_encode(&record, frame);
+    assert_int_equal(
+        bootstrap_record_decode(frame->data, frame->length, other, list, taken, &failure),
+        ERROR_OK);
 }
 
 static void a_spare_gets_its_number_and_the_addresses(void **state)
 {
     struct peer_list list = list_of("a,b,c");
-    struct identity one = founded(1, &list), new = blank(0);
-    struct genesis taken;
+    struct identity one = bootstrapped(1, &list), new = blank(0);
+    struct bootstrap_record taken;
     struct buffer frame = {0};
 
     (void)state;
@@ -153,12 +159,12 @@ static void a_spare_gets_its_number_and_the_addresses(void **state)
         (struct cluster_member){.node = 8, .address = {.host = "d.example", .port = 99}};
     memcpy(one.members[3].incarnation, new.incarnation, sizeof new.incarnation);
     hand_over(&one, &new, &list, &frame, &taken);
-    const struct cluster_member *self = genesis_self(&taken, &new);
+    const struct cluster_member *self = bootstrap_record_self(&taken, &new);
     assert_int_equal(self->node, 8);
     assert_string_equal(self->address.host, "d.example");
     assert_int_equal(self->address.port, 99);
-    assert_int_equal(taken.founder_count, 3);
-    assert_int_equal(taken.founders[2], 3);
+    assert_int_equal(taken.initial_member_count, 3);
+    assert_int_equal(taken.initial_members[2], 3);
     buffer_deinit(&frame);
 }
 
@@ -167,8 +173,8 @@ static void a_genesis_holds_up_to_the_maximum_number_of_members(void **state)
 {
     enum { COUNT_AT = 1 + 16 + 1 + 3 * sizeof(uint16_t), CHECKSUM = sizeof(uint64_t) };
     struct peer_list list = list_of("a,b,c");
-    struct identity one = founded(1, &list), new = blank(0);
-    struct genesis taken;
+    struct identity one = bootstrapped(1, &list), new = blank(0);
+    struct bootstrap_record taken;
     struct buffer frame = {0};
     struct failure failure = {0};
 
@@ -182,38 +188,40 @@ static void a_genesis_holds_up_to_the_maximum_number_of_members(void **state)
     frame.data[COUNT_AT]++;
     bytes_put_u64(frame.data + frame.length - CHECKSUM,
                   hash64(frame.data, frame.length - CHECKSUM, 0));
-    assert_int_equal(genesis_decode(frame.data, frame.length, &new, &list, &taken, &failure),
-                     ERROR_CORRUPT);
+    assert_int_equal(
+        bootstrap_record_decode(frame.data, frame.length, &new, &list, &taken, &failure),
+        ERROR_CORRUPT);
     buffer_deinit(&frame);
 }
 
 static void damaged_frame_of_any_length_is_refused(void **state)
 {
     struct peer_list list = list_of("a,b,c");
-    struct genesis genesis = made_by_1(&list), taken;
+    struct bootstrap_record record = made_by_1(&list), taken;
     struct identity two = blank(2);
     struct buffer frame = {0};
     struct failure failure = {0};
 
     (void)state;
-    genesis_encode(&genesis, &frame);
+    bootstrap_record_encode(&record, &frame);
     for (size_t i = 0; i < frame.length; i++) {
-        assert_int_equal(genesis_decode(frame.data, i, &two, &list, &taken, &failure),
+        assert_int_equal(bootstrap_record_decode(frame.data, i, &two, &list, &taken, &failure),
                          ERROR_CORRUPT);
         frame.data[i] ^= 0x40;
-        assert_int_equal(genesis_decode(frame.data, frame.length, &two, &list, &taken, &failure),
-                         ERROR_CORRUPT);
+        assert_int_equal(
+            bootstrap_record_decode(frame.data, frame.length, &two, &list, &taken, &failure),
+            ERROR_CORRUPT);
         frame.data[i] ^= 0x40;
     }
     buffer_deinit(&frame);
 }
 
-static enum genesis_verdict judge(const struct identity *self, const struct identity *other,
-                                  const struct peer_list *list, struct failure *failure)
+static enum bootstrap_verdict judge(const struct identity *self, const struct identity *other,
+                                    const struct peer_list *list, struct failure *failure)
 {
-    struct hello hello = genesis_hello(other, list);
+    struct hello hello = bootstrap_hello(other, list);
 
-    return genesis_judge(self, list, &hello, failure);
+    return bootstrap_judge(self, list, &hello, failure);
 }
 
 // A node that has connected as a member is never sent the genesis again. A copy of its directory
@@ -221,22 +229,22 @@ static enum genesis_verdict judge(const struct identity *self, const struct iden
 static void verdict_depends_on_cluster_incarnation_and_earlier_starts(void **state)
 {
     struct peer_list list = list_of("a,b,c");
-    struct identity one = founded(1, &list), two = founded(2, &list);
-    struct identity blank_two = blank(2), other_two = blank(2), stranger = founded(2, &list);
+    struct identity one = bootstrapped(1, &list), two = bootstrapped(2, &list);
+    struct identity blank_two = blank(2), other_two = blank(2), stranger = bootstrapped(2, &list);
     struct failure failure = {0};
 
     (void)state;
     other_two.incarnation[0] ^= 1;
     stranger.cluster[0] ^= 1;
-    assert_int_equal(judge(&one, &two, &list, &failure), GENESIS_ACCEPT);
-    assert_int_equal(judge(&one, &blank_two, &list, &failure), GENESIS_GIVE);
-    assert_int_equal(judge(&blank_two, &one, &list, &failure), GENESIS_ACCEPT);
-    assert_int_equal(judge(&one, &other_two, &list, &failure), GENESIS_REFUSE);
+    assert_int_equal(judge(&one, &two, &list, &failure), BOOTSTRAP_ACCEPT);
+    assert_int_equal(judge(&one, &blank_two, &list, &failure), BOOTSTRAP_GIVE);
+    assert_int_equal(judge(&blank_two, &one, &list, &failure), BOOTSTRAP_ACCEPT);
+    assert_int_equal(judge(&one, &other_two, &list, &failure), BOOTSTRAP_REFUSE);
     assert_non_null(strstr(failure.text, "node 2 is empty"));
     one.members[1].boot = 1; // it has connected as a member before
-    assert_int_equal(judge(&one, &blank_two, &list, &failure), GENESIS_REFUSE);
+    assert_int_equal(judge(&one, &blank_two, &list, &failure), BOOTSTRAP_REFUSE);
     assert_non_null(strstr(failure.text, "node 2 is empty"));
-    assert_int_equal(judge(&one, &stranger, &list, &failure), GENESIS_REFUSE);
+    assert_int_equal(judge(&one, &stranger, &list, &failure), BOOTSTRAP_REFUSE);
     assert_non_null(strstr(failure.text, "another cluster"));
 }
 
@@ -244,50 +252,50 @@ static void other_list_is_refused_whatever_the_disks_hold(void **state)
 {
     struct peer_list list = list_of("a,b,c"), longer = list_of("a,b,c,d");
     struct identity one = blank(1), two = blank(2);
-    struct hello hello = genesis_hello(&two, &longer);
+    struct hello hello = bootstrap_hello(&two, &longer);
     struct failure failure = {0};
 
     (void)state;
-    assert_int_equal(genesis_judge(&one, &list, &hello, &failure), GENESIS_REFUSE);
+    assert_int_equal(bootstrap_judge(&one, &list, &hello, &failure), BOOTSTRAP_REFUSE);
     assert_non_null(strstr(failure.text, "same --peers"));
 }
 
 static void edited_list_does_not_change_the_members(void **state)
 {
     struct peer_list list = list_of("a,b,c"), longer = list_of("a,b,c,d,e"), none = list_of("");
-    struct identity one = founded(1, &list);
+    struct identity one = bootstrapped(1, &list);
     struct failure failure = {0};
 
     (void)state;
-    assert_int_equal(genesis_check_list(&one, &list, &failure), ERROR_OK);
-    assert_int_equal(genesis_check_list(&one, &longer, &failure), ERROR_FOREIGN);
+    assert_int_equal(bootstrap_check_list(&one, &list, &failure), ERROR_OK);
+    assert_int_equal(bootstrap_check_list(&one, &longer, &failure), ERROR_FOREIGN);
     assert_non_null(strstr(failure.text, "1,2,3,4,5"));
-    assert_int_equal(genesis_check_list(&one, &none, &failure), ERROR_FOREIGN);
+    assert_int_equal(bootstrap_check_list(&one, &none, &failure), ERROR_FOREIGN);
     assert_non_null(strstr(failure.text, "--peers names no nodes"));
 }
 
 static void only_initial_member_may_have_any_list_of_peers(void **state)
 {
     struct peer_list list = list_of("a,b,c"), none = list_of("");
-    struct identity one = founded(1, &list), blank_two = blank(2);
+    struct identity one = bootstrapped(1, &list), blank_two = blank(2);
     struct failure failure = {0};
 
     (void)state;
-    one.founder_count = 1;
-    assert_int_equal(genesis_check_list(&one, &none, &failure), ERROR_OK);
-    assert_int_equal(genesis_check_list(&one, &list, &failure), ERROR_OK);
-    struct hello hello = genesis_hello(&one, &none);
-    assert_int_equal(genesis_judge(&blank_two, &list, &hello, &failure), GENESIS_ACCEPT);
-    hello = genesis_hello(&blank_two, &list);
-    assert_int_equal(genesis_same_list(&one, &none, &hello, &failure), ERROR_OK);
+    one.initial_member_count = 1;
+    assert_int_equal(bootstrap_check_list(&one, &none, &failure), ERROR_OK);
+    assert_int_equal(bootstrap_check_list(&one, &list, &failure), ERROR_OK);
+    struct hello hello = bootstrap_hello(&one, &none);
+    assert_int_equal(bootstrap_judge(&blank_two, &list, &hello, &failure), BOOTSTRAP_ACCEPT);
+    hello = bootstrap_hello(&blank_two, &list);
+    assert_int_equal(bootstrap_same_list(&one, &none, &hello, &failure), ERROR_OK);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(genesis_lists_all_members_in_order_and_is_accepted),
-        cmocka_unit_test(genesis_for_another_list_or_directory_is_refused),
-        cmocka_unit_test(genesis_has_the_departures_only_for_a_member_of_format_19),
+        cmocka_unit_test(bootstrap_lists_all_members_in_order_and_is_accepted),
+        cmocka_unit_test(bootstrap_for_another_list_or_directory_is_refused),
+        cmocka_unit_test(bootstrap_has_the_departures_only_for_a_member_of_format_19),
         cmocka_unit_test(a_spare_gets_its_number_and_the_addresses),
         cmocka_unit_test(a_genesis_holds_up_to_the_maximum_number_of_members),
         cmocka_unit_test(damaged_frame_of_any_length_is_refused),
