@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "tests/sim/attendance.h"
+#include "tests/sim/node_sessions.h"
 #include "tests/sim/node.h"
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"

@@ -2,7 +2,7 @@
 // When faults happen, what they do, and how they end.
 #include "tests/sim/faults.h"
 
-#include "tests/sim/introductions.h"
+#include "tests/sim/handshake.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,11 +10,11 @@
 
 #include "base/assert.h"
 #include "storage/state/session.h"
-#include "tests/sim/ambush.h"
+#include "tests/sim/trigger.h"
 #include "tests/sim/epochs.h"
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
-#include "tests/sim/taker.h"
+#include "tests/sim/lock_client.h"
 #include "tests/sim/watcher.h"
 #include "tests/sim/workload.h"
 

@@ -2,20 +2,20 @@
 # choices. Its machine.c and tables_memory.c replace members of the archives, because they are linked first.
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
-	tests/sim/ambush.c tests/sim/ambush.h \
+	tests/sim/trigger.c tests/sim/trigger.h \
 	tests/sim/apply.c \
-	tests/sim/attendance.c tests/sim/attendance.h \
+	tests/sim/node_sessions.c tests/sim/node_sessions.h \
 	tests/sim/bulk.c \
 	tests/sim/choice.c tests/sim/choice.h \
 	tests/sim/catchup.c \
 	tests/sim/epochs.c tests/sim/epochs.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/flush.c \
-	tests/sim/guest.c tests/sim/guest.h \
+	tests/sim/user_client.c tests/sim/user_client.h \
 	tests/sim/history_short.c \
-	tests/sim/holder.c tests/sim/holder.h \
+	tests/sim/session_client.c tests/sim/session_client.h \
 	tests/sim/hub_events.c \
-	tests/sim/introductions.c tests/sim/introductions.h \
+	tests/sim/handshake.c tests/sim/handshake.h \
 	tests/sim/machine.c tests/sim/machine.h \
 	tests/sim/main.c \
 	tests/sim/model.c tests/sim/model.h \
@@ -42,7 +42,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/voter_changes.c tests/sim/voter_changes.h \
 	tests/sim/swarm.c \
 	tests/sim/tables_memory.c \
-	tests/sim/taker.c tests/sim/taker.h \
+	tests/sim/lock_client.c tests/sim/lock_client.h \
 	tests/sim/tenant.c tests/sim/tenant.h \
 	tests/sim/uplink.c tests/sim/uplink.h \
 	tests/sim/watcher.c tests/sim/watcher.h \

@@ -29,7 +29,7 @@ LINES = [
     ('UNREACHABLE()', 0, 'unreachable'),
     ('PAXOS_HISTORY_DIFFERS', 1, 'needs a faulty peer; test_core'),
     ('PAXOS_DECIDED_MISSING', 1, 'needs a disk that lost data; test_core'),
-    ('PAXOS_OTHERS_FORGOT', 1, 'as above; test_forgotten'),
+    ('PAXOS_OTHERS_FORGOT', 1, 'as above; test_stale_disk'),
     ('contradicted(', 1, 'as above'),
     ('return failure_set', 4, 'a damaged or foreign journal is refused earlier; test_recovery, test_core'),
     ('ports.fault', 1, 'as above'),
@@ -73,7 +73,7 @@ LINES = [
 ]
 FUNCTIONS = {
     'paxos__fault': 'needs a faulty peer or disk; test_core',
-    'contradicted': 'as above; test_forgotten',
+    'contradicted': 'as above; test_stale_disk',
     'paxos_claim': 'only a restore from several directories calls it; test_choice',
     'replica_fitness': 'only for status output; test_node_status',
     'replica_retire': 'needs a node that executes its own removal; test_replica',

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Users and tokens are kept in the order of creation, even after they end. Users write only
-// children of "/" (guest.c), so a grant covers a znode if it names its exact path or "/".
+// children of "/" (user_client.c), so a grant covers a znode if it names its exact path or "/".
 #include "tests/sim/model_access.h"
 
 #include <inttypes.h>

@@ -10,7 +10,7 @@
 #include "api/request.h"
 #include "base/assert.h"
 #include "base/memory.h"
-#include "tests/sim/attendance.h"
+#include "tests/sim/node_sessions.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/watcher.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/memory.h"
 #include "tests/sim/oracle_internal.h"
-#include "tests/sim/taker.h"
+#include "tests/sim/lock_client.h"
 #include "tests/sim/workload.h"
 
 #define SETTLED_NS (2 * SECOND_NS)        // a quiet cluster has a leader by then

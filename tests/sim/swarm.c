@@ -7,7 +7,7 @@
 #include "storage/state/history.h"
 #include "storage/state/quota.h"
 #include "storage/state/session.h"
-#include "tests/sim/ambush.h"
+#include "tests/sim/trigger.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/workload.h"
 

@@ -15,7 +15,7 @@ enum {
 };
 
 // Writes the path of the tenants' znode with the given index in path order.
-void tenant_path(size_t place, char path[TENANT_PATH_BYTES]);
+void tenant_path(size_t index, char path[TENANT_PATH_BYTES]);
 
 // Returns whether the client's next request is a tenant's. If so, stores the command in
 // `operation`. `client` selects the identity.

@@ -10,10 +10,10 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "tests/sim/attendance.h"
+#include "tests/sim/node_sessions.h"
 #include "tests/sim/faults.h"
-#include "tests/sim/guest.h"
-#include "tests/sim/holder.h"
+#include "tests/sim/user_client.h"
+#include "tests/sim/session_client.h"
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/tenant.h"

@@ -22,7 +22,7 @@ check_PROGRAMS += tests/unit/paxos/test_epochs
 tests_unit_paxos_test_epochs_SOURCES = tests/unit/paxos/test_epochs.c \
 	tests/lib/paxos_cluster.c tests/lib/paxos_cluster.h
 tests_unit_paxos_test_epochs_LDADD = $(PAXOS_LIBS) $(CMOCKA_LIBS)
-check_PROGRAMS += tests/unit/paxos/test_forgotten
-tests_unit_paxos_test_forgotten_SOURCES = tests/unit/paxos/test_forgotten.c \
+check_PROGRAMS += tests/unit/paxos/test_stale_disk
+tests_unit_paxos_test_stale_disk_SOURCES = tests/unit/paxos/test_stale_disk.c \
 	tests/lib/paxos_cluster.c tests/lib/paxos_cluster.h
-tests_unit_paxos_test_forgotten_LDADD = $(PAXOS_LIBS) $(CMOCKA_LIBS)
+tests_unit_paxos_test_stale_disk_LDADD = $(PAXOS_LIBS) $(CMOCKA_LIBS)

@@ -12,7 +12,7 @@
 #include "paxos/net/frame.h"
 #include "tests/lib/scratch.h"
 #include "tests/unit/cmocka_test.h"
-#include "tests/unit/paxos/net/stranger.h"
+#include "tests/unit/paxos/net/fake_peer.h"
 
 #define OLD   "the secret of yesterday"
 #define NEW   "the secret of tomorrow"
@@ -214,16 +214,16 @@ static void a_replayed_introduction_is_refused(void **state)
     party->count = 2;
     party->members[1].secret = write_text(1, OLD);
     party_start(party, 1);
-    struct stranger *stranger = stranger_new(party, 1);
-    stranger_preface(stranger);
-    stranger_request(stranger, 1, "POST", "/paxos/control", false);
-    stranger_hello(stranger, &introduction);
-    stranger_frame(stranger, FRAME_PROOF, proof, sizeof proof, -1);
-    stranger_send(stranger);
-    stranger_await_text(stranger, "does not accept the secret");
-    stranger_await_end(stranger);
+    struct fake_peer *fake_peer = fake_peer_new(party, 1);
+    fake_peer_preface(fake_peer);
+    fake_peer_request(fake_peer, 1, "POST", "/paxos/control", false);
+    fake_peer_hello(fake_peer, &introduction);
+    fake_peer_frame(fake_peer, FRAME_PROOF, proof, sizeof proof, -1);
+    fake_peer_send(fake_peer);
+    fake_peer_await_text(fake_peer, "does not accept the secret");
+    fake_peer_await_end(fake_peer);
     assert_int_equal(party->members[1].questions, 0);
-    stranger_free(stranger);
+    fake_peer_free(fake_peer);
 }
 
 static int make_directory(void **state)

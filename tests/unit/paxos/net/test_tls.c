@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "tests/unit/cmocka_test.h"
 #include "tests/unit/paxos/net/certificates.h"
-#include "tests/unit/paxos/net/stranger.h"
+#include "tests/unit/paxos/net/fake_peer.h"
 
 static struct certificates certificates;
 
@@ -116,28 +116,28 @@ static void clients_without_tls_are_disconnected(void **state)
 
     party->count = 2;
     party_start(party, 1);
-    struct stranger *stranger = stranger_new(party, 1);
-    buffer_text(&stranger->out, "GET / HTTP/1.1\r\nHost: node\r\n\r\n");
-    stranger_send(stranger);
-    stranger_await_end(stranger);
-    stranger_free(stranger);
-    stranger = stranger_new(party, 1);
-    stranger_await_end(stranger);
-    stranger_free(stranger);
+    struct fake_peer *fake_peer = fake_peer_new(party, 1);
+    buffer_text(&fake_peer->out, "GET / HTTP/1.1\r\nHost: node\r\n\r\n");
+    fake_peer_send(fake_peer);
+    fake_peer_await_end(fake_peer);
+    fake_peer_free(fake_peer);
+    fake_peer = fake_peer_new(party, 1);
+    fake_peer_await_end(fake_peer);
+    fake_peer_free(fake_peer);
 }
 
 static ssize_t pull(gnutls_transport_ptr_t transport, void *into, size_t size)
 {
-    struct stranger *stranger = transport;
+    struct fake_peer *fake_peer = transport;
 
-    return recv(stranger->fd, into, size, MSG_DONTWAIT);
+    return recv(fake_peer->fd, into, size, MSG_DONTWAIT);
 }
 
 static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t length)
 {
-    struct stranger *stranger = transport;
+    struct fake_peer *fake_peer = transport;
 
-    return send(stranger->fd, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return send(fake_peer->fd, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 // Runs the loop until the GnuTLS call returns something other than GNUTLS_E_AGAIN.
@@ -156,26 +156,26 @@ static void a_client_without_a_certificate_is_refused(void **state)
 
     party->count = 2;
     party_start(party, 1);
-    struct stranger *stranger = stranger_new(party, 1);
+    struct fake_peer *fake_peer = fake_peer_new(party, 1);
     gnutls_certificate_allocate_credentials(&nothing);
     gnutls_init(&session, GNUTLS_CLIENT | GNUTLS_NONBLOCK);
     gnutls_set_default_priority(session);
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, nothing);
     gnutls_alpn_set_protocols(session, &h2, 1, 0);
-    gnutls_transport_set_ptr(session, stranger);
+    gnutls_transport_set_ptr(session, fake_peer);
     gnutls_transport_set_pull_function(session, pull);
     gnutls_transport_set_push_function(session, push);
     REPEAT(party, result, gnutls_handshake(session));
     if (result == 0) {
-        stranger_preface(stranger);
-        stranger_request(stranger, 1, "GET", "/", true);
-        gnutls_record_send(session, stranger->out.data, stranger->out.length);
+        fake_peer_preface(fake_peer);
+        fake_peer_request(fake_peer, 1, "GET", "/", true);
+        gnutls_record_send(session, fake_peer->out.data, fake_peer->out.length);
         REPEAT(party, result, gnutls_record_recv(session, answer, sizeof answer));
     }
     assert_true(result < 0);
     gnutls_deinit(session);
     gnutls_certificate_free_credentials(nothing);
-    stranger_free(stranger);
+    fake_peer_free(fake_peer);
 }
 
 static void certificates_are_replaced_while_nodes_run(void **state)

@@ -2,7 +2,7 @@
 // A trigger fires inside a step of the driver, which must not be destroyed there. An action that
 // ends or disturbs a node is therefore scheduled as an event with no delay. A sender that must die
 // first sends nothing until that event.
-#include "tests/sim/ambush.h"
+#include "tests/sim/trigger.h"
 
 #include "tests/sim/epochs.h"
 #include "tests/sim/faults.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A client reads its stream as a shell script would: the first complete line means that it holds
 // the lock.
-#include "tests/sim/taker.h"
+#include "tests/sim/lock_client.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

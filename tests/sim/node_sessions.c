@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A node's running time is its clock minus its pauses. Each pause still counts for up to one step
 // of the session clock, because a tick cannot detect a shorter delay.
-#include "tests/sim/attendance.h"
+#include "tests/sim/node_sessions.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "paxos/net/hello.h"
 #include "tests/unit/paxos/net/party.h"
 
-struct stranger {
+struct fake_peer {
     struct party *party;
     int fd;
     struct buffer out; // bytes that are not sent yet
@@ -17,30 +17,30 @@ struct stranger {
 };
 
 // Connects to a node.
-struct stranger *stranger_new(struct party *party, uint16_t node);
+struct fake_peer *fake_peer_new(struct party *party, uint16_t node);
 // Takes over a connection that the test has accepted on its own socket.
-struct stranger *stranger_of(struct party *party, int fd);
-void stranger_free(struct stranger *stranger);
+struct fake_peer *fake_peer_of(struct party *party, int fd);
+void fake_peer_free(struct fake_peer *fake_peer);
 
 // These functions append to `out`.
-void stranger_preface(struct stranger *stranger);
-void stranger_http2(struct stranger *stranger, uint8_t type, uint8_t flags, uint32_t stream,
-                    const void *payload, size_t length);
-void stranger_request(struct stranger *stranger, uint32_t stream, const char *method,
-                      const char *path, bool ends);
+void fake_peer_preface(struct fake_peer *fake_peer);
+void fake_peer_http2(struct fake_peer *fake_peer, uint8_t type, uint8_t flags, uint32_t stream,
+                     const void *payload, size_t length);
+void fake_peer_request(struct fake_peer *fake_peer, uint32_t stream, const char *method,
+                       const char *path, bool ends);
 // Appends a DATA frame of stream 1 that holds a peer frame. Flips a bit in byte `damaged` of the
 // peer frame, unless `damaged` is -1.
-void stranger_frame(struct stranger *stranger, uint8_t type, const void *body, size_t length,
-                    int damaged);
-void stranger_hello(struct stranger *stranger, const struct introduction *introduction);
+void fake_peer_frame(struct fake_peer *fake_peer, uint8_t type, const void *body, size_t length,
+                     int damaged);
+void fake_peer_hello(struct fake_peer *fake_peer, const struct introduction *introduction);
 
 // Sends everything in `out`.
-void stranger_send(struct stranger *stranger);
+void fake_peer_send(struct fake_peer *fake_peer);
 // Reads what has arrived, and acknowledges the node's SETTINGS.
-void stranger_listen(struct stranger *stranger);
+void fake_peer_listen(struct fake_peer *fake_peer);
 // Waits until the node's SETTINGS are acknowledged. The node accepts no introduction before that.
-void stranger_await_settings(struct stranger *stranger);
+void fake_peer_await_settings(struct fake_peer *fake_peer);
 // Waits until the node has closed the connection.
-void stranger_await_end(struct stranger *stranger);
+void fake_peer_await_end(struct fake_peer *fake_peer);
 // Waits until the received bytes contain `text`.
-void stranger_await_text(struct stranger *stranger, const char *text);
+void fake_peer_await_text(struct fake_peer *fake_peer, const char *text);

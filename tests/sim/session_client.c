@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests of clients with sessions. Each proof contains a unique number, so all sessions
 // differ.
-#include "tests/sim/holder.h"
+#include "tests/sim/session_client.h"
 
 #include <stdio.h>
 #include <string.h>

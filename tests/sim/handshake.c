@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "tests/sim/faults.h"
-#include "tests/sim/introductions.h"
+#include "tests/sim/handshake.h"
 #include "tests/sim/oracle.h"
 
 // Returns whether the receiver has the incarnation that node `by` expects. Otherwise that node

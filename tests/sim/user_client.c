@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests of clients that act as users. Each command contains a unique number: as its data, as
 // the hash of a token, or as a label.
-#include "tests/sim/guest.h"
+#include "tests/sim/user_client.h"
 
 #include <stdio.h>
 #include <string.h>
