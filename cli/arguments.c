@@ -60,12 +60,12 @@ static void print_row(const struct argument *row)
     printf("%-*s %s\n", HELP_COLUMN, left, row->help);
 }
 
-static void print_help(const struct word *word, const struct table *table)
+static void print_help(const struct subcommand *subcommand, const struct table *table)
 {
-    printf("Usage: curlew [@CLUSTER] %s [OPTION]... %s\n%s.\n\n", word->name, word->operands,
-           word->about);
-    if (word->details != NULL)
-        printf("%s\n", word->details);
+    printf("Usage: curlew [@CLUSTER] %s [OPTION]... %s\n%s.\n\n", subcommand->name,
+           subcommand->operands, subcommand->about);
+    if (subcommand->details != NULL)
+        printf("%s\n", subcommand->details);
     for (size_t i = 0; i < table->count; i++)
         print_row(&table->rows[i]);
 }
@@ -230,11 +230,11 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
 
 // Returns whether only the value is missing from the operands. `api` takes a value only if it
 // writes a znode.
-static bool lacks_value(const struct word *word, char *const *operands, int count)
+static bool lacks_value(const struct subcommand *subcommand, char *const *operands, int count)
 {
-    if (strcmp(word->name, "put") == 0)
+    if (strcmp(subcommand->name, "put") == 0)
         return count == 1;
-    return strcmp(word->name, "api") == 0 && count == 2 && operands[0][0] == 'P' &&
+    return strcmp(subcommand->name, "api") == 0 && count == 2 && operands[0][0] == 'P' &&
            strncmp(operands[1], "/v1/znodes", strlen("/v1/znodes")) == 0;
 }
 
@@ -248,8 +248,8 @@ static bool is_never_a_value(const char *argument)
            strncmp(argument, "--if-version=", strlen("--if-version=")) == 0;
 }
 
-static bool ends_with_value(const struct word *word, const struct table *table, int count,
-                            char **arguments)
+static bool ends_with_value(const struct subcommand *subcommand, const struct table *table,
+                            int count, char **arguments)
 {
     struct getopt_tables tables;
     int found;
@@ -262,13 +262,14 @@ static bool ends_with_value(const struct word *word, const struct table *table, 
     do {
         found = getopt_long_only(count - 1, others, tables.letters, tables.names, NULL);
     } while (found != -1 && found != '?');
-    bool lacks = found == -1 && lacks_value(word, others + optind, count - 1 - optind);
+    bool lacks = found == -1 && lacks_value(subcommand, others + optind, count - 1 - optind);
     opterr = 1;
     free(others);
     return lacks;
 }
 
-static bool fits(const struct word *word, const struct operands *operands, int least, int most)
+static bool fits(const struct subcommand *subcommand, const struct operands *operands, int least,
+                 int most)
 {
     int count = operands->count;
 
@@ -279,11 +280,12 @@ static bool fits(const struct word *word, const struct operands *operands, int l
     if (count >= least && (most < 0 || count <= most))
         return true;
     fprintf(stderr, "curlew: %s; usage: curlew %s [OPTION]... %s\n",
-            count < least ? "missing argument" : "too many arguments", word->name, word->operands);
+            count < least ? "missing argument" : "too many arguments", subcommand->name,
+            subcommand->operands);
     return false;
 }
 
-enum argument_end arguments_take(const struct word *word, char **arguments,
+enum argument_end arguments_take(const struct subcommand *subcommand, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most)
 {
@@ -299,13 +301,13 @@ enum argument_end arguments_take(const struct word *word, char **arguments,
         print_names(&table);
         return ARGUMENTS_HELPED;
     }
-    int values = count > 2 && ends_with_value(word, &table, count, arguments) ? 1 : 0;
+    int values = count > 2 && ends_with_value(subcommand, &table, count, arguments) ? 1 : 0;
     bool parsed =
         parse(&table, count - values, arguments, ends_with_operands(arguments, least, most));
     if (parsed && help) {
-        print_help(word, &table);
+        print_help(subcommand, &table);
         return ARGUMENTS_HELPED;
     }
     *operands = (struct operands){arguments + optind, count - optind};
-    return parsed && fits(word, operands, least, most) ? ARGUMENTS_OK : ARGUMENTS_WRONG;
+    return parsed && fits(subcommand, operands, least, most) ? ARGUMENTS_OK : ARGUMENTS_WRONG;
 }

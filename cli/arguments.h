@@ -27,8 +27,8 @@ struct argument {
 
 struct call;
 
-// A subcommand. cli/words/words.c has the table of all.
-struct word {
+// A subcommand. cli/subcommands/subcommands.c has the table of all.
+struct subcommand {
     const char *name;
     const char *operands; // as shown in the usage line
     const char *about;    // one line without a full stop
@@ -64,7 +64,7 @@ enum argument_end {
 // Parses the arguments. Options may appear anywhere before `--`. The number of operands must be
 // from `least` to `most` (-1: no limit). If `put` or `api` lacks only its value, the last argument
 // is the value, even if it looks like an option.
-enum argument_end arguments_take(const struct word *word, char **arguments,
+enum argument_end arguments_take(const struct subcommand *subcommand, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);
 // Prints a hint about CURLEW_URL if an argument is another client's option for the server address,

@@ -31,7 +31,7 @@ int64_t call_start_left_ms(const struct call *call)
 
 static bool is_agent(const struct call *call)
 {
-    const char *name = call->word->name;
+    const char *name = call->subcommand->name;
 
     return !call->common.dry_run &&
            (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 || strcmp(name, "join") == 0);
@@ -92,7 +92,7 @@ bool call_parse(struct call *call, const struct argument *rows, int least, int m
     call->start_most_ms = INT64_MAX;
     call->after_dashes = count_after_dashes(call->arguments); // before getopt reorders them
     call->common = (struct common){.wait_ms = -1};
-    enum argument_end end = arguments_take(call->word, call->arguments, rows, &call->common,
+    enum argument_end end = arguments_take(call->subcommand, call->arguments, rows, &call->common,
                                            &call->operands, least, most);
     *status = end == ARGUMENTS_WRONG ? STATUS_USAGE : STATUS_DONE;
     return end == ARGUMENTS_OK;

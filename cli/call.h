@@ -11,7 +11,7 @@
 #include "cli/settings.h"
 
 struct call {
-    const struct word *word;
+    const struct subcommand *subcommand;
     const char *cluster; // the name after @; NULL: use the environment
     char **arguments;    // the first one is the program's name
     struct output output;

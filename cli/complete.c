@@ -8,25 +8,26 @@
 #include "cli/call.h"
 #include "cli/json.h"
 #include "cli/target.h"
-#include "cli/words/words.h"
+#include "cli/subcommands/subcommands.h"
 
 enum { WAIT_MS = 300, CHILDREN_MAX = 200 };
 
-static void print_words(const char *begin)
+static void print_subcommands(const char *begin)
 {
-    for (const struct word *word = words; word->name != NULL; word++) {
-        if (strncmp(word->name, begin, strlen(begin)) == 0)
-            puts(word->name);
+    for (const struct subcommand *subcommand = subcommands; subcommand->name != NULL;
+         subcommand++) {
+        if (strncmp(subcommand->name, begin, strlen(begin)) == 0)
+            puts(subcommand->name);
     }
 }
 
-static void print_options(const struct word *word)
+static void print_options(const struct subcommand *subcommand)
 {
     static char name[] = "curlew", list[] = ARGUMENTS_LIST;
     char *arguments[] = {name, list, NULL};
-    struct call call = {.word = word, .arguments = arguments};
+    struct call call = {.subcommand = subcommand, .arguments = arguments};
 
-    word->run(&call);
+    subcommand->run(&call);
 }
 
 static void print_children(struct json_object *nodes)
@@ -95,14 +96,14 @@ enum status complete(char **typed)
     }
     if (typed[0][0] == '@')
         cluster = *typed++ + 1;
-    const struct word *word = words_find(typed[0]);
+    const struct subcommand *subcommand = subcommands_find(typed[0]);
     char **last = typed;
     while (last[1] != NULL)
         last++;
     if (last == typed)
-        print_words(typed[0]);
-    else if (word != NULL && last[0][0] == '-')
-        print_options(word);
+        print_subcommands(typed[0]);
+    else if (subcommand != NULL && last[0][0] == '-')
+        print_options(subcommand);
     else
         print_paths(cluster, last[0][0] != '\0' ? last[0] : "/");
     return STATUS_DONE;

@@ -24,7 +24,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "cli/family.h"
+#include "cli/descendants.h"
 #include "cli/foreground.h"
 
 enum {
@@ -43,7 +43,7 @@ static const int awaited[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2
 struct run {
     const struct lock_entry *entry;
     uint64_t timeout_ns;
-    struct family family;
+    struct descendants descendants;
     atomic_bool *cut;          // the second guard has killed the command; in shared memory
     int gate[2];               // pipe: a byte starts the command, and end of file kills it
     pid_t second;              // pid of the second guard; 0: there is none
@@ -219,9 +219,9 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
 // environment too, because a shell dies with the first guard and orphans its children.
 static void take_over(struct run *run)
 {
-    run->family.head = run->family.group;
-    run->family.marks[0] = (const char *)run->lock.data;
-    run->family.marks[1] = (const char *)run->fence.data;
+    run->descendants.head = run->descendants.group;
+    run->descendants.marks[0] = (const char *)run->lock.data;
+    run->descendants.marks[1] = (const char *)run->fence.data;
 }
 
 // The second guard. It closes all files, so that it does not keep the command's pipes or connection
@@ -241,9 +241,9 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
     if (write(run->gate[1], "", 1) != 1)
         _exit(GUARDED_FAILED);
     closefrom(0);
-    family_spare(&run->family, getpid());
+    descendants_spare(&run->descendants, getpid());
     // Normally the first guard kills this process.
-    while (alone_ns == 0 || family_signal(&run->family, 0)) {
+    while (alone_ns == 0 || descendants_signal(&run->descendants, 0)) {
         uint64_t now = clock_monotonic_ns();
         if (alone_ns == 0 && getppid() != first) {
             alone_ns = now;
@@ -252,7 +252,7 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
         if (lock_entry_proof_age_ns(run->entry) >= kill_age_ns(run) ||
             (alone_ns != 0 && now - alone_ns >= kill_delay_ns)) {
             atomic_store(run->cut, true);
-            family_signal(&run->family, SIGKILL);
+            descendants_signal(&run->descendants, SIGKILL);
             if (alone_ns != 0)
                 break;
             // A stopped first guard would keep its connection open, and with it the lock.
@@ -272,7 +272,7 @@ static bool start_second_guard(struct run *run)
     if (run->second == 0)
         run_second_guard(run, first);
     if (run->second > 0)
-        family_spare(&run->family, run->second);
+        descendants_spare(&run->descendants, run->second);
     return run->second > 0;
 }
 
@@ -290,11 +290,11 @@ static bool begin(const struct guarded *guarded, struct run *run, const sigset_t
 {
     if (run->cut == MAP_FAILED || pipe2(run->gate, O_CLOEXEC) != 0)
         return false;
-    run->family.group = start(guarded, run, mask);
-    run->foreground.group = run->family.group;
-    if (run->family.group > 0)
+    run->descendants.group = start(guarded, run, mask);
+    run->foreground.group = run->descendants.group;
+    if (run->descendants.group > 0)
         foreground_lend(&run->foreground);
-    bool begun = run->family.group > 0 && start_second_guard(run);
+    bool begun = run->descendants.group > 0 && start_second_guard(run);
     close(run->gate[0]);
     close(run->gate[1]);
     return begun;
@@ -309,8 +309,8 @@ static void terminate_command(struct run *run, bool lost)
     fprintf(stderr, "curlew: the lock %s; ending the command\n",
             lost ? "is lost" : "can no longer be confirmed");
     run->warned_ns = clock_monotonic_ns();
-    kill(-run->family.group, SIGTERM);
-    kill(-run->family.group, SIGCONT);
+    kill(-run->descendants.group, SIGTERM);
+    kill(-run->descendants.group, SIGCONT);
 }
 
 // Returns whether a signal or the loss of the lock ends the command. Then none of its descendants
@@ -326,11 +326,11 @@ static bool was_ended(const struct run *run)
 // a process in the group, such as a nested `curlew lock`, may forward the signal.
 static void end_rest(struct run *run)
 {
-    if (run->rest_signalled || !was_ended(run) || family_has_group(&run->family))
+    if (run->rest_signalled || !was_ended(run) || descendants_has_group(&run->descendants))
         return;
     run->rest_signalled = true;
-    family_signal(&run->family, SIGTERM);
-    family_signal(&run->family, SIGCONT);
+    descendants_signal(&run->descendants, SIGTERM);
+    descendants_signal(&run->descendants, SIGCONT);
 }
 
 // Ends the command if the lock is lost or its last proof is too old. Sends SIGTERM after three
@@ -346,14 +346,14 @@ static void guard(struct run *run)
         return;
     bool retry_connect = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
     if (age >= kill_age_ns(run) || (!retry_connect && (lost || run->ended_ns != 0)))
-        family_signal(&run->family, SIGKILL);
+        descendants_signal(&run->descendants, SIGKILL);
 }
 
 // Resumes the stopped command, because a lock holder must not be suspended.
 static void resume_command(const struct run *run)
 {
     fputs("curlew: a command that holds a lock cannot be suspended; it continues\n", stderr);
-    kill(-run->family.group, SIGCONT);
+    kill(-run->descendants.group, SIGCONT);
 }
 
 // Handles Ctrl-Z: returns the terminal to the shell, and lets the job continue in the background.
@@ -368,7 +368,7 @@ static void move_to_background(struct run *run)
 
 static void take_stop(struct run *run, pid_t stopped, int number)
 {
-    if (getpgid(stopped) != run->family.group)
+    if (getpgid(stopped) != run->descendants.group)
         return;
     if (number == SIGTSTP && run->foreground.lent)
         move_to_background(run);
@@ -387,7 +387,7 @@ static void collect(struct run *run)
     while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
         if (WIFSTOPPED(status)) {
             take_stop(run, child, WSTOPSIG(status));
-        } else if (child == run->family.group) {
+        } else if (child == run->descendants.group) {
             run->status = status;
             run->ended_ns = clock_monotonic_ns();
             foreground_take_back(&run->foreground);
@@ -401,9 +401,10 @@ static void collect(struct run *run)
 // was ended, no descendants at all. With -o, only the command itself counts.
 static bool is_over(const struct run *run)
 {
-    if (run->ended_ns == 0 || !run->family.whole)
+    if (run->ended_ns == 0 || !run->descendants.whole)
         return run->ended_ns != 0;
-    return was_ended(run) ? !family_signal(&run->family, 0) : !family_has_group(&run->family);
+    return was_ended(run) ? !descendants_signal(&run->descendants, 0)
+                          : !descendants_has_group(&run->descendants);
 }
 
 static void report_lingering(struct run *run)
@@ -432,9 +433,9 @@ static void pass_on(struct run *run, int number)
     }
     if (ends && run->ended_ns != 0)
         number = SIGTERM; // a shell's background jobs ignore SIGINT
-    kill(-run->family.group, number);
+    kill(-run->descendants.group, number);
     if (ends || number == SIGHUP)
-        kill(-run->family.group, SIGCONT);
+        kill(-run->descendants.group, SIGCONT);
 }
 
 static void wait_for_end(struct run *run, const sigset_t *waited)
@@ -461,7 +462,7 @@ static int final_status(const struct run *run)
     if (late && run->warned_ns == 0)
         fputs("curlew: could not confirm the lock in time; the command was ended\n", stderr);
     if (late || run->warned_ns != 0) {
-        family_signal(&run->family, SIGKILL); // kill its remaining descendants
+        descendants_signal(&run->descendants, SIGKILL); // kill its remaining descendants
         return run->asked_to_end ? GUARDED_DISMISSED : GUARDED_LOST;
     }
     if (WIFSIGNALED(run->status) && WTERMSIG(run->status) == SIGINT &&
@@ -478,7 +479,7 @@ int guarded_run(const struct guarded *guarded, struct lock_entry *entry, int64_t
     foreground_init(&run.foreground);
     run.cut =
         mmap(NULL, sizeof *run.cut, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    family_init(&run.family, !guarded->free);
+    descendants_init(&run.descendants, !guarded->free);
     bool begun = begin(guarded, &run, before);
     if (begun)
         wait_for_end(&run, waited);
@@ -491,7 +492,7 @@ int guarded_run(const struct guarded *guarded, struct lock_entry *entry, int64_t
         munmap(run.cut, sizeof *run.cut);
     buffer_deinit(&run.lock);
     buffer_deinit(&run.fence);
-    family_deinit(&run.family);
+    descendants_deinit(&run.descendants);
     foreground_deinit(&run.foreground);
     return status;
 }

@@ -14,7 +14,7 @@ curlew_SOURCES = \
 	cli/ensemble.c cli/ensemble.h \
 	cli/ensemble_copy.c \
 	cli/exchange.c cli/exchange.h \
-	cli/family.c cli/family.h \
+	cli/descendants.c cli/descendants.h \
 	cli/foreground.c cli/foreground.h \
 	cli/grants.c cli/grants.h \
 	cli/guarded.c cli/guarded.h \
@@ -36,35 +36,35 @@ curlew_SOURCES = \
 	cli/stream.c cli/stream.h \
 	cli/target.c cli/target.h \
 	cli/token_source.c cli/token_source.h \
-	cli/words/api.c \
-	cli/words/backup.c \
-	cli/words/changes.c cli/words/changes.h \
-	cli/words/diff.c \
-	cli/words/edit.c \
-	cli/words/export.c \
-	cli/words/find.c \
-	cli/words/get.c \
-	cli/words/hit.c cli/words/hit.h \
-	cli/words/import.c \
-	cli/words/join.c \
-	cli/words/lock.c \
-	cli/words/log.c \
-	cli/words/ls.c \
-	cli/words/members.c \
-	cli/words/put.c \
-	cli/words/rm.c \
-	cli/words/sessions.c \
-	cli/words/status.c \
-	cli/words/token.c \
-	cli/words/tree.c \
-	cli/words/unlock.c \
-	cli/words/undo.c \
-	cli/words/upgrade.c \
-	cli/words/user.c \
-	cli/words/watch.c \
-	cli/words/who.c cli/words/who.h \
-	cli/words/whoami.c \
-	cli/words/words.c cli/words/words.h
+	cli/subcommands/api.c \
+	cli/subcommands/backup.c \
+	cli/subcommands/changes.c cli/subcommands/changes.h \
+	cli/subcommands/diff.c \
+	cli/subcommands/edit.c \
+	cli/subcommands/export.c \
+	cli/subcommands/find.c \
+	cli/subcommands/get.c \
+	cli/subcommands/hit.c cli/subcommands/hit.h \
+	cli/subcommands/import.c \
+	cli/subcommands/join.c \
+	cli/subcommands/lock.c \
+	cli/subcommands/log.c \
+	cli/subcommands/ls.c \
+	cli/subcommands/members.c \
+	cli/subcommands/put.c \
+	cli/subcommands/rm.c \
+	cli/subcommands/sessions.c \
+	cli/subcommands/status.c \
+	cli/subcommands/token.c \
+	cli/subcommands/tree.c \
+	cli/subcommands/unlock.c \
+	cli/subcommands/undo.c \
+	cli/subcommands/upgrade.c \
+	cli/subcommands/user.c \
+	cli/subcommands/watch.c \
+	cli/subcommands/who.c cli/subcommands/who.h \
+	cli/subcommands/whoami.c \
+	cli/subcommands/subcommands.c cli/subcommands/subcommands.h
 curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS) -Wl,--gc-sections
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 

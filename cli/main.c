@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew, the command-line client. `curlew [@CLUSTER] SUBCOMMAND ...` runs the subcommand's
-// function from the table in cli/words/words.c.
+// function from the table in cli/subcommands/subcommands.c.
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -9,16 +9,16 @@
 
 #include "cli/call.h"
 #include "cli/complete.h"
-#include "cli/words/words.h"
+#include "cli/subcommands/subcommands.h"
 #include "config.h"
 
 enum { SIGNALLED = 128 };
 
-static void print_words(FILE *to)
+static void print_subcommands(FILE *to)
 {
     fputs("Usage: curlew [@CLUSTER] SUBCOMMAND [OPTION]... [ARGUMENT]...\n\n", to);
-    for (const struct word *word = words; word->name != NULL; word++)
-        fprintf(to, "  %-10s %s\n", word->name, word->about);
+    for (const struct subcommand *subcommand = subcommands; subcommand->name != NULL; subcommand++)
+        fprintf(to, "  %-10s %s\n", subcommand->name, subcommand->about);
     fputs(
         "\n"
         "`curlew help SUBCOMMAND` explains a subcommand and its options.\n"
@@ -28,12 +28,15 @@ static void print_words(FILE *to)
         to);
 }
 
-static enum status run_word(const char *cluster, const struct word *word, char **arguments)
+static enum status run_subcommand(const char *cluster, const struct subcommand *subcommand,
+                                  char **arguments)
 {
-    struct call call = {
-        .word = word, .cluster = cluster, .arguments = arguments, .output = output_detect()};
+    struct call call = {.subcommand = subcommand,
+                        .cluster = cluster,
+                        .arguments = arguments,
+                        .output = output_detect()};
 
-    enum status status = word->run(&call);
+    enum status status = subcommand->run(&call);
     call_end(&call);
     return output_finish() ? status : STATUS_OUTPUT;
 }
@@ -75,31 +78,32 @@ static enum status refuse(const char *asked)
 // `curlew help SUBCOMMAND` is the same as `curlew SUBCOMMAND --help`.
 static enum status help(char **arguments)
 {
-    const struct word *word = arguments[1] != NULL ? words_find(arguments[1]) : NULL;
+    const struct subcommand *subcommand =
+        arguments[1] != NULL ? subcommands_find(arguments[1]) : NULL;
     static char option[] = "--help";
     char *asked[] = {arguments[0], option, NULL};
 
-    if (word != NULL)
-        return run_word(NULL, word, asked);
+    if (subcommand != NULL)
+        return run_subcommand(NULL, subcommand, asked);
     if (arguments[1] != NULL)
         return refuse(arguments[1]);
-    print_words(stdout);
+    print_subcommands(stdout);
     return STATUS_DONE;
 }
 
 // Moves the subcommand to the front, because many users type options before it.
-static void word_first(char **arguments)
+static void subcommand_first(char **arguments)
 {
     size_t options = 0;
 
     while (arguments[options] != NULL && arguments[options][0] == '-')
         options +=
             strcmp(arguments[options], "--wait") == 0 && arguments[options + 1] != NULL ? 2 : 1;
-    char *word = arguments[options];
-    if (word == NULL)
+    char *subcommand = arguments[options];
+    if (subcommand == NULL)
         return;
     memmove(arguments + 1, arguments, options * sizeof *arguments);
-    arguments[0] = word;
+    arguments[0] = subcommand;
 }
 
 // Fills closed standard descriptors with /dev/null, opened so that using them still fails.
@@ -143,15 +147,15 @@ int main(int count, char **arguments)
         handle_signals_as_process_one();
     reserve_standard_descriptors();
     if (rest[0] == NULL) {
-        print_words(stderr);
+        print_subcommands(stderr);
         return STATUS_USAGE;
     }
-    word_first(rest);
+    subcommand_first(rest);
     const char *asked = rest[0];
-    const struct word *word = words_find(asked);
+    const struct subcommand *subcommand = subcommands_find(asked);
     rest[0] = name;
-    if (word != NULL)
-        return (int)run_word(cluster, word, rest);
+    if (subcommand != NULL)
+        return (int)run_subcommand(cluster, subcommand, rest);
     if (strcmp(asked, "help") == 0 || strcmp(asked, "--help") == 0 || strcmp(asked, "-h") == 0)
         return (int)help(rest);
     if (strcmp(asked, COMPLETE) == 0)

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew diff: compares two subtrees or directories. Both are read as copies and written to
+// temporary files in the same way; diff(1) compares those.
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "cli/copy_files.h"
+#include "cli/copy_lines.h"
+#include "cli/ensemble.h"
+#include "cli/process.h"
+#include "cli/subcommands/subcommands.h"
+
+#define FILE_URL "file://"
+
+// Loads a subtree of another cluster, such as "@prod:/config", with the client options of the call.
+static enum status load_other(const struct call *call, const char *source, struct copy *copy)
+{
+    const char *colon = strchr(source, ':');
+    struct failure failure = {0};
+    struct call other = *call;
+    enum status status;
+
+    if (colon == NULL)
+        return complain(STATUS_USAGE, "%s has no path; use @CLUSTER:/PATH", source);
+    char *name = memory_format("%.*s", (int)(colon - source - 1), source + 1);
+    if (settings_load(name, &other.settings, &failure) != ERROR_OK) {
+        status = complain(STATUS_USAGE, "%s", failure.text);
+    } else {
+        client_init(&other.client, &other.settings, &call->client.options);
+        status = copy_load(&other, colon + 1, copy);
+        client_deinit(&other.client);
+    }
+    settings_deinit(&other.settings);
+    free(name);
+    return status;
+}
+
+static enum status load_side(struct call *call, const char *source, struct copy *copy)
+{
+    if (ensemble_is_url(source))
+        return ensemble_load(source, copy);
+    if (source[0] == '@')
+        return load_other(call, source, copy);
+    if (source[0] == '/' && source[1] != '\0' && access(source, F_OK) == 0)
+        notify("%s is read as a znode; for the directory write " FILE_URL "%s", source, source);
+    if (source[0] == '/')
+        return copy_load(call, source, copy);
+    return copy_read_directory(source + (strstr(source, FILE_URL) == source ? strlen(FILE_URL) : 0),
+                               false, copy);
+}
+
+// Writes one side into the directory, with only its names, values and access lists. Always creates
+// FILE_LISTS, or diff would not show a list that only the other side has.
+static bool lay_out(struct copy *copy, const char *directory, char side, bool lists)
+{
+    char *name = memory_format("%s/%c", directory, side);
+
+    copy_keep_only(copy, copy_is_named);
+    copy_put(copy, "");
+    copy_add_parents(copy);
+    for (size_t i = 0; i < copy->count; i++) {
+        struct item *item = &copy->items[i];
+        item->valued = true, item->null = item->container = false, item->ttl_ms = 0;
+    }
+    if (!lists)
+        copy_drop_lists(copy);
+    bool written = copy_write_directory(copy, name, false) &&
+                   process_shell(": >>\"$1\"/" FILE_LISTS, name, NULL, NULL) == 0;
+    free(name);
+    return written;
+}
+
+// A helper shell removes the temporary files when its input ends, even if this process is killed.
+static enum status compare(struct copy *sides)
+{
+    char directory[] = "/tmp/curlew-diff-XXXXXX", line[128];
+    bool lists = sides[0].has_lists && sides[1].has_lists;
+    int ended = -1;
+
+    if (mkdtemp(directory) == NULL)
+        return complain_of_file(directory);
+    snprintf(line, sizeof line, "trap '' HUP INT QUIT TERM; read -r nothing; rm -rf %s", directory);
+    FILE *cleaner = popen(line, "we");
+    if (cleaner != NULL && lay_out(&sides[0], directory, 'a', lists) &&
+        lay_out(&sides[1], directory, 'b', lists))
+        ended = process_shell("cd \"$1\" && exec diff -ru a b", directory, NULL, NULL);
+    if (cleaner != NULL)
+        pclose(cleaner);
+    return ended == 0 ? STATUS_DONE : ended == 1 ? STATUS_NO : STATUS_OUTPUT;
+}
+
+enum status subcommand_diff(struct call *call)
+{
+    struct copy sides[2] = {0};
+    unsigned missing = 0;
+    enum status status;
+
+    if (!call_begin(call, NULL, 2, 2, &status))
+        return status;
+    for (int i = 0; i < 2 && status == STATUS_DONE; i++) {
+        const char *source = call->operands.at[i];
+        status = load_side(call, source, &sides[i]);
+        if (status == STATUS_DONE && sides[i].count == 0 && ++missing > 0)
+            notify("there is no znode %s", source);
+        sides[i].has_lists |= sides[i].count == 0;
+        copy_report_left_out(&sides[i], source);
+    }
+    if (status == STATUS_DONE && missing < 2)
+        status = compare(sides);
+    copy_deinit(&sides[0]);
+    copy_deinit(&sides[1]);
+    return status == STATUS_DONE && missing > 0 ? STATUS_NO : status;
+}

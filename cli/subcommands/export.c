@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew export: copies a subtree to files, to JSON lines or to ZooKeeper.
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cli/copy_files.h"
+#include "cli/copy_lines.h"
+#include "cli/merge.h"
+#include "cli/subcommands/subcommands.h"
+
+static bool is_lasting(const struct item *item)
+{
+    return !item->live;
+}
+
+// For an export to ZooKeeper, an unreadable znode is an error, because ZooKeeper cannot mark it as
+// left out.
+static enum status load(const struct merge *merge, struct copy *copy)
+{
+    enum status status = copy_load(merge->call, merge->source_top, copy);
+
+    if (status == STATUS_DONE && copy->count == 0)
+        return complain(STATUS_NO, "%s does not exist", brief(merge->source).text);
+    for (size_t i = 0; i < copy->count && merge->url[0] != '\0'; i++) {
+        if (copy->items[i].left_out != NULL && !copy->items[i].live)
+            return complain(STATUS_DENIED,
+                            "you may not read %s%s. Nothing was changed; set CURLEW_TOKEN_FILE "
+                            "to a token that may",
+                            merge->source_top, brief(copy->items[i].path).text);
+    }
+    return status;
+}
+
+static enum status write_files(struct call *call, const struct copy *copy, const char *directory,
+                               bool deletes)
+{
+    struct surplus surplus = {copy, directory, .whole = deletes};
+
+    if (!copy_find_surplus(&surplus))
+        return STATUS_OUTPUT;
+    deletes &= surplus.count > 0;
+    if (deletes && (surplus.shared == 0 || (!surplus.exported && surplus.shared < surplus.count)))
+        return complain(STATUS_NO,
+                        "%s is not empty, and contains %s of this copy: is it the right directory?",
+                        directory, surplus.shared == 0 ? "nothing" : "little");
+    if (deletes ? !call_permits(call, true, "write %zu znodes to %s, deleting %zu files there",
+                                copy->count, directory, surplus.count)
+                : call->common.dry_run &&
+                      !call_permits(call, false, "write %zu znodes to %s", copy->count, directory))
+        return call_declined(call);
+    if (call->settings.token != NULL || call->settings.certificate != NULL)
+        mkdir(directory, 0700); // data that needed credentials stays private
+    if (!copy_write_directory(copy, directory, deletes))
+        return STATUS_OUTPUT;
+    if (!deletes && surplus.count > 0)
+        notify("files in %s that are not part of this copy: %zu. An import would include them",
+               directory, surplus.count);
+    return STATUS_DONE;
+}
+
+static enum status export_copy(const struct merge *merge, const char *where, bool all)
+{
+    struct copy copy = {0};
+    enum status status = load(merge, &copy);
+
+    if (!all)
+        copy_keep_only(&copy, is_lasting);
+    if (merge->drops_lists)
+        copy_drop_lists(&copy);
+    copy_report_left_out(&copy, merge->source_top);
+    if (status == STATUS_DONE && copy.count == 0)
+        status = complain(STATUS_NO, "%s is ephemeral; use --all to export it",
+                          brief(merge->source).text);
+    else if (status == STATUS_DONE && strcmp(where, "-") == 0)
+        copy_print(&copy, merge->source_top);
+    else if (status == STATUS_DONE)
+        status = write_files(merge->call, &copy, where, merge->deletes);
+    copy_deinit(&copy);
+    return status;
+}
+
+enum status subcommand_export(struct call *call)
+{
+    struct ensemble ensemble = {.socket = -1};
+    struct merge merge = {.call = call,
+                          .load = load,
+                          .target = &merge_ensemble,
+                          .checks = true,
+                          .ensemble = &ensemble};
+    bool all = false;
+    const struct argument rows[] = {
+        {'a', "all", ARGUMENT_FLAG, &all, NULL, "include ephemeral znodes"},
+        {0, "delete", ARGUMENT_FLAG, &merge.deletes, NULL,
+         "also delete from DIR what is not in the subtree"},
+        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "do not copy access lists"},
+        {0},
+    };
+    enum status status;
+
+    if (!call_begin(call, rows, 2, 2, &status))
+        return status;
+    const char *where = call->operands.at[1];
+    if (where[0] == '\0')
+        return complain(STATUS_USAGE, "DIR is empty: is a variable not set?");
+    bool is_url = ensemble_is_url(where);
+    if (is_url && all)
+        return complain(STATUS_USAGE, "ephemeral znodes cannot be copied to a ZooKeeper");
+    char *source = copy_top(call->operands.at[0]);
+    char *top = copy_top(is_url ? ensemble_path(where) : "");
+    merge.source = call->operands.at[0];
+    merge.source_top = source;
+    merge.url = is_url ? where : "";
+    merge.top = top;
+    status = is_url ? merge_run(&merge) : export_copy(&merge, where, all);
+    free(top);
+    free(source);
+    return status;
+}

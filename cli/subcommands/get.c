@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew get: prints the value of a znode, byte for byte.
+#include "cli/target.h"
+#include "cli/subcommands/subcommands.h"
+
+enum status subcommand_get(struct call *call)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+    enum status status;
+
+    if (!call_begin(call, NULL, 1, 1, &status))
+        return status;
+    target_path(&target, "/v1/znodes", call->operands.at[0]);
+    if (!call->common.json)
+        buffer_text(&target, "?raw");
+    struct request request = {.method = "GET",
+                              .target = target_text(&target),
+                              .sink = output_write,
+                              .context = &call->output};
+    status = call_send(call, &request, &reply);
+    output_end_line(&call->output);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return status;
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew log: lists recent changes, including deletions, newest first. It can also erase the
+// history.
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cli/pages.h"
+#include "cli/target.h"
+#include "cli/subcommands/changes.h"
+#include "cli/subcommands/subcommands.h"
+
+enum { DAY_MS = 86400000 };
+
+struct listing {
+    struct call *call;
+    struct buffer target;
+    int64_t from;   // all changes after this zxid are printed
+    int64_t oldest; // zxid of the last printed line
+    bool complete;
+};
+
+static void print_change(void *context, struct json_object *change)
+{
+    struct listing *listing = context;
+
+    changes_print(listing->call, change, true);
+    listing->oldest = json_number(change, "zxid");
+}
+
+static void end_page(void *context, struct json_object *page)
+{
+    struct listing *listing = context;
+
+    listing->from = json_number(page, "from");
+    if (listing->from >= listing->oldest) // the history was trimmed past the printed lines
+        listing->from = listing->oldest - 1;
+    listing->complete = json_flag(page, "complete");
+}
+
+// Extends the target to request the changes up to `from`. Returns whether the node supports that;
+// release 0.2.0 does not.
+static bool continues(struct listing *listing)
+{
+    struct reply reply = {0};
+
+    buffer_printf(&listing->target, "&at=%" PRId64, listing->from);
+    const struct request request = {.method = "GET", .target = target_text(&listing->target)};
+    bool known = client_send(&listing->call->client, &request, &reply) || reply.status != 400;
+    reply_deinit(&reply);
+    return known;
+}
+
+// Lists the changes. The cluster keeps several histories; where one ends, another may go back
+// further.
+static enum status list(struct call *call, const char *path, int64_t since_ms)
+{
+    struct listing listing = {.call = call, .from = INT64_MAX, .oldest = INT64_MAX};
+    struct pages pages = {
+        .member = "changes", .item = print_change, .page = end_page, .context = &listing};
+    enum status status;
+    int64_t end;
+
+    target_path(&listing.target, "/v1/history", path);
+    if (since_ms % 1000 == 0 && since_ms > 0) // the API accepts at most nine digits
+        buffer_printf(&listing.target, "?since=%" PRId64 "s", since_ms / 1000);
+    else
+        buffer_printf(&listing.target, "?since=%" PRId64 "ms", since_ms > 0 ? since_ms : 1);
+    size_t length = listing.target.length;
+    do {
+        end = listing.from;
+        pages.target = target_text(&listing.target);
+        status = pages_read(call, &pages);
+        listing.target.length = length;
+    } while (status == STATUS_DONE && !listing.complete && listing.from < end &&
+             continues(&listing));
+    if (status == STATUS_DONE && !listing.complete)
+        notify("the history does not go back further");
+    buffer_deinit(&listing.target);
+    return status;
+}
+
+// Erases the old values at and below `path`, or the whole history if it is NULL.
+static enum status erase(struct call *call, const char *path)
+{
+    struct buffer target = {0};
+    struct json_object *answer;
+
+    if (!call_permits(call, true, "erase %s%s",
+                      path != NULL ? "the old values at and below " : "the whole history",
+                      path != NULL ? path : ""))
+        return call_declined(call);
+    if (path != NULL)
+        target_path(&target, "/v1/old-values", path);
+    else
+        buffer_text(&target, "/v1/old-changes");
+    enum status status = call_fetch(call, "DELETE", target_text(&target), &answer);
+    if (status == STATUS_DONE && call->common.json)
+        json_print(answer);
+    else if (status == STATUS_DONE)
+        printf("Records erased from the history: %" PRId64
+               ". Current values, the nodes' disks and "
+               "earlier backups keep their copies, so change the secret too.\n",
+               json_number(answer, "erased"));
+    json_object_put(answer);
+    buffer_deinit(&target);
+    return status;
+}
+
+enum status subcommand_log(struct call *call)
+{
+    int64_t since_ms = -1;
+    bool values = false, all = false;
+    const struct argument rows[] = {
+        {0, "since", ARGUMENT_DURATION, &since_ms, "TIME", "how far to look back; default: 1d"},
+        {0, "erase", ARGUMENT_FLAG, &values, NULL, "erase the old values at and below PATH"},
+        {0, "erase-all", ARGUMENT_FLAG, &all, NULL, "erase the whole history, including names"},
+        {0},
+    };
+    enum status status;
+
+    if (!call_begin(call, rows, 0, 1, &status))
+        return status;
+    const char *path = call->operands.count > 0 ? call->operands.at[0] : NULL;
+    if (!values && !all)
+        return list(call, path != NULL ? path : "/", since_ms < 0 ? DAY_MS : since_ms);
+    if (since_ms < 0 && (all ? !values && path == NULL : path != NULL && path[0] != '\0'))
+        return erase(call, path);
+    return complain(STATUS_USAGE, "give --erase PATH or --erase-all, without --since");
+}

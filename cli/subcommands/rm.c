@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew rm: deletes a znode, and with -r its whole subtree.
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/pages.h"
+#include "cli/target.h"
+#include "cli/subcommands/subcommands.h"
+
+enum { ANY_VERSION = -1, COUNTED_MAX = 10000, PIECE = 1000 };
+
+static void count_item(void *context, struct json_object *item)
+{
+    (void)item;
+    ++*(int64_t *)context;
+}
+
+// Counts the znodes of the subtree, including its top. Stops at about COUNTED_MAX, which is enough
+// for a prompt.
+static enum status count_znodes(struct call *call, const char *path, int64_t *count)
+{
+    struct buffer target = {0};
+
+    target_path(&target, "/v1/znodes", path);
+    buffer_text(&target, "?view=tree");
+    struct pages pages = {.target = target_text(&target),
+                          .member = "nodes",
+                          .item = count_item,
+                          .context = count,
+                          .most = COUNTED_MAX};
+    enum status status = pages_read(call, &pages);
+    buffer_deinit(&target);
+    return status;
+}
+
+// Describes the deletion in a prompt or a dry run. Returns STATUS_DONE if it is confirmed.
+static enum status permit(struct call *call, const char *path)
+{
+    int64_t count = 0;
+    bool permitted;
+
+    enum status status = count_znodes(call, path, &count);
+    if (status != STATUS_DONE)
+        return status;
+    if (count == 1)
+        permitted = call_permits(call, false, "delete %s", path);
+    else
+        permitted = call_permits(call, true, "delete %s and %s%" PRId64 " below it", path,
+                                 count > COUNTED_MAX ? "more than " : "", count - 1);
+    return permitted ? STATUS_DONE : STATUS_NO;
+}
+
+// Deletes a subtree that is too large for one transaction in several, leaves first.
+static enum status delete_in_pieces(struct call *call, const char *path, int64_t version)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+    int64_t count = 0, first = 0;
+    bool more = true;
+
+    target_path(&target, "/v1/znodes", path);
+    buffer_printf(&target, "?recursive&limit=%d", PIECE);
+    if (version != ANY_VERSION)
+        buffer_printf(&target, "&version=%" PRId64, version);
+    struct request request = {.method = "DELETE", .target = target_text(&target)};
+    while (more && status == STATUS_DONE) {
+        status = call_send(call, &request, &reply);
+        struct json_object *deleted = json_read(reply.body.data, reply.body.length);
+        more = json_flag(deleted, "more");
+        count += json_number(deleted, "deleted");
+        first = first != 0 ? first : strtoll(reply.zxid, NULL, 10);
+        json_object_put(deleted);
+    }
+    if (status != STATUS_DONE && count > 0)
+        notify("%" PRId64 " znodes below %s were already deleted", count, brief(path).text);
+    if (count > PIECE)
+        problem_suggest_undo(first, path);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return status;
+}
+
+static int64_t children_of(struct call *call, const char *path)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    target_path(&target, "/v1/znodes", path);
+    buffer_text(&target, "?view=stat");
+    struct request request = {.method = "GET", .target = target_text(&target)};
+    client_send(&call->client, &request, &reply);
+    struct json_object *found = json_read(reply.body.data, reply.body.length);
+    int64_t children = json_number(json_member(found, "stat"), "numChildren");
+    json_object_put(found);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return children;
+}
+
+static enum status explain(struct call *call, const struct request *request, const char *path,
+                           int64_t version, const struct reply *reply)
+{
+    struct problem_slug slug = problem_slug(reply);
+
+    if (strcmp(slug.text, "too-many-nodes") == 0)
+        return delete_in_pieces(call, path, version);
+    if (strcmp(slug.text, "not-empty") != 0 || call->common.json)
+        return call_fail(call, request, reply);
+    int64_t children = children_of(call, path);
+    fprintf(stderr, "curlew: %s has %" PRId64 " %s, nothing was deleted; `rm -r` deletes %s too\n",
+            path, children, children == 1 ? "child" : "children", children == 1 ? "it" : "them");
+    return STATUS_CONFLICT;
+}
+
+static enum status delete_znode(struct call *call, int64_t version, bool recursive)
+{
+    const char *path = call->operands.at[0];
+    struct buffer target = {0};
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+
+    target_path(&target, "/v1/znodes", path);
+    if (recursive)
+        buffer_text(&target, "?recursive");
+    if (version != ANY_VERSION)
+        buffer_printf(&target, "%cversion=%" PRId64, recursive ? '&' : '?', version);
+    struct request request = {.method = "DELETE", .target = target_text(&target)};
+    if (!client_send(&call->client, &request, &reply))
+        status = explain(call, &request, path, version, &reply);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return status;
+}
+
+enum status subcommand_rm(struct call *call)
+{
+    int64_t version = ANY_VERSION;
+    bool recursive = false;
+    const struct argument rows[] = {
+        {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL, "also delete all znodes below it"},
+        {0, "if-version", ARGUMENT_NUMBER, &version, "N", "delete only if the znode has version N"},
+        {0},
+    };
+    enum status status;
+
+    if (!call_begin(call, rows, 1, 1, &status))
+        return status;
+    const char *path = call->operands.at[0];
+    if (call_asks(call, recursive))
+        status = permit(call, path);
+    if (status != STATUS_DONE || call->common.dry_run)
+        return call->common.dry_run && status == STATUS_NO ? STATUS_DONE : status;
+    return delete_znode(call, version, recursive);
+}

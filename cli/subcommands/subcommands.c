@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// The table of subcommands, in the order of the help.
+#include "cli/subcommands/subcommands.h"
+
+#include <string.h>
+
+const struct subcommand subcommands[] = {
+    {"get", "PATH", "Print the value of a znode", NULL, subcommand_get},
+    {"put", "PATH [VALUE | @FILE | -]", "Set the value of a znode",
+     "Creates the znode and its parents if they are missing. @FILE reads the value\n"
+     "from a file, and - from standard input. Without a value, put creates an empty\n"
+     "znode; to empty an existing one, give ''. A single argument after PATH is the\n"
+     "value, even if it looks like an option, except for --new, --if-version=N,\n"
+     "--dry-run, --help and -h.\n",
+     subcommand_put},
+    {"edit", "PATH", "Edit the value of a znode in $VISUAL or $EDITOR",
+     "Saves it only if no other client has changed it in the meantime.\n", subcommand_edit},
+    {"rm", "PATH", "Delete a znode", NULL, subcommand_rm},
+    {"ls", "[PATH]", "List the children of a znode", NULL, subcommand_ls},
+    {"tree", "[PATH]", "Show a subtree", NULL, subcommand_tree},
+    {"find", "[PATH]", "Find znodes by name, by text or by time of change",
+     "With --text, prints the path, the line number and an excerpt for the first match\n"
+     "in each znode, and exits with status 1 if there is none. In a pipe, the fields\n"
+     "are separated by tabs, and the last two are - if only the path matches.\n"
+     "Without PATH, --text searches all subtrees that you may read.\n",
+     subcommand_find},
+    {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
+     "CMD gets the value on standard input. It runs at the start, and again whenever\n"
+     "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
+     "refused for a znode that has children and an empty value.\n"
+     "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
+     "At its start, watch waits for the cluster without a limit, unless you give\n"
+     "--wait or standard error is a terminal.\n",
+     subcommand_watch},
+    {"log", "[PATH]", "List recent changes in a subtree, newest first",
+     "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
+     "zxid of the change, for `curlew undo --to`.\n"
+     "Erasing is for a secret stored by mistake. It needs format 19 and admin on /.\n",
+     subcommand_log},
+    {"undo", "PATH", "Undo the last change at or below a znode, or go back further",
+     "Shows what it will change, and asks at a terminal. A second undo takes the first\n"
+     "one back. To go back further, give --to a zxid from `curlew log`, or a time such\n"
+     "as 10m (ago), 14:30 or 2026-12-24T14:30:00Z. Locks and ephemeral znodes stay.\n"
+     "The zxid is that of the last good change, not of the mistake. A large import or\n"
+     "rm -r is several changes, and needs --to.\n",
+     subcommand_undo},
+    {"import", "DIR PATH", "Import a directory into a subtree",
+     "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"
+     "input, and zookeeper://HOST:PORT/PATH reads from ZooKeeper. --delete needs a\n"
+     "complete copy. JSON lines without child counts need --yes to count as complete.\n",
+     subcommand_import},
+    {"export", "PATH DIR", "Export a consistent copy of a subtree to a directory",
+     "Instead of DIR, - prints JSON lines, and zookeeper://HOST:PORT/PATH writes to\n"
+     "ZooKeeper.\n",
+     subcommand_export},
+    {"diff", "A B", "Compare two subtrees or directories",
+     "Each side is /PATH in this cluster, @CLUSTER:/PATH in another cluster,\n"
+     "zookeeper://HOST:PORT/PATH, or a directory: DIR, ./DIR or file:///DIR.\n"
+     "Exits with status 1 if they differ.\n",
+     subcommand_diff},
+    {"lock", "PATH [--] CMD...", "Run a command while holding a cluster-wide lock",
+     "Exits with the status of CMD. If the lock is lost, ends CMD and exits with 123.\n"
+     "`curlew unlock` frees a stuck lock.\n"
+     "\n"
+     "To run a cron job on only one machine, use --keep with a time somewhat shorter\n"
+     "than the interval. With -n alone, a short job runs again on a later machine.\n"
+     "    0 * * * *  curlew lock --keep 50m /jobs/report -- CMD\n"
+     "The lock is kept even if CMD fails, and for longer if CMD still runs.\n",
+     subcommand_lock},
+    {"elect", "PATH [--] CMD...", "Run a command while this process is the elected leader",
+     "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
+     "restarts CMD. It waits out outages of the cluster. When CMD exits by itself,\n"
+     "elect exits with its status. `curlew unlock` makes the leader step down.\n"
+     "At the start, the default of --wait is no limit, except at a terminal.\n",
+     subcommand_elect},
+    {"join", "GROUP VALUE [-- CMD...]", "Be a member of a group while a command runs",
+     "VALUE is usually an address. Exits with the status of CMD. An outage never ends\n"
+     "CMD: join comes back by itself. On SIGTERM, it leaves the group before CMD gets\n"
+     "the signal. Without CMD, it stays a member until it is ended.\n"
+     "At the start, the default of --wait is no limit, except at a terminal. CMD waits\n"
+     "for the membership for only 2s, or for --wait if that is given.\n",
+     subcommand_join},
+    {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
+     "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
+     "value, the state (holds, waits or member), the time, the token and the command.\n"
+     "Without PATH, lists all locks that are held, and exits with 0 even if none is.\n"
+     "The fields are then path, client, time, token and the number of waiting clients.\n"
+     "A pipe gets a line for each holder. A terminal gets one for each lock, and the\n"
+     "locks with waiting clients come first.\n"
+     "`curlew unlock` frees a stuck lock.\n",
+     subcommand_who},
+    {"unlock", "PATH", "Free a stuck lock",
+     "Shows the holders, asks at a terminal, and removes exactly those entries. Exits\n"
+     "with status 1 if the lock is free, and 2 if another client holds it by then.\n"
+     "A holder's command ends only when its client notices, so it may still run when\n"
+     "the next one starts. A waiting `curlew` whose entry is removed queues again.\n",
+     subcommand_unlock},
+    {"status", "", "Show the health of the cluster and its nodes",
+     "Exits with status 1 if a node is not healthy or there is no leader.\n"
+     "Shows the cluster's name at a terminal, and with --json.\n",
+     subcommand_status},
+    {"sessions", "[ID]", "List client sessions",
+     "With ID, lists the ephemeral znodes of that session.\n", subcommand_sessions},
+    {"api", "[METHOD] TARGET [BODY | @FILE | -]", "Send a request to the HTTP API",
+     "TARGET is a path such as /v1/cluster. The default METHOD is GET.\n", subcommand_api},
+    {"backup", "FILE", "Write a backup of the whole cluster",
+     "If FILE is -, writes to standard output. `curlewd restore` creates a new cluster\n"
+     "from a backup.\n",
+     subcommand_backup},
+    {"members", "[add HOST[:PORT] | remove NODE | wish NODE ROLE]",
+     "List or change the members of the cluster",
+     "`add` invites a new node, and `remove` removes a member permanently. `wish` sets\n"
+     "a member's preferred role: voter, spare (does not vote) or as-needed (the leader\n"
+     "decides). NODE is a name from the list, such as n2.\n",
+     subcommand_members},
+    {"upgrade", "[FORMAT]", "Show where an upgrade stands, or finish it",
+     "With FORMAT, switches the cluster to that format of the state. All nodes must\n"
+     "run a release that knows it. Afterwards, older releases cannot come back.\n"
+     "Do not switch to a preview format with data that you need. To prevent an\n"
+     "automatic switch, start a node with CURLEW_WAY_BACK=0s.\n",
+     subcommand_upgrade},
+    {"whoami", "[PATH]", "Show the current user and its grants",
+     "With PATH, shows your permission for that path and where it comes from.\n",
+     subcommand_whoami},
+    {"user", "[NAME [/PATH=LEVEL...]]", "List, show, create, change or delete users",
+     "With grants, such as /web=write, creates the user and prints its token. If the\n"
+     "user exists, replaces its grants. LEVEL is none, read, write or admin.\n",
+     subcommand_user},
+    {"token", "[USER]", "Create, list or revoke tokens",
+     "Creates a token for USER, or for yourself, and prints it. Only users with admin\n"
+     "on / can create a token without --ttl, which never expires. To list or revoke\n"
+     "the tokens of another user, give USER.\n",
+     subcommand_token},
+    {0},
+};
+const struct subcommand *subcommands_find(const char *name)
+{
+    for (const struct subcommand *subcommand = subcommands; subcommand->name != NULL;
+         subcommand++) {
+        if (strcmp(subcommand->name, name) == 0)
+            return subcommand;
+    }
+    return NULL;
+}

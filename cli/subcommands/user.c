@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew user: manages users and their grants. It prints a new user's token, which cannot be read
+// again.
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "cli/grants.h"
+#include "cli/pages.h"
+#include "cli/source.h"
+#include "cli/target.h"
+#include "cli/subcommands/subcommands.h"
+
+static const char *const headings[] = {"user", "tokens", "changed", "grants", NULL};
+
+static void add_grants(struct table *table, struct json_object *grants)
+{
+    struct buffer text = {0};
+
+    if (json_object_is_type(grants, json_type_object)) {
+        json_object_object_foreach(grants, path, level) buffer_printf(
+            &text, "%s%s=%s", text.length > 0 ? " " : "", path, json_object_get_string(level));
+    }
+    buffer_u8(&text, '\0');
+    table_text(table, (const char *)text.data);
+    buffer_deinit(&text);
+}
+
+static void add_user(struct table *table, struct json_object *user)
+{
+    table_text(table, json_text(user, "user"));
+    table_number(table, json_number(user, "tokens"));
+    table_moment(table, json_number(user, "mtime"));
+    add_grants(table, json_member(user, "grants"));
+}
+
+struct found {
+    struct json_object *user;      // NULL: there is none
+    char condition[ETAG_MAX + 16]; // a precondition header: the user is unchanged
+};
+
+static enum status find(struct call *call, const char *target, struct found *found)
+{
+    const struct request request = {.method = "GET", .target = target};
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+
+    *found = (struct found){.condition = "If-None-Match: *"};
+    if (client_send(&call->client, &request, &reply)) {
+        found->user = json_read(reply.body.data, reply.body.length);
+        snprintf(found->condition, sizeof found->condition, "If-Match: %s", reply.etag);
+    } else if (reply.status != 404) {
+        status = call_fail(call, &request, &reply);
+    }
+    reply_deinit(&reply);
+    return status;
+}
+
+static const char *const members[] = {"grants", "certificate", "requests_per_s"};
+enum { MEMBER_COUNT = sizeof members / sizeof members[0] };
+
+// A PUT replaces the whole user, so the body repeats the existing members other than the grants.
+static struct json_object *new_body(struct json_object *grants, struct json_object *user)
+{
+    struct json_object *body = json_object_new_object();
+
+    for (size_t i = 0; i < MEMBER_COUNT; i++) {
+        struct json_object *value = i == 0 ? grants : json_member(user, members[i]);
+        if (value != NULL)
+            json_object_object_add(body, members[i], json_object_get(value));
+    }
+    return body;
+}
+
+static bool is_as_wanted(struct json_object *user, struct json_object *body)
+{
+    bool same = user != NULL;
+
+    for (size_t i = 0; i < MEMBER_COUNT && same; i++)
+        same = json_object_equal(json_member(user, members[i]), json_member(body, members[i]));
+    return same;
+}
+
+// Writes the user. The request has no Idempotency-Key, so if its reply is lost, the retry fails its
+// precondition. That counts as success if the user has the wanted state. A body with a token is
+// then sent once more, to make sure that the token is stored.
+static enum status set(struct call *call, const char *target, struct json_object *body,
+                       const struct found *before)
+{
+    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
+    struct request request = {.method = "PUT",
+                              .target = target,
+                              .body = text,
+                              .length = strlen(text),
+                              .headers = {before->condition},
+                              .secret = true};
+    struct reply reply = {0};
+    struct found now = {0};
+    enum status status = STATUS_DONE;
+
+    bool done = client_send(&call->client, &request, &reply);
+    if (!done && strcmp(problem_slug(&reply).text, "precondition-failed") != 0) {
+        status = call_fail(call, &request, &reply);
+    } else if (!done && find(call, target, &now) != STATUS_DONE) {
+        status = STATUS_UNKNOWN;
+    } else if (!done && !is_as_wanted(now.user, body)) {
+        status = complain(STATUS_CONFLICT,
+                          "another client has changed user %s in the meantime; that change is kept",
+                          call->operands.at[0]);
+    } else if (!done && !json_is_null(body, "token")) {
+        request.headers[0] = now.condition;
+        status = call_send(call, &request, &reply);
+    }
+    json_object_put(now.user);
+    reply_deinit(&reply);
+    return status;
+}
+
+// Returns whether the file contains the caller's own token. --token-file is easily mistaken for a
+// login option.
+static bool has_own_token(const struct call *call, const char *file)
+{
+    const char *own = call->settings.token;
+    struct buffer text = {0};
+
+    bool has = own != NULL && access(file, R_OK) == 0 && source_read_file(file, &text) &&
+               text.length > 0 && memmem(text.data, text.length, own, strlen(own)) != NULL;
+    buffer_deinit(&text);
+    return has;
+}
+
+// Creates the user. With `file`, the token is first flushed to a temporary file, which is renamed
+// once the user exists.
+static enum status make(struct call *call, const char *target, struct json_object *body,
+                        const struct found *found, const char *file)
+{
+    char token[TOKEN_MAX];
+
+    token_make(token);
+    json_add_text(body, "token", token);
+    if (file == NULL) {
+        enum status status = set(call, target, body, found);
+        if (status == STATUS_DONE)
+            puts(token);
+        return status;
+    }
+    if (has_own_token(call, file))
+        return complain(
+            STATUS_USAGE,
+            "%s has your own token; --token-file names the file for the new user's token", file);
+    char *part = memory_format("%s.XXXXXX", file);
+    int opened = mkstemp(part);
+    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0;
+    enum status status = written ? set(call, target, body, found) : complain_of_file(file);
+    if (status == STATUS_UNKNOWN)
+        notify("if the user was created, its token is in %s", part);
+    else if (status == STATUS_DONE && rename(part, file) != 0)
+        status = complain(STATUS_OUTPUT, "%s: %s; the token is in %s", file, strerror(errno), part);
+    else if (status != STATUS_DONE && opened >= 0)
+        unlink(part);
+    if (opened >= 0)
+        close(opened);
+    free(part);
+    return status;
+}
+
+static void report_removed(const struct call *call, struct json_object *old,
+                           struct json_object *grants)
+{
+    if (!json_object_is_type(old, json_type_object))
+        return;
+    json_object_object_foreach(old, path, level)
+    {
+        if (json_is_null(grants, path))
+            notify("%s the grant %s=%s of user %s",
+                   call->common.dry_run ? "would remove" : "removed", path,
+                   json_object_get_string(level), call->operands.at[0]);
+    }
+}
+
+// Creates or changes the user. Skips a write that would change nothing, because each write ends the
+// user's access to the earlier history.
+static enum status change(struct call *call, const char *target, const char *token_file)
+{
+    const char *name = call->operands.at[0];
+    struct json_object *grants = grants_read(call->operands.at + 1);
+    bool has_tokens = strcmp(name, "anonymous") != 0;
+    struct found found;
+    struct stat file;
+
+    if (grants == NULL)
+        return STATUS_USAGE;
+    enum status status = find(call, target, &found);
+    struct json_object *body = new_body(grants, found.user);
+    if (status == STATUS_DONE &&
+        !call_permits(call, false, "%s user %s", found.user != NULL ? "change" : "make", name))
+        status = call_declined(call);
+    else if (status == STATUS_DONE && found.user == NULL && has_tokens)
+        status = make(call, target, body, &found, token_file);
+    else if (status == STATUS_DONE && (call_asks(call, false) || !is_as_wanted(found.user, body)))
+        status = set(call, target, body, &found);
+    if (status == STATUS_DONE)
+        report_removed(call, json_member(found.user, "grants"), grants);
+    bool keeps_token = token_file != NULL && stat(token_file, &file) == 0 && file.st_size > 0;
+    if (status == STATUS_DONE && found.user != NULL && has_tokens && !keeps_token)
+        notify(
+            "user %s exists, so it gets these grants but no new token; `curlew token %s` creates "
+            "one",
+            name, name);
+    json_object_put(body);
+    json_object_put(grants);
+    json_object_put(found.user);
+    return status;
+}
+
+static enum status show(struct call *call, const char *target, const char *name)
+{
+    struct found found;
+
+    enum status status = find(call, target, &found);
+    struct json_object *user = found.user;
+    if (status != STATUS_DONE)
+        return status;
+    if (user == NULL)
+        fprintf(stderr, "curlew: there is no user %s\n", name);
+    else if (call->common.json)
+        json_print(user);
+    else
+        grants_print(json_member(user, "grants"));
+    json_object_put(user);
+    return user != NULL ? STATUS_DONE : STATUS_NO;
+}
+
+static enum status delete_user(struct call *call, const char *target, const char *name)
+{
+    const struct request request = {.method = "DELETE", .target = target};
+    struct reply reply = {0};
+
+    if (!call_permits(call, false, "delete user %s and its tokens", name))
+        return call_declined(call);
+    enum status status = call_send(call, &request, &reply);
+    reply_deinit(&reply);
+    return status;
+}
+
+enum status subcommand_user(struct call *call)
+{
+    const char *token_file = NULL;
+    bool gone = false;
+    const struct argument rows[] = {
+        {0, "delete", ARGUMENT_FLAG, &gone, NULL, "delete the user and its tokens"},
+        {0, "token-file", ARGUMENT_TEXT, &token_file, "FILE",
+         "write the token of a new user to FILE; if the user exists, FILE is not changed"},
+        {0},
+    };
+    struct buffer target = {0};
+    enum status status;
+
+    if (!call_begin(call, rows, 0, -1, &status))
+        return status;
+    char *const *at = call->operands.at;
+    if (gone && call->operands.count != 1)
+        return complain(STATUS_USAGE, "--delete takes the name of one user, and no grants");
+    if (token_file != NULL &&
+        (gone || call->operands.count < 2 || token_file[strspn(token_file, "-")] == '\0'))
+        return complain(STATUS_USAGE,
+                        "--token-file takes the name of a file, and needs a user with grants");
+    if (token_file != NULL && !output_may_replace(token_file))
+        return STATUS_OUTPUT;
+    if (call->operands.count == 0)
+        return pages_print(call, "/v1/users", "users", headings, add_user);
+    target_path(&target, "/v1/users", at[0]);
+    if (gone)
+        status = delete_user(call, target_text(&target), at[0]);
+    else if (call->operands.count == 1)
+        status = show(call, target_text(&target), at[0]);
+    else
+        status = change(call, target_text(&target), token_file);
+    buffer_deinit(&target);
+    return status;
+}

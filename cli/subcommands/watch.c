@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew watch: prints a line for each change, or starts the agent that keeps a file and runs a
+// command.
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/agent.h"
+#include "cli/stream.h"
+#include "cli/target.h"
+#include "cli/subcommands/changes.h"
+#include "cli/subcommands/subcommands.h"
+
+enum { DELAY_MAX_MS = 86400000 };
+
+// ---- The members of a group ---------------------------------------------------------------------
+
+struct members {
+    struct call *call;
+    bool past_top; // a snapshot begins with the group's own znode, which is not a member
+    bool begun;    // a change or the "no members" message was printed
+};
+
+// Prints existing members as if they had just joined.
+static bool take_event(void *context, struct json_object *event)
+{
+    struct members *members = context;
+    const struct call *call = members->call;
+    const char *kind = json_text(event, "event");
+
+    if (strcmp(kind, "reset") == 0) {
+        notify("changes are missing here; the current members follow");
+        members->past_top = false;
+    } else if (strcmp(kind, "bookmark") == 0 && !members->begun) {
+        notify("%s has no members yet", call->operands.at[0]);
+        members->begun = true;
+    } else if (strcmp(kind, "snapshot") == 0) {
+        if (members->past_top) {
+            struct json_object *time = json_member(json_member(event, "stat"), "ctime");
+            json_object_object_add(event, "time", json_object_get(time));
+            json_add_text(event, "event", "created");
+        }
+        members->past_top = true;
+    }
+    members->begun |= changes_mark(json_text(event, "event")) != NULL;
+    changes_print(call, event, false);
+    return output_flush();
+}
+
+static enum status follow_members(struct call *call, const char *path)
+{
+    struct members members = {.call = call};
+    struct buffer target = {0};
+
+    target_path(&target, "/v1/watch", path);
+    buffer_text(&target, "?recursive&initial");
+    if (call->output.terminal || call->common.json)
+        buffer_text(&target, "&data");
+    const struct stream stream = {
+        .target = target_text(&target), .event = take_event, .context = &members, .lasting = true};
+    enum status status = stream_follow(call, &stream);
+    buffer_deinit(&target);
+    return status;
+}
+
+// ---- Options ------------------------------------------------------------------------------------
+
+// Returns what is wrong with the options, or NULL.
+static const char *find_mistake(const struct agent_options *options, bool is_agent)
+{
+    const char *into = options->into;
+
+    if (!is_agent && (options->settle_ms != 0 || options->spread_ms != 0 || options->least != 0))
+        return "--settle, --spread and --least need --into or a command";
+    if (options->settle_ms > DELAY_MAX_MS || options->spread_ms > DELAY_MAX_MS)
+        return "--settle and --spread can be at most 1d";
+    if (options->least < 0)
+        return "--least cannot be negative";
+    if ((into != NULL && into[0] == '\0') ||
+        (options->filter != NULL && options->filter[0] == '\0'))
+        return "--into or --filter is empty: is a variable not set?";
+    if (into != NULL && strcmp(into, "-") == 0)
+        return "--into takes a file; `curlew watch PATH cat` prints each value";
+    return NULL;
+}
+
+enum status subcommand_watch(struct call *call)
+{
+    struct agent_options options = {0};
+    const struct argument rows[] = {
+        {'r', "recursive", ARGUMENT_FLAG, &options.recursive, NULL,
+         "also print changes of all znodes below PATH"},
+        {0, "group", ARGUMENT_FLAG, &options.group, NULL,
+         "watch a group; its value has one line per member"},
+        {0, "into", ARGUMENT_TEXT, &options.into, "FILE",
+         "keep the value in FILE; run CMD after each update"},
+        {0, "filter", ARGUMENT_TEXT, &options.filter, "CMD",
+         "pipe the value through this shell command first"},
+        {0, "settle", ARGUMENT_DURATION, &options.settle_ms, "TIME",
+         "wait until nothing has changed for this long"},
+        {0, "spread", ARGUMENT_DURATION, &options.spread_ms, "TIME",
+         "delay each update by a random part of this time"},
+        {0, "least", ARGUMENT_NUMBER, &options.least, "N",
+         "ignore a value with fewer than N lines or members"},
+        {0},
+    };
+    enum status status;
+
+    if (!call_parse(call, rows, 1, -1, &status))
+        return status;
+    options.path = call->operands.at[0];
+    options.command = call->operands.at + 1;
+    bool is_agent = options.into != NULL || options.filter != NULL || options.command[0] != NULL;
+    const char *mistake = find_mistake(&options, is_agent);
+    if (mistake != NULL)
+        return complain(STATUS_USAGE, "%s", mistake);
+    if (!call_prepare(call))
+        return STATUS_USAGE;
+    // Only at a terminal, because a script may read standard error together with the changes.
+    if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
+        notify("changes below %s are not shown; add -r to see them", brief(options.path).text);
+    if (!is_agent)
+        return options.group ? follow_members(call, options.path)
+                             : changes_follow(call, options.path, options.recursive);
+    if (options.into == NULL && options.command[0] == NULL)
+        notify("the output of --filter is not used; add --into FILE, or `-- cat` to print it");
+    if (options.recursive)
+        notify(
+            "-r has no effect with a command, --into or --filter; "
+            "`curlew export` writes a subtree to files");
+    if (options.into != NULL && !output_may_replace(options.into))
+        return STATUS_OUTPUT;
+    if (call->common.dry_run) {
+        call_permits(call, false, "follow %s", options.path);
+        return STATUS_DONE;
+    }
+    return agent_run(call, &options);
+}
