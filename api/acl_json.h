@@ -7,8 +7,8 @@
 #include "api/json_writer.h"
 #include "storage/state/acl.h"
 
-// Reads the optional member "acl". The scheme "auth" stands for the user `principal`. *acl points into
-// `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.
+// Reads the optional member "acl". The scheme "auth" stands for the user `principal`. *acl points
+// into `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.
 enum error acl_json_read(struct json_object *object, const char *where,
                          const struct principal *principal, struct buffer *list, struct acl *acl,
                          enum json_presence *presence, struct problem *problem);

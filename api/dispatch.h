@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks a request and routes it to its handler. The HTTP server calls dispatch_head, dispatch_touch_session
-// and dispatch_run in this order, each at most once per request. Unit tests can do the same without
-// HTTP.
+// Checks a request and routes it to its handler. The HTTP server calls dispatch_head,
+// dispatch_touch_session and dispatch_run in this order, each at most once per request. Unit tests
+// can do the same without HTTP.
 #pragma once
 
 #include "api/request.h"

@@ -227,9 +227,9 @@ static void take_over(struct run *run)
 // The second guard. It closes all files, so that it does not keep the command's pipes or connection
 // open. It has its own session, so signals for this program's group or terminal do not reach it.
 //
-// If the first guard dies, the command gets only KILL_DELAY_NS: nothing renews the lock, and the command
-// may not have the current connection. Under an enclosing lock it gets no time, because the loss of
-// that lock may be what ended the first guard.
+// If the first guard dies, the command gets only KILL_DELAY_NS: nothing renews the lock, and the
+// command may not have the current connection. Under an enclosing lock it gets no time, because the
+// loss of that lock may be what ended the first guard.
 static _Noreturn void run_second_guard(struct run *run, pid_t first)
 {
     const uint64_t kill_delay_ns = getenv("CURLEW_LOCK") != NULL ? 0 : KILL_DELAY_NS;

@@ -202,9 +202,9 @@ static void pause_for(struct lock_entry *entry, int64_t ms)
         wait_to_leave(entry, until_ns - now);
 }
 
-// Confirms that the entry exists. Returns LOCK_ENTRY_HELD, LOCK_ENTRY_LOST, or LOCK_ENTRY_WAITS if that is
-// unknown. A proof is valid for the whole timeout, counted from when its request was sent. A
-// renewal would restart the whole ttl of a kept lock, so such a lock is only read while its ttl
+// Confirms that the entry exists. Returns LOCK_ENTRY_HELD, LOCK_ENTRY_LOST, or LOCK_ENTRY_WAITS if
+// that is unknown. A proof is valid for the whole timeout, counted from when its request was sent.
+// A renewal would restart the whole ttl of a kept lock, so such a lock is only read while its ttl
 // covers the timeout.
 static enum lock_entry_state prove(struct lock_entry *entry)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // An entry in the queue of a lock, or in a group. One thread keeps its connection open, to any
 // node. For a lock, a second thread repeatedly confirms that the entry exists; each confirmation is
-// a proof. Both threads wake the caller of lock_entry_take with LOCK_ENTRY_SIGNAL, which must be blocked in
-// all threads.
+// a proof. Both threads wake the caller of lock_entry_take with LOCK_ENTRY_SIGNAL, which must be
+// blocked in all threads.
 #pragma once
 
 #include <signal.h>
@@ -29,9 +29,9 @@ struct lock_entry_spec {
     int64_t wait_ms;    // how long to wait for the lock; -1: no limit
     int64_t slots;      // size of a semaphore; LOCK_ENTRY_ALONE: an ordinary lock
     bool shared;
-    // The lock stays taken this long, even after lock_entry_leave; 0: off. Must be at least twice the
-    // timeout. Such a "kept" lock never waits, and is requested only in the first half of this time
-    // after the start of the call.
+    // The lock stays taken this long, even after lock_entry_leave; 0: off. Must be at least twice
+    // the timeout. Such a "kept" lock never waits, and is requested only in the first half of this
+    // time after the start of the call.
     int64_t keep_ms;
     bool member; // a group member, which rejoins if its entry is lost, even after LOCK_ENTRY_FAILED
     bool always_retry;     // wait out an outage at the start, even at a terminal or beyond --wait
@@ -49,8 +49,8 @@ enum lock_entry_state {
 struct lock_entry;
 
 // Starts to take the lock or join the group. `call` and `spec` are borrowed until lock_entry_leave.
-// Until then, the caller must send its own requests with lock_entry_client, because a thread uses the
-// call's client.
+// Until then, the caller must send its own requests with lock_entry_client, because a thread uses
+// the call's client.
 struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_spec *spec);
 enum lock_entry_state lock_entry_state(const struct lock_entry *entry);
 struct client *lock_entry_client(struct lock_entry *entry);

@@ -138,7 +138,7 @@ function drawRows({here, there}, {a, b, rows}, take, room) {
 		const {i, j, differs} = rows[k];
 		const gap = k > shown[0] && !isShown(k - 1);
 		const arrow = differs && here && there && take && (j < 0 ? take('×', `away line ${i + 1}`, rows[k]) : take('←', `line ${j + 1}`, rows[k]));
-		return make(`p.pair${differs ? '' : '.same'}${gap ? '.gap' : ''}`, drawLine(differs ? '.his' : '', here ? a[i] : undefined, i, b[j]), arrow || make('span'),
+		return make(`p.pair${differs ? '' : '.same'}${gap ? '.gap' : ''}`, drawLine(differs ? '.theirs' : '', here ? a[i] : undefined, i, b[j]), arrow || make('span'),
 			drawLine(differs ? '.mine' : '', there ? b[j] : undefined, j, a[i]));
 	});
 	room.rows -= shown.length;

@@ -233,11 +233,11 @@ export function openEdit(article, shell, what, done) {
 		const both = (packerOf(mine) && packerOf(data) || String)(lines);
 		const takes = !merged.clash && encoding !== 'base64';
 		if (takes && unsure && holds(reply, both)) return finish(path());
-		const his = `version ${stat.version}`;
-		drawRefusal(`${other} saved first.`, ` That was ${his} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
+		const theirs = `version ${stat.version}`;
+		drawRefusal(`${other} saved first.`, ` That was ${theirs} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
 			[takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', () => checkAndStore(both, reply.etag, lines)),
-				choice('', 'Mine only', '', `Undoes what ${his} changed.`, () => store(mine, reply.etag))],
-			drawPieces(merged, {base: `version ${version}`, mine: 'you', his}));
+				choice('', 'Mine only', '', `Undoes what ${theirs} changed.`, () => store(mine, reply.etag))],
+			drawPieces(merged, {base: `version ${version}`, mine: 'you', theirs}));
 	}
 
 	function finish(target) {

@@ -100,7 +100,7 @@ const meet = (one, other) => {
 const same = (one, other) => one.from === other.from && one.to === other.to && one.lines.join('\n') === other.lines.join('\n');
 
 function mergeLines(base, mine, theirs) {
-	const others = differences(base, theirs).map((piece) => ({...piece, by: 'his'}));
+	const others = differences(base, theirs).map((piece) => ({...piece, by: 'theirs'}));
 	const own = differences(base, mine).filter((piece) => !others.some((other) => same(piece, other))).map((piece) => ({...piece, by: 'mine'}));
 	const clash = own.some((piece) => others.some((other) => meet(piece, other)));
 	return {base, clash, pieces: [...others, ...own].sort((one, other) => one.from - other.from || one.to - other.to)};

@@ -43,10 +43,10 @@ void audit_tick(struct audit *audit)
     if (now_ns < audit->next_ns)
         return;
     audit->next_ns = now_ns + minute_ns;
-    if (refused > audit->told && audit->file == NULL)
+    if (refused > audit->reported && audit->file == NULL)
         log_write(LOG_INFO, "requests refused by access control", "count=%" PRIu64,
-                  refused - audit->told);
-    audit->told = refused;
+                  refused - audit->reported);
+    audit->reported = refused;
 }
 
 // ---- Lines -------------------------------------------------------------------------------------

@@ -20,8 +20,8 @@ struct audit {
     struct counter refused;
     struct log_pace pace; // limits the lines about refusals
     // Used by audit_tick:
-    uint64_t told;    // refusals already reported
-    uint64_t next_ns; // when the next report is due
+    uint64_t reported; // refusals already reported
+    uint64_t next_ns;  // when the next report is due
 };
 
 // What a protocol reports about a request that it has answered. All pointers are borrowed.

@@ -32,8 +32,8 @@ struct door_settings {
 
 struct door;
 
-// Binds the port and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or USAGE,
-// with a message that names the address or the file.
+// Binds the port and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or
+// USAGE, with a message that names the address or the file.
 enum error door_start(const struct door_settings *settings, struct frontend *frontend,
                       struct door **door, struct failure *failure);
 // Returns the port that was bound.

@@ -7,8 +7,8 @@
 
 enum { PROBE_HEARTBEATS = 5 }; // heartbeats between probes
 
-// Whether `peer` must reply to a probe: it is a live voter that has caught up. watch_progress handles
-// the others.
+// Whether `peer` must reply to a probe: it is a live voter that has caught up. watch_progress
+// handles the others.
 static bool must_reply(const struct paxos *paxos, const struct peer *peer)
 {
     return peer->voter && peer->match == paxos->log.last &&

@@ -32,8 +32,8 @@ static void on_timeout(int received)
     _exit(EXIT_FAILURE);
 }
 
-static enum error find_place(const char *listen, struct health_check *health_check,
-                             struct failure *failure)
+static enum error find_endpoint(const char *listen, struct health_check *health_check,
+                                struct failure *failure)
 {
     struct listen_address *endpoint = &health_check->endpoint;
 
@@ -132,7 +132,7 @@ static enum error ask(const char *listen, struct health_check *health_check,
                       struct failure *failure)
 {
     int fd = -1;
-    enum error error = find_place(listen, health_check, failure);
+    enum error error = find_endpoint(listen, health_check, failure);
 
     if (error == ERROR_OK)
         error = reach(health_check, &fd, failure);

@@ -390,7 +390,7 @@ static void open_api(struct node *node)
     log_address(node, "listening");
 }
 
-static void find_place(struct node *node)
+static void find_own_address(struct node *node)
 {
     const struct options *options = node->options;
     char host[HOST_MAX] = "", address[HOST_PORT_MAX], quoted[LOG_QUOTED_MAX];
@@ -418,11 +418,12 @@ static enum error open_directory(struct node *node, const struct directory_owner
 
     node->opening_ns = clock_monotonic_ns() - began_ns;
     if (error == ERROR_OK)
-        find_place(node);
+        find_own_address(node);
     return error;
 }
 
-// Clears `*started`. If node_abort_start has taken the node already, blocks until the process exits.
+// Clears `*started`. If node_abort_start has taken the node already, blocks until the process
+// exits.
 static void unpublish_or_block(struct node *node, _Atomic(struct node *) *started)
 {
     while (node->door != NULL && atomic_exchange(started, NULL) == NULL)

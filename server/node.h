@@ -6,9 +6,9 @@
 
 struct node;
 
-// Opens the data directory, recovers, starts the threads and listens. Sets `*node` for node_abort_start
-// as soon as clients can connect, and to NULL after an error. Errors: with a message for the
-// operator. Ownership: release with node_stop.
+// Opens the data directory, recovers, starts the threads and listens. Sets `*node` for
+// node_abort_start as soon as clients can connect, and to NULL after an error. Errors: with a
+// message for the operator. Ownership: release with node_stop.
 enum error node_start(const struct options *options, _Atomic(struct node *) *node,
                       struct failure *failure);
 // Aborts a running node_start, which then never returns; the caller must exit the process. Requests

@@ -48,7 +48,7 @@ struct network {
     bool is_writing; // `work` is running for the first of `identity_updates`
     struct fifo identity_updates;
     uv_work_t work;
-    uint16_t blank[PAXOS_NODES_MAX]; // new nodes that wait for our bootstrap record; 0: unused
+    uint16_t new_nodes[PAXOS_NODES_MAX]; // new nodes that wait for our bootstrap record; 0: unused
     // Each peer's last run, indexed by node number modulo the size.
     struct last_run known[PAXOS_NODES_MAX];
 };
@@ -209,27 +209,27 @@ static void queue_hello(struct network *network, uint64_t token, const struct he
     write_next_update(network);
 }
 
-// Returns the node's element of `blank`, or NULL if it does not wait for our bootstrap record.
+// Returns the node's element of `new_nodes`, or NULL if it does not wait for our bootstrap record.
 static uint16_t *find_new_node(struct network *network, uint16_t node)
 {
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
-        if (network->blank[i] == node)
-            return &network->blank[i];
+        if (network->new_nodes[i] == node)
+            return &network->new_nodes[i];
     }
     return NULL;
 }
 
-static void mark_new_node(struct network *network, uint16_t node, bool blank)
+static void mark_new_node(struct network *network, uint16_t node, bool is_new)
 {
     uint16_t *element = find_new_node(network, node);
 
-    if (element != NULL && !blank)
+    if (element != NULL && !is_new)
         *element = 0;
-    if (element != NULL || !blank)
+    if (element != NULL || !is_new)
         return;
     element = find_new_node(network, 0);
     // If full, overwrite: entries of former members may remain.
-    *(element != NULL ? element : network->blank) = node;
+    *(element != NULL ? element : network->new_nodes) = node;
 }
 
 static void on_hello(void *context, uint64_t token, const struct hello *hello)

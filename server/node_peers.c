@@ -150,7 +150,7 @@ static void describe_consensus(const struct paxos_status *status, uint64_t now_u
 static void describe_node(struct node *node, struct report *report)
 {
     struct node_facts facts = node_facts(node);
-    struct wishes wishes = waiters_wishes(&node->waiters);
+    struct leader_requests wishes = waiters_requests(&node->waiters);
     uint64_t iteration_ns = busy_timers_longest_ns(&node->frontend->busy_timers);
     struct core_loop_status loop;
 

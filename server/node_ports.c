@@ -69,7 +69,7 @@ struct replica_ports node_replica_ports(struct node *node)
 
 // ---- Ports of session expiry --------------------------------------------------------------------
 
-static void look(void *context, struct paxos_status *status)
+static void get_status(void *context, struct paxos_status *status)
 {
     struct node *node = context;
 
@@ -100,7 +100,7 @@ static void expired(void *context)
 struct session_expiry_ports node_session_ports(struct node *node)
 {
     return (struct session_expiry_ports){.context = node,
-                                         .look = look,
+                                         .get_status = get_status,
                                          .send = send_heartbeat,
                                          .submit = node_submit,
                                          .barrier = barrier,
@@ -228,7 +228,7 @@ struct registration_ports node_registration_ports(struct node *node)
 
 // ---- Ports of voter changes ---------------------------------------------------------------------
 
-static void look_at_members(void *context, struct node_status *status)
+static void read_members(void *context, struct node_status *status)
 {
     node_status(context, status);
 }
@@ -252,7 +252,7 @@ struct voter_change_ports node_voter_change_ports(struct node *node)
     return (struct voter_change_ports){.context = node,
                                        .live = node->live,
                                        .leads = leads,
-                                       .status = look_at_members,
+                                       .status = read_members,
                                        .change = change_members,
                                        .dismiss = dismiss};
 }

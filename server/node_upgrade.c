@@ -26,7 +26,7 @@ static void announce(struct node *node, const struct upgrade *upgrade)
 // Returns the format to switch to immediately, or 0 if no switch is due.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
-    struct format_request own = waiters_wishes(&node->waiters).format;
+    struct format_request own = waiters_requests(&node->waiters).format;
     struct upgrade upgrade;
 
     if (is_granted(status, &own))

@@ -290,10 +290,10 @@ static void deliver_at(const struct delivery *delivery, struct zk_watched_path *
         struct zk_watch *next = LIST_NEXT(watch, of_path);
         struct zk_watcher *watcher = watch->watcher;
         bool meant = (watch->kinds & kinds) != 0;
-        if (meant && watcher->told != delivery->watches->events)
+        if (meant && watcher->last_event != delivery->watches->events)
             delivery->fired(delivery->context, watcher, &delivery->news);
         if (meant) {
-            watcher->told = delivery->watches->events;
+            watcher->last_event = delivery->watches->events;
             drop_kinds(delivery->watches, watch, kinds & ZK_WATCH_ONCE);
         }
         watch = next;
@@ -378,7 +378,7 @@ static enum error review(struct zk_watches *watches, struct zk_watch *watch, str
     struct zk_notification news = {
         .path = watched->path, .length = watched->length, .zxid = view_position(view)->zxid};
     unsigned spent = 0;
-    int told = 0;
+    int last_event = 0;
 
     if ((watch->kinds & ~(unsigned)ZK_WATCH_ONCE) != 0)
         return ERROR_MISSING;
@@ -393,9 +393,9 @@ static enum error review(struct zk_watches *watches, struct zk_watch *watch, str
         if (news.event == 0)
             continue;
         spent |= kind;
-        if (news.event != told)
+        if (news.event != last_event)
             fired(context, watch->watcher, &news);
-        told = news.event;
+        last_event = news.event;
     }
     drop_kinds(watches, watch, spent);
     return ERROR_OK;

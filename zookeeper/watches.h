@@ -25,7 +25,7 @@ struct zk_watcher {
     uint64_t id; // unique within this worker; not 0
     // Maintained by the table:
     LIST_HEAD(, zk_watch) watches;
-    uint64_t told;          // number of the last event that it received
+    uint64_t last_event;    // number of the last event that it received
     size_t bytes;           // approximate memory of its watches
     struct zk_payer *payer; // the user that they are charged to; NULL: only this connection
 };

@@ -13,7 +13,8 @@ void zk_watching_begin(struct zk_client *client, const struct zk_call *call, enu
 // Answers ADD_WATCH, CHECK_WATCHES and REMOVE_WATCHES.
 enum zk_error zk_watching_change(struct zk_client *client, const struct zk_call *call);
 // Restores the watches of an earlier connection, from SET_WATCHES or SET_WATCHES2. It sends missed
-// events immediately, so no reply may be half written. Returns ZK_CONTINUES when done, ZK_NEEDS_VIEW if it
-// must be called again with the same call in another iteration, and ZK_WAITS if it cannot finish.
+// events immediately, so no reply may be half written. Returns ZK_CONTINUES when done,
+// ZK_NEEDS_VIEW if it must be called again with the same call in another iteration, and ZK_WAITS if
+// it cannot finish.
 enum zk_progress zk_watching_renew(struct zk_client *client, struct zk_call *call,
                                    struct view *view);

@@ -11,8 +11,8 @@
 
 struct zookeeper;
 
-// Starts the threads. `backend` and `frontend` must outlive the result. Clients get no session until
-// zookeeper_open.
+// Starts the threads. `backend` and `frontend` must outlive the result. Clients get no session
+// until zookeeper_open.
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
                                   const struct backend *backend, struct frontend *frontend);
 // Returns the callbacks with which the door recognizes ZooKeeper's clients and passes them on.

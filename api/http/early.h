@@ -8,6 +8,6 @@
 
 // Returns whether the request needs the state, and the state is not available yet.
 bool early_is(const struct request *request);
-// Parks the request, and calls `keep_going` once the node serves. If the deadline comes first, replies
-// 503 `starting` with what the node is waiting for.
+// Parks the request, and calls `keep_going` once the node serves. If the deadline comes first,
+// replies 503 `starting` with what the node is waiting for.
 void early_hold(struct request *request, void (*keep_going)(struct request *request));

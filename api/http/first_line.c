@@ -35,7 +35,7 @@ static bool is_stream_of_session(const char *line, size_t length)
 }
 
 // A request that takes a lock or joins a group stays open for as long as its entry lasts.
-static bool is_place(const char *bytes, size_t length)
+static bool is_lock_or_group(const char *bytes, size_t length)
 {
     return begins(bytes, length, "POST /v1/locks/") || begins(bytes, length, "POST /v1/groups/");
 }
@@ -50,7 +50,7 @@ int first_line_judge(const char *bytes, size_t length)
     size_t known = length < sizeof get - 1 ? length : sizeof get - 1;
 
     if (memcmp(bytes, get, known) != 0)
-        return is_place(bytes, length) ? FIRST_LINE_WAITS : FIRST_LINE_USUAL;
+        return is_lock_or_group(bytes, length) ? FIRST_LINE_WAITS : FIRST_LINE_USUAL;
     if (end == NULL && length < FIRST_BYTES_MAX)
         return FIRST_PARTIAL;
     size_t line = end != NULL ? (size_t)(end - bytes) : length;

@@ -67,7 +67,7 @@ struct lock_entry {
     bool closed;
 };
 
-static struct lock_entry *place_of(struct tether *tether)
+static struct lock_entry *entry_of(struct tether *tether)
 {
     return CONTAINER_OF(tether, struct lock_entry, tether);
 }
@@ -169,7 +169,7 @@ static void extend(struct lock_entry *entry)
 // Only a holder needs its renewals confirmed.
 static void keep_alive(struct tether *tether)
 {
-    struct lock_entry *entry = place_of(tether);
+    struct lock_entry *entry = entry_of(tether);
     uint64_t due_ns = atomic_load(&entry->confirmed_ns) + timeout_ns(entry) / RENEWALS;
 
     if (atomic_load(&entry->state) != HOLDING)
@@ -284,7 +284,7 @@ static enum error examine(struct lock_entry *entry, struct view *view,
 {
     struct problem problem = {0}; // never sent: on an error the stream is cut
 
-    enum error error = tether_look(&entry->tether, view, &problem);
+    enum error error = tether_check(&entry->tether, view, &problem);
     if (error != ERROR_OK || entry->tether.ended != NULL)
         return error;
     error = find_entry(entry, view);
@@ -423,7 +423,7 @@ static enum stream_step advance(struct lock_entry *entry, const struct lock_entr
 static enum stream_step fill(void *context, struct buffer *into)
 {
     struct tether *tether = context;
-    struct lock_entry *entry = place_of(tether);
+    struct lock_entry *entry = entry_of(tether);
     bool held = atomic_load(&entry->state) == HOLDING;
     struct lock_entry_ahead ahead;
 
@@ -455,7 +455,7 @@ static void gone(void *context, bool left)
 
 static void close_stream(void *context)
 {
-    struct lock_entry *entry = place_of(context);
+    struct lock_entry *entry = entry_of(context);
 
     tether_close(&entry->tether);
     hub_remove(entry->tether.request->service->frontend->hub, &entry->changes);

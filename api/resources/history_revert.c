@@ -414,5 +414,5 @@ void history_post(struct request *request)
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        revision_look(request, revert_subtree);
+        revision_read(request, revert_subtree);
 }

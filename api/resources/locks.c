@@ -28,7 +28,7 @@ struct listing {
     enum error error;
 };
 
-static enum error look_at_queue(struct listing *listing, const char *path, size_t length,
+static enum error read_queue_of(struct listing *listing, const char *path, size_t length,
                                 const struct known_queue **found)
 {
     struct hash128 hash = hash128(path, length, 0);
@@ -91,7 +91,7 @@ static bool write_held(void *context, const struct lock_entry_info *entry)
         return true;
     if (listing->scanned >= QUEUE_ENTRIES_MAX)
         return false;
-    listing->error = look_at_queue(listing, entry->path, length, &queue);
+    listing->error = read_queue_of(listing, entry->path, length, &queue);
     if (listing->error != ERROR_OK || !is_held(listing, entry, &own, queue))
         return listing->error == ERROR_OK;
     if (listing->page->count == listing->page->most ||

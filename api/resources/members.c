@@ -86,7 +86,7 @@ static bool read_members(struct request *request, struct view *view, struct node
 
 // ---- Reading ------------------------------------------------------------------------------------
 
-// In the order of enum member_wish.
+// In the order of enum preferred_role.
 static const char *const preferred_role_names[] = {"as-needed", "voter", "spare", "gone"};
 
 static uint8_t preferred_role_of(const struct members *members, uint16_t node)

@@ -138,8 +138,8 @@ struct walk {
     struct buffer path;       // scratch
 };
 
-// A ZooKeeper library may store a large value in its znode. A value above LOCK_ENTRY_VALUE_MAX is shown
-// as empty.
+// A ZooKeeper library may store a large value in its znode. A value above LOCK_ENTRY_VALUE_MAX is
+// shown as empty.
 static enum error read_value(struct view *view, const struct buffer *path, struct znode *node)
 {
     const char *text = (const char *)path->data;

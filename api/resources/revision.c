@@ -13,7 +13,7 @@ enum error revision_begin(struct request *request, struct problem *problem)
     return request_deadline(request, &request->deadline_ns, problem);
 }
 
-void revision_look(struct request *request, read_answer answer)
+void revision_read(struct request *request, read_answer answer)
 {
     request->revises = true;
     read_then(request, answer);

@@ -11,7 +11,7 @@
 enum error revision_begin(struct request *request, struct problem *problem);
 // As read_then, but the session is checked only when the write is executed, because a client whose
 // session has ended may still ask for the outcome of a key.
-void revision_look(struct request *request, read_answer answer);
+void revision_read(struct request *request, read_answer answer);
 // As submit_prepare, and also looks up the Idempotency-Key. Returns OK if the request is a retry;
 // request->result is then the stored result. Returns MISSING if there is no stored result.
 // Errors: those of submit_prepare, KEY_REUSED, CORRUPT.
@@ -19,6 +19,6 @@ enum error revision_prepare(struct request *request, struct view *view, struct c
                             struct problem *problem);
 // As submit_command, but keeps the request's body for the next attempt.
 void revision_submit(struct request *request, struct buffer *encoded, request_step finish);
-// Retries after a conflict with another write: calls the `answer` of revision_look with a view that
+// Retries after a conflict with another write: calls the `answer` of revision_read with a view that
 // includes that write. After the deadline it replies with a problem instead.
 void revision_again(struct request *request);

@@ -42,7 +42,7 @@ static enum stream_step check_session(struct tether *tether)
     problem_set(&problem, ERROR_OK, "the session could not be read");
     enum error error = live_acquire(live, &view);
     if (error == ERROR_OK) {
-        error = tether_look(tether, view.view, &problem);
+        error = tether_check(tether, view.view, &problem);
         live_release(live, &view);
     }
     if (error != ERROR_OK) {

@@ -126,7 +126,7 @@ static bool is_replaced(const struct session_binding *own, const struct session_
            (now->node != own->node || now->boot != own->boot || now->counter != own->counter);
 }
 
-enum error tether_look(struct tether *tether, struct view *view, struct problem *problem)
+enum error tether_check(struct tether *tether, struct view *view, struct problem *problem)
 {
     struct session_info session;
 

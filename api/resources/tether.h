@@ -15,14 +15,14 @@ struct tether {
     uint64_t session;
     struct session_binding binding; // the binding that names this stream
     uint32_t grace_ms;
-    atomic_uint timeout_ms; // the session's timeout; tether_look updates it
+    atomic_uint timeout_ms; // the session's timeout; tether_check updates it
     unsigned heartbeats;    // minimum number of heartbeats per timeout
     bool text;              // the reply is plain text instead of events
-    uint64_t zxid;          // initially that of the binding; tether_look updates it
+    uint64_t zxid;          // initially that of the binding; tether_check updates it
     // Called at each heartbeat while the client's host answers. Thread: the hub's.
     void (*renew)(struct tether *tether);
 
-    // Results of tether_look:
+    // Results of tether_check:
     const char *ended;              // why the stream must end; NULL: it continues
     struct session_binding current; // the session's current binding
     uint8_t proof[SESSION_PROOF_BYTES];
@@ -47,7 +47,7 @@ void tether_open(struct tether *tether, const struct stream_source *source);
 bool tether_resume(struct tether *tether, struct buffer *into);
 // Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
 // Errors: those of access_renew and of views.
-enum error tether_look(struct tether *tether, struct view *view, struct problem *problem);
+enum error tether_check(struct tether *tether, struct view *view, struct problem *problem);
 // Renews the session without waiting for a confirmation, if its proof is known. Thread: any.
 void tether_touch(struct tether *tether);
 // Call this from the source's `gone`. If the client has left and `departs` is set, the session ends

@@ -177,5 +177,5 @@ void znode_patch(struct request *request)
     if (query_has(&request->query, QUERY_ADD))
         add(request, op);
     else
-        revision_look(request, merge);
+        revision_read(request, merge);
 }

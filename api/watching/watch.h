@@ -83,10 +83,10 @@ void watch_begin_piece(struct watch *watch);
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid);
 // Ends the stream with a `problem` event, for a permanent error. `detail` may be NULL.
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail);
-// watch_with_view opens a view and calls `look` (may be NULL). Instead, it ends the stream if the user
-// has lost access, and resets it if the user's rights have changed. It returns a step for the
-// stream's `fill`.
+// watch_with_view opens a view and calls `read_step` (may be NULL). Instead, it ends the stream if
+// the user has lost access, and resets it if the user's rights have changed. It returns a step for
+// the stream's `fill`.
 typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
-enum stream_step watch_with_view(struct watch *watch, watch_step look);
+enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
 // Writes a bookmark at the current position.
 void watch_bookmark(struct watch *watch);

@@ -16,7 +16,7 @@ enum {
     LONG_PIECE_BYTES = 512 << 10,
     SCARCE_PIECE_BYTES = 2 << 10, // piece size when memory is short; too small to be charged
     PASSED_MAX = 2000,            // hidden znodes skipped per piece
-    LOOKED_MAX = 10000,           // changes visited per read; checked only between transactions
+    SCANNED_MAX = 10000,          // changes visited per read; checked only between transactions
 };
 
 static bool is_full(const struct watch *watch)
@@ -149,7 +149,7 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 }
 
 // A stream that has started is reset when its user's rights change.
-enum stream_step watch_with_view(struct watch *watch, watch_step look)
+enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
 {
     const struct auth *auth = &watch->request->auth;
     uint32_t changes = auth->changes;
@@ -166,8 +166,8 @@ enum stream_step watch_with_view(struct watch *watch, watch_step look)
         step = watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
     else if (watch->phase != WATCH_START && changes != auth->changes)
         step = watch_reset(watch, "access", view_position(view)->zxid);
-    else if (look != NULL)
-        step = look(watch, view);
+    else if (read_step != NULL)
+        step = read_step(watch, view);
     live_release(watch->service->live, &live);
     return step;
 }
@@ -271,7 +271,7 @@ static bool visit(void *context, const struct change *change)
 
     if (change->zxid > watch->last)
         return false;
-    reading->full = reading->looked++ >= LOOKED_MAX && reading->index == 0;
+    reading->full = reading->looked++ >= SCANNED_MAX && reading->index == 0;
     if (reading->full)
         return false;
     if (reading->index++ < watch->written && change->zxid == watch->position + 1)

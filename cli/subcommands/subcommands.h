@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The subcommands. To add one, declare its function here and add a row to the table in subcommands.c.
+// The subcommands. To add one, declare its function here and add a row to the table in
+// subcommands.c.
 #pragma once
 
 #include "cli/call.h"

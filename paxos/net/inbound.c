@@ -152,8 +152,8 @@ static bool is_new(const struct inbound *inbound, const struct hello *hello)
     return hello_expects_other_disk(hello, &known);
 }
 
-// Whether the hello goes to the `unknown_peer` port: it cannot be accepted as it is, but may matter to
-// the owner.
+// Whether the hello goes to the `unknown_peer` port: it cannot be accepted as it is, but may matter
+// to the owner.
 static bool is_unknown_peer(const struct inbound *inbound, const struct hello *hello)
 {
     const struct peers *peers = inbound->peers;

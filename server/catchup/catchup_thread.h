@@ -13,6 +13,7 @@ struct catchup_thread *catchup_thread_start(const struct transfer_settings *sett
 // NULL is allowed.
 void catchup_thread_stop(struct catchup_thread *catchup);
 
-// Queues a copy of the task and its frame, or drops them (see catchup_tasks_add). Thread: the core loop.
+// Queues a copy of the task and its frame, or drops them (see catchup_tasks_add). Thread: the core
+// loop.
 void catchup_thread_add(struct catchup_thread *catchup, const struct catchup_task *task,
                         const void *data);

@@ -27,7 +27,7 @@ static bool is_blocked_by_view(const struct growth *growth, const struct state_r
            room->free_bytes + room->held_bytes >= growth->least_bytes + growth->least_bytes / 16;
 }
 
-enum growth_advice growth_look(const struct growth *growth, const struct state_room *room)
+enum growth_advice growth_advise(const struct growth *growth, const struct state_room *room)
 {
     // A database that was installed from another node may be smaller.
     uint64_t grown =

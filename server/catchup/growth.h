@@ -35,4 +35,4 @@ struct growth {
 enum growth_advice { GROWTH_FINE, GROWTH_HURRY, GROWTH_GIVE_UP };
 
 struct growth growth_begin(const struct growth_start *start);
-enum growth_advice growth_look(const struct growth *growth, const struct state_room *room);
+enum growth_advice growth_advise(const struct growth *growth, const struct state_room *room);

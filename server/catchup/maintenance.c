@@ -82,9 +82,9 @@ struct maintenance {
 
 // Removes the checkpoints and journal segments that the two newest checkpoints make unnecessary.
 //
-// The core loop may call maintenance_begin_install during the removal. It must not wait, because peers consider a
-// silent node dead. It sees the checkpoint that was protected before the removal began, and that
-// one stays.
+// The core loop may call maintenance_begin_install during the removal. It must not wait, because
+// peers consider a silent node dead. It sees the checkpoint that was protected before the removal
+// began, and that one stays.
 static void trim(struct maintenance *maintenance)
 {
     paxos_slot slots[RETAINED_MAX];
@@ -379,7 +379,7 @@ static bool check_growth(struct maintenance *maintenance)
     if (database_space_read(maintenance->ports.live, maintenance->growth.comfortable_bytes,
                             &room) != ERROR_OK)
         fatal_exit("the free space of the database could not be read", ERROR_IO);
-    enum growth_advice advice = growth_look(&maintenance->growth, &room);
+    enum growth_advice advice = growth_advise(&maintenance->growth, &room);
     maintenance->pace.hurry |= advice == GROWTH_HURRY;
     maintenance->cancelled = advice == GROWTH_GIVE_UP;
     return !maintenance->cancelled;
@@ -401,7 +401,7 @@ static bool pace_checkpoint(void *context, uint64_t bytes)
     return !atomic_load(&maintenance->stopping) && !atomic_load(&maintenance->draining);
 }
 
-static bool pace_look(void *context, uint64_t bytes)
+static bool pace_verification(void *context, uint64_t bytes)
 {
     (void)bytes;
     return pace_checkpoint(context, 0);
@@ -498,9 +498,9 @@ static enum error verify_newest(struct maintenance *maintenance)
     struct failure failure = {{0}};
     char quoted[LOG_QUOTED_MAX];
     struct checkpoint_info info;
-    enum error error =
-        checkpoint_verify(maintenance->ports.disk, &maintenance->ports.identity,
-                          maintenance_newest(maintenance), pace_look, maintenance, &info, &failure);
+    enum error error = checkpoint_verify(maintenance->ports.disk, &maintenance->ports.identity,
+                                         maintenance_newest(maintenance), pace_verification,
+                                         maintenance, &info, &failure);
 
     if (error != ERROR_CORRUPT)
         return error;

@@ -46,10 +46,10 @@ struct maintenance *maintenance_start(const struct maintenance_settings *setting
 // or both of this node's own are later. Waits for any removal in progress. Thread: any except the
 // core loop.
 void maintenance_keep(struct maintenance *maintenance, paxos_slot slot);
-// Call maintenance_begin_install before asking the core to install a received checkpoint. It returns whether that
-// checkpoint is still the protected one; if so, maintenance_end_install must follow. A checkpoint that the
-// core accepts is not removed before maintenance_installed, even if others arrive. Neither function
-// waits for file I/O. Thread: any, the same for both.
+// Call maintenance_begin_install before asking the core to install a received checkpoint. It
+// returns whether that checkpoint is still the protected one; if so, maintenance_end_install must
+// follow. A checkpoint that the core accepts is not removed before maintenance_installed, even if
+// others arrive. Neither function waits for file I/O. Thread: any, the same for both.
 bool maintenance_begin_install(struct maintenance *maintenance, paxos_slot slot);
 void maintenance_end_install(struct maintenance *maintenance, bool accepted);
 // Reports that a received checkpoint has replaced the state, so older checkpoints and the journal

@@ -13,7 +13,7 @@
 #include "storage/durable/identity.h"
 
 enum {
-    CHECKPOINTS_LOOKED_AT = 8,
+    CHECKPOINTS_TRIED_MAX = 8,
     TRANSACTION_BYTES = 32 << 20, // of values executed in one transaction
 };
 
@@ -163,9 +163,9 @@ static enum error load_checkpoint(struct disk *disk, struct identity *identity, 
                                   struct state *state, struct recovery_result *result,
                                   struct failure *failure)
 {
-    paxos_slot slots[CHECKPOINTS_LOOKED_AT];
+    paxos_slot slots[CHECKPOINTS_TRIED_MAX];
     size_t count;
-    enum error error = checkpoint_list(disk, slots, CHECKPOINTS_LOOKED_AT, &count);
+    enum error error = checkpoint_list(disk, slots, CHECKPOINTS_TRIED_MAX, &count);
 
     if (error != ERROR_OK)
         return failure_set(failure, error, "the checkpoints could not be listed");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only the rules are here, so that the simulator can use them too. maintenance.c does the locking and
-// removes the files.
+// Only the rules are here, so that the simulator can use them too. maintenance.c does the locking
+// and removes the files.
 #include "server/catchup/retention.h"
 
 #include "base/assert.h"

@@ -9,7 +9,7 @@
 
 // ---- This node ----------------------------------------------------------------------------------
 
-static struct host_port place_of(const struct peer_entry *entry)
+static struct host_port endpoint_of(const struct peer_entry *entry)
 {
     struct host_port endpoint = {.port = entry->port};
 
@@ -39,7 +39,7 @@ struct host_port addresses_own(const struct own_address *own, const char **sourc
         return own->given;
     *source = "--peers";
     if (entry != NULL)
-        return place_of(entry);
+        return endpoint_of(entry);
     *source = "data directory";
     if (self != NULL && self->address.port != 0)
         return self->address;
@@ -70,7 +70,7 @@ bool addresses_assign(struct identity *identity, uint16_t node, const struct hos
 }
 
 // Returns the address in the row, with port 0 if it has none.
-static struct host_port read_place(const struct member *row)
+static struct host_port read_endpoint(const struct member *row)
 {
     struct host_port endpoint = {0};
 
@@ -111,7 +111,7 @@ void addresses_follow(struct identity *identity, const struct members *before,
     for (int successors = 0; successors < 2; successors++) {
         for (size_t i = 0; i < rows->count; i++) {
             const struct member *row = &rows->row[i];
-            const struct host_port endpoint = read_place(row);
+            const struct host_port endpoint = read_endpoint(row);
             if ((members_replaced(rows, row) != NULL) == successors && has_moved(before, row))
                 addresses_assign(identity, row->node, &endpoint);
         }
@@ -124,7 +124,7 @@ static struct host_port listed_address(const struct identity *identity,
 {
     const struct peer_entry *entry = peer_list_find(list, node);
 
-    return entry != NULL && identity_is_initial_member(identity, node) ? place_of(entry)
+    return entry != NULL && identity_is_initial_member(identity, node) ? endpoint_of(entry)
                                                                        : (struct host_port){0};
 }
 
@@ -200,7 +200,7 @@ bool addresses_try_next(const struct addresses_known *known, struct identity *id
 
     addresses[0] = addresses_announced(known, node);
     if (row != NULL)
-        addresses[1] = read_place(row);
+        addresses[1] = read_endpoint(row);
     addresses[2] = listed_address(identity, known->list, node);
     while (now < ADDRESSES - 1 && !is_same(&addresses[now], &member->address))
         now++;

@@ -184,9 +184,9 @@ static void apply_change(struct voter_change *voter_change, struct voter_rules_s
     }
 }
 
-// Logs once for each node that a change of voters waits for, and only after LOG_DELAY_MS: a new leader
-// needs a few seconds to see which nodes are caught up. There is no test, because only the log
-// shows it.
+// Logs once for each node that a change of voters waits for, and only after LOG_DELAY_MS: a new
+// leader needs a few seconds to see which nodes are caught up. There is no test, because only the
+// log shows it.
 static void note_waiting(struct voter_change *voter_change, const struct voter_rules_step *step,
                          uint64_t now_ns)
 {

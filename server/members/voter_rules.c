@@ -113,7 +113,7 @@ static uint32_t coming(const struct voter_rules_view *view)
     return set;
 }
 
-static uint32_t with_preferred_role(const struct voter_rules_view *view, enum member_wish wish)
+static uint32_t with_preferred_role(const struct voter_rules_view *view, enum preferred_role wish)
 {
     uint32_t set = 0;
 

@@ -53,7 +53,7 @@ bool voter_rules_is_caught_up(const struct voter_rules_seen *seen);
 
 struct voter_rules_member {
     uint16_t node;
-    uint8_t wish; // its preferred role: enum member_wish
+    uint8_t wish; // its preferred role: enum preferred_role
     bool votes;
     bool caught_up;    // caught up, by voter_rules_is_caught_up
     bool coming;       // will be caught up soon, unless it fails

@@ -83,9 +83,9 @@ void waiters_check(struct waiters *waiters, uint16_t leader, uint32_t format, ui
     read_waits_complete(&late, ERROR_BEHIND);
 }
 
-struct wishes waiters_wishes(struct waiters *waiters)
+struct leader_requests waiters_requests(struct waiters *waiters)
 {
-    struct wishes oldest = {0};
+    struct leader_requests oldest = {0};
 
     pthread_mutex_lock(&waiters->lock);
     for (struct fifo_link *at = waiters->waits.head; at != NULL; at = at->next) {

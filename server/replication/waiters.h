@@ -14,7 +14,7 @@ struct waiters {
     uint64_t zxid; // the highest visible zxid
 };
 
-struct wishes {
+struct leader_requests {
     uint16_t heir;                // requested leader; 0: none
     struct format_request format; // its format is 0 if no client wants a switch
 };
@@ -30,4 +30,4 @@ void waiters_advance(struct waiters *waiters, uint64_t zxid);
 // deadline with BEHIND.
 void waiters_check(struct waiters *waiters, uint16_t leader, uint32_t format, uint64_t now_ns);
 // Returns the oldest request of each kind.
-struct wishes waiters_wishes(struct waiters *waiters);
+struct leader_requests waiters_requests(struct waiters *waiters);

@@ -29,10 +29,10 @@ static void note_iteration(struct heard_time *time, uint64_t iteration_ns)
 
 void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t iteration_ns)
 {
-    uint64_t since_ns = time->looked_ns != 0 ? now_ns - time->looked_ns : 0;
+    uint64_t since_ns = time->advanced_ns != 0 ? now_ns - time->advanced_ns : 0;
     uint64_t step_ns = since_ns < SESSION_STEP_NS ? since_ns : SESSION_STEP_NS;
 
-    time->looked_ns = now_ns;
+    time->advanced_ns = now_ns;
     atomic_fetch_add(&time->passed_ns, step_ns);
     if (iteration_ns == 0)
         return;

@@ -40,7 +40,7 @@ struct long_iteration {
 
 // Zero it before use.
 struct heard_time {
-    uint64_t looked_ns;             // clock_monotonic_ns of the last heard_time_advance
+    uint64_t advanced_ns;           // clock_monotonic_ns of the last heard_time_advance
     atomic_uint_fast64_t passed_ns; // total time that has passed
     atomic_uint_fast64_t spared_ns; // the part of it during which a thread was busy
     size_t iteration_count;
@@ -51,8 +51,8 @@ struct heard_time {
 // Returns whether an iteration of this length counts as busy time: longer than a step, but shorter
 // than a minute.
 bool heard_time_is_busy(uint64_t iteration_ns);
-// Advances the time. Call it a few times a second. `iteration_ns` is how long the longest busy iteration
-// on any node has lasted so far, or 0 if no thread is busy. Thread: always the same one.
+// Advances the time. Call it a few times a second. `iteration_ns` is how long the longest busy
+// iteration on any node has lasted so far, or 0 if no thread is busy. Thread: always the same one.
 void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t iteration_ns);
 // Return the nanoseconds that have passed so far, and how many of them were spared. Thread: any.
 uint64_t heard_time_passed_ns(const struct heard_time *time);
@@ -67,7 +67,8 @@ uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard);
 struct busy_flag {
     uint64_t since_ns; // when the flag was set; 0: it is clear
 };
-// Updates the flag and returns it. `iteration_ns` is how long the longest current iteration has lasted.
+// Updates the flag and returns it. `iteration_ns` is how long the longest current iteration has
+// lasted.
 bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t iteration_ns);
 // Returns the longest possible iteration on a node that has reported "busy" for `yes_ns`.
 uint64_t busy_flag_iteration_ns(uint64_t yes_ns);

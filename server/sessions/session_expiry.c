@@ -189,7 +189,7 @@ static void barrier_passed(struct read_wait *read, enum error error)
         answer(renewal, error);
         return;
     }
-    expiry->ports.look(expiry->ports.context, &status);
+    expiry->ports.get_status(expiry->ports.context, &status);
     if (ballot_compare(status.ballot, renewal->ballot) == 0) {
         answer(renewal, ERROR_OK);
         return;
@@ -421,7 +421,7 @@ void session_expiry_run(struct session_expiry *expiry, uint64_t now_ns)
 {
     struct paxos_status status;
 
-    expiry->ports.look(expiry->ports.context, &status);
+    expiry->ports.get_status(expiry->ports.context, &status);
     follow_role(expiry, &status, now_ns);
     take_ended(expiry);
     take_renewals(expiry);
@@ -470,7 +470,7 @@ void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns)
     struct paxos_status status;
     struct fifo expired = {0};
 
-    expiry->ports.look(expiry->ports.context, &status);
+    expiry->ports.get_status(expiry->ports.context, &status);
     follow_role(expiry, &status, now_ns);
     pass_on_heard(expiry, &status);
     renewals_rewind(&expiry->renewals, now_ns > ASK_AGAIN_NS ? now_ns - ASK_AGAIN_NS : 0);
@@ -522,7 +522,7 @@ void session_expiry_receive(struct session_expiry *expiry, uint16_t from, const 
 
     if (touch_frame_decode(data, length, &frame, ids) != ERROR_OK)
         return;
-    expiry->ports.look(expiry->ports.context, &status);
+    expiry->ports.get_status(expiry->ports.context, &status);
     if (ballot_compare(status.ballot, expiry->ballot) != 0)
         return; // session_expiry_run adopts the new ballot; renewals are resent
     if (frame.kind == FRAME_TOUCH) {

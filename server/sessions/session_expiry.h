@@ -27,7 +27,7 @@ struct session_expiry_settings {
 struct session_expiry_ports {
     void *context;
     // Thread: the core loop's, except for `wake`, which any thread may call.
-    void (*look)(void *context, struct paxos_status *status);
+    void (*get_status)(void *context, struct paxos_status *status);
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     void (*submit)(void *context, struct submission *submission);
     void (*barrier)(void *context, struct read_wait *read);

@@ -54,8 +54,8 @@ enum error checkpoint_write(struct disk *disk, const struct identity *identity, 
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);
-// Verifies a checkpoint without loading it. `pace` works like `keep_going` in struct checkpoint_pace;
-// NULL is allowed.
+// Verifies a checkpoint without loading it. `pace` works like `keep_going` in struct
+// checkpoint_pace; NULL is allowed.
 enum error checkpoint_verify(struct disk *disk, const struct identity *identity, paxos_slot slot,
                              bool (*pace)(void *context, uint64_t bytes), void *context,
                              struct checkpoint_info *info, struct failure *failure);

@@ -33,8 +33,8 @@ enum error identity_boot(struct disk *disk, uint16_t node, struct identity *iden
 enum error identity_bootstrap(struct disk *disk, struct identity *identity,
                               const uint8_t cluster[16], const struct cluster_member *members,
                               size_t count, struct failure *failure);
-// Like identity_bootstrap, for a node that an existing cluster has admitted, so the initial members are
-// passed separately. The node may have received its number with the admission.
+// Like identity_bootstrap, for a node that an existing cluster has admitted, so the initial members
+// are passed separately. The node may have received its number with the admission.
 enum error identity_join(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
                          const uint16_t *initial_members, size_t initial_member_count,
                          const struct cluster_member *members, size_t count,

@@ -94,7 +94,8 @@ struct principal {
 };
 
 // Looks up the requester that a command names, and reuses the memory of `principal`. Reads the
-// state only for REQUESTER_USER. Errors: UNAUTHENTICATED (the user or the token does not exist), CORRUPT.
+// state only for REQUESTER_USER. Errors: UNAUTHENTICATED (the user or the token does not exist),
+// CORRUPT.
 enum error view_principal(struct view *view, const struct requester *requester,
                           struct principal *principal);
 void principal_deinit(struct principal *principal);

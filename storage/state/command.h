@@ -52,7 +52,7 @@ enum erase_kind {
 };
 
 // The preferred role of a member. The leader applies it: server/members/voter_rules.h.
-enum member_wish {
+enum preferred_role {
     MEMBER_AS_NEEDED,    // votes if that makes the number of voters odd, or to replace a lost voter
     MEMBER_ALWAYS_VOTES, // even if that makes the number of voters even
     MEMBER_NEVER_VOTES,
@@ -132,7 +132,7 @@ enum { JOIN_UNUSED_NUMBER = 1 }; // format 19: no member had the number `node` (
 // The arguments of the MEMBER operations.
 struct member_op {
     uint16_t node; // FOUND, GONE, WISH; JOIN: the requested number, 0 for any
-    uint8_t wish;  // WISH: enum member_wish. JOIN: 0 or JOIN_UNUSED_NUMBER
+    uint8_t wish;  // WISH: enum preferred_role. JOIN: 0 or JOIN_UNUSED_NUMBER
     // FOUND, JOIN; borrowed, 16 bytes. All zero in a JOIN: `node` has a new address.
     const uint8_t *incarnation;
     uint32_t departures; // JOIN: has no effect unless members.departures still has this value

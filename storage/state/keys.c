@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "storage/state/lock_queue.h"
 
-static const uint64_t place_kept_us =
+static const uint64_t entry_kept_us =
     600000000; // extension of an outcome whose lock entry still exists
 
 enum { HASH_BYTES = 16, DUE_KEY_BYTES = DUE_PREFIX_BYTES + HASH_BYTES };
@@ -163,7 +163,7 @@ static enum error retire(struct state *state, uint64_t deadline_us, const uint8_
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     *dropped = !needed;
-    return needed ? postpone(state, deadline_us, hash, value, now_us + place_kept_us)
+    return needed ? postpone(state, deadline_us, hash, value, now_us + entry_kept_us)
                   : drop(state, deadline_us, hash);
 }
 

@@ -28,8 +28,8 @@ enum error lock_entry_find(struct transaction *transaction, uint64_t token, stru
     error = tree_child(transaction, row->parent, name, length, spot);
     if (error != ERROR_OK)
         return error == ERROR_NO_NODE ? ERROR_CORRUPT : error;
-    bool is_place = (spot->node.flags & NODE_LOCK_ENTRY) != 0 && spot->node.czxid == token;
-    return is_place ? ERROR_OK : ERROR_LOCK_LOST;
+    bool is_entry = (spot->node.flags & NODE_LOCK_ENTRY) != 0 && spot->node.czxid == token;
+    return is_entry ? ERROR_OK : ERROR_LOCK_LOST;
 }
 
 enum error view_lock_entry(struct view *view, uint64_t token, struct lock_entry_info *info)
@@ -86,8 +86,8 @@ enum error view_lock_entries(struct view *view, uint64_t *after, uint32_t most,
 }
 
 // With format 18, a reader and a writer can both get the last number. The older entry is ahead.
-static enum error look_at_twin(struct transaction *transaction, const struct spot *spot,
-                               struct lock_entry_name twin, struct lock_entry_ahead *ahead)
+static enum error find_twin(struct transaction *transaction, const struct spot *spot,
+                            struct lock_entry_name twin, struct lock_entry_ahead *ahead)
 {
     char name[LOCK_ENTRY_NAME_MAX];
     struct spot other;
@@ -119,8 +119,8 @@ enum error view_lock_entry_ahead(struct view *view, const char *path, size_t len
     const char *name = (const char *)memrchr(path, '/', length) + 1;
     if (!lock_entry_name_read(name, length - (size_t)(name - path), &entry))
         return ERROR_CORRUPT;
-    error = lock_queue_look(&view->transaction, spot.parent, &entry, most, ahead);
-    return error != ERROR_OK ? error : look_at_twin(&view->transaction, &spot, entry, ahead);
+    error = lock_queue_find_ahead(&view->transaction, spot.parent, &entry, most, ahead);
+    return error != ERROR_OK ? error : find_twin(&view->transaction, &spot, entry, ahead);
 }
 
 // ---- Entering ----------------------------------------------------------------------------------
@@ -181,8 +181,8 @@ static enum error check_existing_queue(struct new_entry *new_entry)
     if (error == ERROR_OK)
         error = lock_queue_admit(transaction, queue, entry);
     if (error == ERROR_OK)
-        error = lock_queue_look(transaction, queue, entry,
-                                entry->sort == LOCK_ENTRY_SLOT ? entry->slots : 1, &ahead);
+        error = lock_queue_find_ahead(transaction, queue, entry,
+                                      entry->sort == LOCK_ENTRY_SLOT ? entry->slots : 1, &ahead);
     if (error != ERROR_OK)
         return error;
     return lock_entry_holds(entry, &ahead) || !new_entry->op->lock_entry.at_once ? ERROR_OK

@@ -12,9 +12,10 @@
 // keeps the lock until its entry is deleted. A lagging node therefore answers late, but never
 // wrongly.
 //
-// The counter stops at LOCK_ENTRY_NUMBER_MAX. From there on, format 19 gives each new entry and each
-// sequential child one more than the highest number among the children. So a new entry is still the
-// last one, even for ZooKeeper's libraries, and the numbers fall back when the newest entries end.
+// The counter stops at LOCK_ENTRY_NUMBER_MAX. From there on, format 19 gives each new entry and
+// each sequential child one more than the highest number among the children. So a new entry is
+// still the last one, even for ZooKeeper's libraries, and the numbers fall back when the newest
+// entries end.
 //
 // An entry's name contains the *marks* that the locks of ZooKeeper's libraries look for, each
 // followed by the number in ten digits. Other children whose names end in ten digits are in the
@@ -75,6 +76,7 @@ typedef bool (*lock_entry_visit)(void *context, const struct lock_entry_info *en
 enum error view_lock_entries(struct view *view, uint64_t *after, uint32_t most,
                              lock_entry_visit visit, void *context, bool *more);
 // Finds the entries ahead of the one at `path`. Counts up to `most` of each sort; `most` must be at
-// least the entry's number of slots. Errors: NO_NODE, TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX), CORRUPT.
+// least the entry's number of slots. Errors: NO_NODE, TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX),
+// CORRUPT.
 enum error view_lock_entry_ahead(struct view *view, const char *path, size_t length, uint32_t most,
                                  struct lock_entry_ahead *ahead);

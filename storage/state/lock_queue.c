@@ -145,7 +145,7 @@ static struct bytes queue_key(uint8_t key[NODE_KEY_MAX], uint64_t queue, const c
 }
 
 // Counts up to `most` entries with this mark and a lower number, nearest first.
-static enum error look_back(struct transaction *transaction, uint64_t queue, const char *mark,
+static enum error scan_back(struct transaction *transaction, uint64_t queue, const char *mark,
                             uint64_t number, uint32_t most, struct lock_entry_ahead *ahead)
 {
     char name[LOCK_ENTRY_NAME_MAX];
@@ -172,9 +172,8 @@ static bool blocks(const struct lock_entry_name *other, const struct lock_entry_
 }
 
 // Counts the blocking children with foreign names, and skips the ranges of Curlew's own names.
-static enum error look_at_foreign(struct transaction *transaction, uint64_t queue,
-                                  const struct lock_entry_name *entry,
-                                  struct lock_entry_ahead *ahead)
+static enum error scan_foreign(struct transaction *transaction, uint64_t queue,
+                               const struct lock_entry_name *entry, struct lock_entry_ahead *ahead)
 {
     char last[MARK_MAX + 3];
     struct lock_entry_name other;
@@ -199,9 +198,9 @@ static enum error look_at_foreign(struct transaction *transaction, uint64_t queu
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-enum error lock_queue_look(struct transaction *transaction, uint64_t queue,
-                           const struct lock_entry_name *entry, uint32_t most,
-                           struct lock_entry_ahead *ahead)
+enum error lock_queue_find_ahead(struct transaction *transaction, uint64_t queue,
+                                 const struct lock_entry_name *entry, uint32_t most,
+                                 struct lock_entry_ahead *ahead)
 {
     char mark[MARK_MAX];
     enum error error = ERROR_OK;
@@ -212,13 +211,13 @@ enum error lock_queue_look(struct transaction *transaction, uint64_t queue,
         return ERROR_OK;
     if (entry->sort == LOCK_ENTRY_SLOT) {
         snprintf(mark, sizeof mark, SLOT_MARK "%u-", entry->slots);
-        return look_back(transaction, queue, mark, entry->number, most, ahead);
+        return scan_back(transaction, queue, mark, entry->number, most, ahead);
     }
     if (entry->sort == LOCK_ENTRY_WRITER)
-        error = look_back(transaction, queue, READER_MARK, entry->number, most, ahead);
+        error = scan_back(transaction, queue, READER_MARK, entry->number, most, ahead);
     if (error == ERROR_OK)
-        error = look_back(transaction, queue, WRITER_MARK, entry->number, most, ahead);
-    return error != ERROR_OK ? error : look_at_foreign(transaction, queue, entry, ahead);
+        error = scan_back(transaction, queue, WRITER_MARK, entry->number, most, ahead);
+    return error != ERROR_OK ? error : scan_foreign(transaction, queue, entry, ahead);
 }
 
 enum error lock_queue_next_number(struct transaction *transaction, uint64_t queue, uint64_t *number)
@@ -227,11 +226,11 @@ enum error lock_queue_next_number(struct transaction *transaction, uint64_t queu
     const struct lock_entry_name last = {.sort = LOCK_ENTRY_WRITER, .number = after_all};
     struct lock_entry_ahead highest;
 
-    enum error error = lock_queue_look(transaction, queue, &last, LAST_NAMES, &highest);
+    enum error error = lock_queue_find_ahead(transaction, queue, &last, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, queue, SLOT_MARK, after_all, LAST_NAMES, &highest);
+        error = scan_back(transaction, queue, SLOT_MARK, after_all, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, queue, MEMBER_MARK, after_all, LAST_NAMES, &highest);
+        error = scan_back(transaction, queue, MEMBER_MARK, after_all, LAST_NAMES, &highest);
     if (error != ERROR_OK)
         return error;
     bool follows = highest.count > 0 && highest.number >= LOCK_ENTRY_NUMBER_MAX;
@@ -301,6 +300,6 @@ enum error lock_queue_admit(struct transaction *transaction, uint64_t queue,
     enum error error = same_slots(transaction, queue, entry->slots);
     if (error != ERROR_OK || entry->sort != LOCK_ENTRY_SLOT)
         return error;
-    error = lock_queue_look(transaction, queue, &last, 1, &others);
+    error = lock_queue_find_ahead(transaction, queue, &last, 1, &others);
     return error == ERROR_OK && others.count > 0 ? ERROR_LOCK_DIFFERS : error;
 }

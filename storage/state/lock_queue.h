@@ -7,17 +7,18 @@
 
 // Finds the entries ahead of `entry`, which need not exist, in the queue with the znode id `queue`.
 // See view_lock_entry_ahead.
-enum error lock_queue_look(struct transaction *transaction, uint64_t queue,
-                           const struct lock_entry_name *entry, uint32_t most,
-                           struct lock_entry_ahead *ahead);
-// Returns whether a new child of this znode gets its number from lock_queue_next_number instead of the
-// counter.
+enum error lock_queue_find_ahead(struct transaction *transaction, uint64_t queue,
+                                 const struct lock_entry_name *entry, uint32_t most,
+                                 struct lock_entry_ahead *ahead);
+// Returns whether a new child of this znode gets its number from lock_queue_next_number instead of
+// the counter.
 static inline bool lock_queue_is_past_counter(const struct tree *tree, const struct node *queue)
 {
     return queue->creates == LOCK_ENTRY_NUMBER_MAX && tree->position->format >= FORMAT_19;
 }
-// Sets *number to one more than the highest number of a child, but at least to LOCK_ENTRY_NUMBER_MAX.
-// Errors: TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX, or ten digits are used up).
+// Sets *number to one more than the highest number of a child, but at least to
+// LOCK_ENTRY_NUMBER_MAX. Errors: TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX, or ten digits are used
+// up).
 enum error lock_queue_next_number(struct transaction *transaction, uint64_t queue,
                                   uint64_t *number);
 // A sequential name can begin like an entry's name, as "member-1-" does, and lock_queue_next_number

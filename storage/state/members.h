@@ -3,10 +3,10 @@
 // invited addresses.
 //
 // A node that lost its disk returns as a new member. A new node at the address of a member replaces
-// that member. Both are members until the leader has seen the new one (server/members/voter_rules.h). A
-// member that has left has no row, and later commands with its number have no effect. The initial
-// members are also added by a command, so a new cluster briefly has no rows. A change of members
-// uses no zxid.
+// that member. Both are members until the leader has seen the new one
+// (server/members/voter_rules.h). A member that has left has no row, and later commands with its
+// number have no effect. The initial members are also added by a command, so a new cluster briefly
+// has no rows. A change of members uses no zxid.
 //
 // New numbers count up to 65535, where format 18 ends. Format 19 continues with the unused numbers
 // below that of the highest initial member, and then with those of former spares, the earliest
@@ -38,7 +38,7 @@ struct member {
     uint16_t node;
     uint8_t incarnation[16];
     uint8_t role; // enum member_role, in the epoch that decides the next slot
-    uint8_t wish; // enum member_wish
+    uint8_t wish; // enum preferred_role
     // The member that had its address when it joined; 0: none. See members_replaced.
     uint16_t replaces;
     uint64_t epoch; // in which it joined; 0 for an initial member, or if it joined with format 18

@@ -62,9 +62,9 @@ enum { OP_ALONE = 0 }; // never part of a multi
     /* Sets another timeout if the session still has that binding. */                              \
     X(13, SESSION_EXTEND, SESSION, NODE, 18, OP_ALONE, false)                                      \
     /* Enters a queue. The entry's token and its session's id are the zxid of the result. */       \
-    X(14, ENTER, LOCK_ENTRY, GRANT, 18, OP_ALONE, false)                                                \
+    X(14, ENTER, LOCK_ENTRY, GRANT, 18, OP_ALONE, false)                                           \
     /* Adds an initial member under its number. One multi has all of them. */                      \
-    X(15, MEMBER_BOOTSTRAP, MEMBER, NODE, 18, 18, false)                                               \
+    X(15, MEMBER_BOOTSTRAP, MEMBER, NODE, 18, 18, false)                                           \
     /* Adds a directory as a spare, or records its new address. It is safe to repeat. */           \
     X(16, MEMBER_JOIN, MEMBER, NODE, 18, OP_ALONE, false)                                          \
     /* Removes a spare permanently. */                                                             \

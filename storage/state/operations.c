@@ -232,8 +232,8 @@ static enum error try_number(struct step *step, const struct spot *parent, int64
     return error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
-// Any parent may be the queue of a lock: see lock_entries.h. The search counts as work, which bounds a
-// multi.
+// Any parent may be the queue of a lock: see lock_entries.h. The search counts as work, which
+// bounds a multi.
 static enum error pass_highest(struct step *step, const struct spot *parent)
 {
     enum { CHILDREN_PER_WORK = 100 };

@@ -13,7 +13,7 @@ from command import Curlew, command as program, root_token
 from daemon import binary
 from pace import leisure, patience
 from terminal import at_terminal
-from test_lock_word import runs
+from test_lock_subcommand import runs
 from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line; exit 7']

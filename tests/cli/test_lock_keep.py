@@ -11,7 +11,7 @@ from command import Curlew, command as program
 from pace import leisure, patience
 from relay import Relay
 from terminal import at_terminal
-from test_lock_word import holder, is_free, runs
+from test_lock_subcommand import holder, is_free, runs
 from trouble import closed_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']

@@ -14,7 +14,7 @@ from daemon import binary
 from pace import leisure, patience
 from relay import Relay
 from terminal import at_terminal
-from test_lock_word import holder
+from test_lock_subcommand import holder
 from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']

@@ -15,7 +15,7 @@ def same_everywhere(cluster):
 
 @pytest.mark.long
 def test_a_cluster_of_one_becomes_one_of_three_under_load(make_cluster):
-    cluster = make_cluster(3, founders=1)
+    cluster = make_cluster(3, initial=1)
     first, second, third = cluster
     first.spawn()
     cluster.wait_ready([first])

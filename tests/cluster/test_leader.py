@@ -35,10 +35,10 @@ def test_any_node_can_transfer_leadership_to_a_given_node(make_cluster):
 
 @pytest.mark.long
 def test_transfer_to_a_node_that_cannot_lead_is_refused_with_the_reason(make_cluster):
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
-    leader = cluster.leader(founders)
-    asked, silent = (node for node in founders if node is not leader)
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
+    leader = cluster.leader(initial)
+    asked, silent = (node for node in initial if node is not leader)
     cluster[4].spawn()
     let_in(cluster, asked, cluster[4])
     refused = hand_over(asked, 8)

@@ -11,7 +11,7 @@ import pytest
 from http_client import Lost, NotSent
 from nemesis import isolated
 from pace import again_if_held_up, leisure
-from places import Place
+from lock_entries import LockEntry
 
 LOCK = '/v1/locks/job'
 BROKEN = (http.client.HTTPException, OSError, NotSent, Lost)
@@ -20,7 +20,7 @@ BROKEN = (http.client.HTTPException, OSError, NotSent, Lost)
 def take(node, url, query='', headers=None):
     connection = http.client.HTTPConnection(node.address)  # an open node would refuse an unknown name in Host
     connection.sock = node.connection(60).socket
-    return Place(None, url, query=query, headers=headers, connection=connection)
+    return LockEntry(None, url, query=query, headers=headers, connection=connection)
 
 
 class Holder(threading.Thread):

@@ -34,14 +34,14 @@ def test_cluster_survives_losing_every_disk_one_after_the_other(make_cluster):
 
 def lose_founders(make_cluster):
     """Deletes the directories of the initial members, so that only a spare has the data."""
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
     cluster[4].spawn()
-    let_in(cluster, founders[0], cluster[4])
-    for node in founders:
+    let_in(cluster, initial[0], cluster[4])
+    for node in initial:
         node.kill()
         shutil.rmtree(node.directory)
-    return cluster, founders
+    return cluster, initial
 
 
 def see_where_the_data_are(cluster, node):
@@ -51,17 +51,17 @@ def see_where_the_data_are(cluster, node):
 @pytest.mark.long
 @pytest.mark.parametrize('order', [1, -1])
 def test_empty_nodes_create_no_cluster_while_a_spare_has_the_data(make_cluster, order):
-    cluster, founders = lose_founders(make_cluster)
-    for node in founders[::order]:
+    cluster, initial = lose_founders(make_cluster)
+    for node in initial[::order]:
         node.spawn()
         see_where_the_data_are(cluster, node)
-    assert all('A data directory is lost' in why(node) for node in founders)
+    assert all('A data directory is lost' in why(node) for node in initial)
 
 
 @pytest.mark.long
 def test_empty_nodes_started_together_create_no_cluster_while_a_spare_has_the_data(make_cluster):
-    cluster, founders = lose_founders(make_cluster)
-    for node in founders:
+    cluster, initial = lose_founders(make_cluster)
+    for node in initial:
         node.spawn()
-    for node in founders:
+    for node in initial:
         see_where_the_data_are(cluster, node)

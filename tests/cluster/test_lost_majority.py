@@ -75,38 +75,38 @@ def test_restore_chooses_the_most_complete_directory(make_cluster, tmp_path):
     assert twice.returncode == 1 and 'are both of node' in twice.stderr
 
 
-def write_until_only_a_checkpoint_helps(cluster, founders):
+def write_until_only_a_checkpoint_helps(cluster, initial):
     """Writes until no node has the beginning of the log, either in its journal or in memory."""
     def first(node):
         return min(file.name for file in (node.directory / 'journal').iterdir())
-    begins = {node: first(node) for node in founders}
-    connection = founders[0].connection(timeout_s=30)
+    begins = {node: first(node) for node in initial}
+    connection = initial[0].connection(timeout_s=30)
     for _ in range(40):
         assert connection.request('PUT', '/v1/znodes/large', bytes(1000000), {}).status in (200, 201)
     connection.close()
-    cluster.wait(lambda: all(first(node) != begins[node] for node in founders), 'the journals are trimmed')
+    cluster.wait(lambda: all(first(node) != begins[node] for node in initial), 'the journals are trimmed')
 
 
 @pytest.mark.long
 def test_node_that_joined_by_a_checkpoint_can_be_restored_alone(make_cluster, tmp_path):
-    cluster = make_cluster(4, '--checkpoint-journal-bytes', 1 << 20, founders=3)
-    founders, last = start_founders(cluster), cluster[4]
+    cluster = make_cluster(4, '--checkpoint-journal-bytes', 1 << 20, initial=3)
+    initial, last = start_founders(cluster), cluster[4]
     last.expected_faults = 'this node is not accepted by another one'
-    assert founders[0].ask('PUT', '/v1/znodes/early', b'x').status == 201
-    write_until_only_a_checkpoint_helps(cluster, founders)
+    assert initial[0].ask('PUT', '/v1/znodes/early', b'x').status == 201
+    write_until_only_a_checkpoint_helps(cluster, initial)
     last.spawn()
-    let_in(cluster, founders[0], last)
+    let_in(cluster, initial[0], last)
     assert 'a checkpoint of another node was installed' in last.log.read_text()
 
     # The new node replaces the leaving member as a voter.
-    assert founders[0].ask('DELETE', f'{MEMBERS}/n3').status == 202
+    assert initial[0].ask('DELETE', f'{MEMBERS}/n3').status == 202
     cluster.wait(lambda: last.ask('GET', f'{MEMBERS}/n3').status == 404, 'the third has left')
     assert last.ask('PUT', '/v1/znodes/late', b'x').status == 201
     for node in cluster:
         node.kill()
     target = tmp_path / 'target'
-    founded = restore(last.directory, '--lost', '2,3', '--data-dir', target)
-    assert founded.returncode == 1 and 'node 1 belonged to the cluster' in founded.stderr
+    created = restore(last.directory, '--lost', '2,3', '--data-dir', target)
+    assert created.returncode == 1 and 'node 1 belonged to the cluster' in created.stderr
     done = restore(last.directory, '--lost', '1,2', '--data-dir', target)
     assert done.returncode == 0, done.stderr
     server = Daemon(target).start()

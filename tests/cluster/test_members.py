@@ -32,11 +32,11 @@ class Writer(threading.Thread):
 
 
 def start_founders(cluster):
-    founders = [cluster[number] for number in cluster.founders]
-    for node in founders:
+    initial = [cluster[number] for number in cluster.initial]
+    for node in initial:
         node.spawn()
-    cluster.wait_ready(founders)
-    return founders
+    cluster.wait_ready(initial)
+    return initial
 
 
 def why(node):
@@ -44,74 +44,74 @@ def why(node):
     return reply.body.decode() if reply is not None and reply.status == 503 else ''
 
 
-def invite(founder, node):
-    invited = founder.ask('POST', MEMBERS, json.dumps({'peer': node.peer}).encode())
+def invite(first_member, node):
+    invited = first_member.ask('POST', MEMBERS, json.dumps({'peer': node.peer}).encode())
     assert (invited.status, invited.json['peer']) == (201, node.peer)
 
 
-def let_in(cluster, founder, node, number=8):
+def let_in(cluster, first_member, node, number=8):
     """Invites the node, waits until it is a ready spare, and returns the path of its member resource."""
-    invite(founder, node)
+    invite(first_member, node)
     cluster.wait_ready([node])
-    member, = (each for each in founder.ask('GET', MEMBERS).json['members'] if each['peer'] == node.peer)
+    member, = (each for each in first_member.ask('GET', MEMBERS).json['members'] if each['peer'] == node.peer)
     assert (member['id'], member['role']) == (number, 'spare')
     return f'{MEMBERS}/n{member["id"]}'
 
 
 @pytest.mark.long
 def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
-    cluster = make_cluster(4, founders=3)
-    founders, fourth = start_founders(cluster), cluster[4]
+    cluster = make_cluster(4, initial=3)
+    initial, fourth = start_founders(cluster), cluster[4]
     fourth.expected_faults = 'this node is not accepted by another one'
-    writer = Writer(founders[0])
+    writer = Writer(initial[0])
     writer.start()
 
     fourth.spawn()
     cluster.wait(lambda: 'not invited' in why(fourth), 'the fourth says that it is not invited')
-    name = let_in(cluster, founders[0], fourth)
-    cluster.wait(lambda: founders[1].ask('GET', name).json['state'] == 'level', 'the fourth has caught up')
+    name = let_in(cluster, initial[0], fourth)
+    cluster.wait(lambda: initial[1].ask('GET', name).json['state'] == 'level', 'the fourth has caught up')
 
     assert fourth.ask('PUT', '/v1/znodes/through', b'fourth').status == 201
-    assert founders[2].ask('GET', '/v1/znodes/through?raw').body == b'fourth'
+    assert initial[2].ask('GET', '/v1/znodes/through?raw').body == b'fourth'
     before = writer.written
     assert int(fourth.ask('GET', '/v1/znodes/load?raw').body) >= before - 1  # a linearizable read
 
     fourth.kill()
-    cluster.wait(lambda: founders[1].status()['members'][3]['reason'], 'the fourth is reported as not ready')
-    assert founders[1].status()['tolerates'] == 1  # losing a spare does not matter
+    cluster.wait(lambda: initial[1].status()['members'][3]['reason'], 'the fourth is reported as not ready')
+    assert initial[1].status()['tolerates'] == 1  # losing a spare does not matter
     fourth.spawn()
     cluster.wait_ready([fourth])
 
     key = {'Idempotency-Key': 'leave'}
-    assert founders[1].ask('DELETE', name, None, key).status == 204
+    assert initial[1].ask('DELETE', name, None, key).status == 204
     # The key is looked up before the member, or a client that lost the reply would get 404.
-    again = founders[0].ask('DELETE', name, None, key)
+    again = initial[0].ask('DELETE', name, None, key)
     assert (again.status, again.headers['Idempotency-Replayed']) == (204, 'true')
-    assert founders[0].ask('DELETE', name).status == 404
-    assert founders[2].ask('GET', name).status == 404
+    assert initial[0].ask('DELETE', name).status == 404
+    assert initial[2].ask('GET', name).status == 404
     cluster.wait(lambda: 'removed from the cluster' in why(fourth), 'the fourth says that it was removed')
     fourth.terminate()
     fourth.spawn()
     cluster.wait(lambda: 'removed from the cluster' in why(fourth), 'the fourth is not admitted again')
-    assert [each['id'] for each in founders[0].ask('GET', MEMBERS).json['members']] == [1, 2, 3]
+    assert [each['id'] for each in initial[0].ask('GET', MEMBERS).json['members']] == [1, 2, 3]
     writer.stop()
-    assert int(founders[2].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
+    assert int(initial[2].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
     cluster.check_logs()
 
 
 @pytest.mark.long
 def test_second_node_with_the_address_of_a_spare_does_not_replace_it(make_cluster):
-    cluster = make_cluster(5, founders=3)
-    founders, fourth, fifth = start_founders(cluster), cluster[4], cluster[5]
+    cluster = make_cluster(5, initial=3)
+    initial, fourth, fifth = start_founders(cluster), cluster[4], cluster[5]
     for node in cluster:
         node.expected_faults = 'accept'
     fourth.spawn()
-    name = let_in(cluster, founders[0], fourth)
+    name = let_in(cluster, initial[0], fourth)
     fourth.kill()  # the address of a ready spare cannot be invited
-    cluster.wait(lambda: founders[0].ask('POST', MEMBERS, json.dumps({'peer': fourth.peer}).encode()).status == 201,
+    cluster.wait(lambda: initial[0].ask('POST', MEMBERS, json.dumps({'peer': fourth.peer}).encode()).status == 201,
                  'another node is invited at its address')
     fourth.spawn()
-    cluster.wait(lambda: all(node.ask('GET', name).json['state'] == 'level' for node in founders), 'the others hear it again')
+    cluster.wait(lambda: all(node.ask('GET', name).json['state'] == 'level' for node in initial), 'the others hear it again')
     fifth.place = fourth.peer
     fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # it can listen there, but no node reaches it
     fifth.spawn()
@@ -121,14 +121,14 @@ def test_second_node_with_the_address_of_a_spare_does_not_replace_it(make_cluste
     cluster.wait(lambda: sentence not in why(fifth), 'the others consider the fourth lost')
     fourth.spawn()
     cluster.wait_ready([fourth])
-    cluster.wait(lambda: founders[1].ask('GET', name).json['state'] == 'level', 'it is back')
+    cluster.wait(lambda: initial[1].ask('GET', name).json['state'] == 'level', 'it is back')
     cluster.check_logs()
 
 
 @pytest.mark.long
 def test_only_one_of_two_copies_of_a_new_directory_joins(make_cluster):
-    cluster = make_cluster(5, founders=3)
-    founders, copies = start_founders(cluster), [cluster[4], cluster[5]]
+    cluster = make_cluster(5, initial=3)
+    initial, copies = start_founders(cluster), [cluster[4], cluster[5]]
     for node in cluster:
         node.expected_faults = 'accept'
     copies[0].spawn()
@@ -136,7 +136,7 @@ def test_only_one_of_two_copies_of_a_new_directory_joins(make_cluster):
     copies[0].kill()
     shutil.copytree(copies[0].directory, copies[1].directory)
     for node in copies:
-        invite(founders[0], node)
+        invite(initial[0], node)
         node.spawn()
 
     def outcome():
@@ -160,24 +160,24 @@ def await_voters(cluster, node, expected):
 
 @pytest.mark.long
 def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_cluster):
-    cluster = make_cluster(6, '--replace-after', '3s', founders=3)
-    founders = start_founders(cluster)
+    cluster = make_cluster(6, '--replace-after', '3s', initial=3)
+    initial = start_founders(cluster)
     for number in (4, 5, 6):  # an invitation takes time to reach all nodes
         cluster[number].expected_faults = 'this node is not accepted by another one'
-    writer = Writer(founders[0])
+    writer = Writer(initial[0])
     writer.start()
     for number in (4, 5):
-        invite(founders[0], cluster[number])
+        invite(initial[0], cluster[number])
         cluster[number].spawn()
-    await_voters(cluster, founders[0], [1, 2, 3, 4, 5])
-    invite(founders[0], cluster[6])
+    await_voters(cluster, initial[0], [1, 2, 3, 4, 5])
+    invite(initial[0], cluster[6])
     cluster[6].spawn()
     cluster.wait_ready([cluster[6]])
     cluster[3].kill()
-    await_voters(cluster, founders[0], [1, 2, 4, 5, 6])
+    await_voters(cluster, initial[0], [1, 2, 4, 5, 6])
     cluster[3].spawn()
     cluster.wait_ready([cluster[3]])
-    assert voters(cluster[3]) == voters(founders[0])  # the returning node is a spare
+    assert voters(cluster[3]) == voters(initial[0])  # the returning node is a spare
     writer.stop()
 
     for node in cluster:
@@ -191,15 +191,15 @@ def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_clu
 
 @pytest.mark.long
 def test_leader_leaves_the_cluster_under_load(make_cluster):
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
     cluster[4].expected_faults = 'this node is not accepted by another one'
-    invite(founders[0], cluster[4])
+    invite(initial[0], cluster[4])
     cluster[4].spawn()
     cluster.wait_ready([cluster[4]])
-    leader = cluster.leader(among=founders)
+    leader = cluster.leader(among=initial)
     leader.expected_faults = 'removed from the cluster'
-    writer = Writer(next(node for node in founders if node is not leader))
+    writer = Writer(next(node for node in initial if node is not leader))
     writer.start()
 
     name = f'{MEMBERS}/n{leader.number}'
@@ -217,9 +217,9 @@ def test_leader_leaves_the_cluster_under_load(make_cluster):
 
 @pytest.mark.long
 def test_voter_cannot_leave_while_too_few_others_are_ready(make_cluster):
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
-    first, second, _ = founders
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
+    first, second, _ = initial
     invite(first, cluster[4])
     cluster[4].spawn()
     cluster.wait_ready([cluster[4]])

@@ -15,16 +15,16 @@ def test_secret_admits_nodes_and_can_be_rotated(make_cluster, tmp_path):
     ours, other = tmp_path / 'ours', tmp_path / 'other'
     write(ours, OLD)
     write(other, OTHER)
-    cluster = make_cluster(4, '--peer-secret', ours, founders=3)
-    founders, fourth = start_founders(cluster), cluster[4]
+    cluster = make_cluster(4, '--peer-secret', ours, initial=3)
+    initial, fourth = start_founders(cluster), cluster[4]
 
     fourth.expected_faults = 'does not accept the secret'
     fourth.options = ['--peer-secret', other]
     fourth.spawn()
     cluster.wait(lambda: 'does not accept the secret' in why(fourth), 'the fourth says why it is not admitted')
-    cluster.wait(lambda: any('does not accept the secret' in node.log.read_text() for node in founders),
+    cluster.wait(lambda: any('does not accept the secret' in node.log.read_text() for node in initial),
                  'an initial member logs it too')
-    assert len(founders[0].status()['members']) == 3
+    assert len(initial[0].status()['members']) == 3
     fourth.kill()
     fourth.options = []
     fourth.spawn()
@@ -34,7 +34,7 @@ def test_secret_admits_nodes_and_can_be_rotated(make_cluster, tmp_path):
 
     for lines in ((OLD, NEW), (NEW, OLD), (NEW,)):
         write(ours, *lines)
-        for node in founders:
+        for node in initial:
             node.terminate()
             assert cluster.others(node, fourth)[0].ask('PUT', '/v1/znodes/meanwhile', b'').status in (200, 201)
             node.spawn()

@@ -399,7 +399,7 @@ def test_a_path_that_hides_its_target_is_not_shared(visit, near):
 def test_a_taken_line_is_marked_and_saved_with_ctrl_s(visit, api, top):
     tab = compared(visit, api, top, {'': 'a = 1'}, {'': 'a = 2'})
     button(tab, '←')
-    tab.wait(f'getComputedStyle({has(".pair .his")}).textDecorationLine === "line-through"')
+    tab.wait(f'getComputedStyle({has(".pair .theirs")}).textDecorationLine === "line-through"')
     tab.press('s', control=True)
     tab.wait(shows('Saved.'))
     assert api.data(f'{top}/prod') == b'a = 2'

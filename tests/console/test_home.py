@@ -10,7 +10,7 @@ import pytest
 from client import Client, expect, wait_until
 from closed import Closed
 from hands import button, click, has, labelled, log_in, reach, shows
-from places import Place
+from lock_entries import LockEntry
 
 LIMITS = {'attempts': 4, 'backoff_ms': 200, 'daily': 100}
 CHANGES = '[...document.querySelectorAll(".changes .what")].map((each) => each.textContent)'
@@ -39,7 +39,7 @@ def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, 
         api.put('/services/heartbeat', str(i), parents=True)
         expect(api.post('/queue/job-', sequential=True, parents=True), 201)
     take(api, '/jobs/nightly-report', '{"host":"etl-7","pid":4711}')
-    with Place(node.port, '/v1/locks/jobs/nightly-report'):
+    with LockEntry(node.port, '/v1/locks/jobs/nightly-report'):
         for i in range(5):
             take(api, f'/jobs/other{i}')
         tab = node.look('/')

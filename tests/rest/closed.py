@@ -75,4 +75,4 @@ class Closed:
     def check_log(self):
         log = self.server.log()
         for token in self.shown:
-            assert token not in log, 'a token stands in the log'
+            assert token not in log, 'a token is in the log'

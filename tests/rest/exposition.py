@@ -20,7 +20,7 @@ class Family:
     def add(self, name, labels, number):
         suffix = name[len(self.name):]
         if not name.startswith(self.name) or suffix not in SUFFIXES[self.type]:
-            raise ValueError(f'{name} stands in the family {self.name}')
+            raise ValueError(f'{name} is in the family {self.name}')
         if (suffix, labels) in self.samples:
             raise ValueError(f'{name} {labels} stands twice')
         self.samples[suffix, labels] = number

@@ -255,9 +255,9 @@ def test_a_restore_can_leave_out_the_tokens(tmp_path, start):
     """By default, a restore brings back a token that was deleted after the backup."""
     closed = Closed(start('--access', 'closed'))
     expect(closed.root.put('/a'), 201)
-    stolen = closed.user('he', {'/a': 'read'})
+    stolen = closed.user('al', {'/a': 'read'})
     data = expect(backup(closed.root), 200).body
-    expect(closed.root.request('DELETE', '/v1/users/he'), 204)
+    expect(closed.root.request('DELETE', '/v1/users/al'), 204)
     for options, status in (([], 200), (['--without-tokens'], 401)):
         directory = tmp_path / f'restored{status}'
         done = curlewd('restore', '-', *options, '--data-dir', directory, data=data)

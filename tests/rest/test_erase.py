@@ -5,7 +5,7 @@ import json
 import pytest
 
 from client import Client, expect, wait_until
-from places import Place
+from lock_entries import LockEntry
 from sessions import Session
 from streams import Stream
 
@@ -109,9 +109,9 @@ def test_erasing_all_changes_also_erases_their_paths(api):
 def test_erasing_keeps_locks_and_sessions(api, url):
     session = Session(api, 60000)
     session.ephemeral('/mine', 'me')
-    with Place(api.port, '/v1/locks/l', 'one') as one:
+    with LockEntry(api.port, '/v1/locks/l', 'one') as one:
         token = one.token()
-        two = Place(api.port, '/v1/locks/l', 'two')
+        two = LockEntry(api.port, '/v1/locks/l', 'two')
         assert two.waits()
         erase(api, url)
         assert api.request('GET', '/v1/locks/l?raw').body == b'one\n'

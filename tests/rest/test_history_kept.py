@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from client import Client, expect
-from places import Place
+from lock_entries import LockEntry
 from sessions import Session
 
 
@@ -137,7 +137,7 @@ def test_locks_and_group_members_do_not_block_a_restore(api, kept):
     api.put(kept + '/colour', 'bad')
     api.put(kept + '/jobs/old/log', parents=True)
     expect(api.request('POST', f'/v1/locks{kept}/jobs/night?ttl=1h', b'me'), 200)
-    with Place(api.port, f'/v1/groups{kept}/web') as member:
+    with LockEntry(api.port, f'/v1/groups{kept}/web') as member:
         member.token()
         held = {path for path in tree(api, kept) if '/jobs/old' not in path}
         plan = expect(go_back(api, kept, zxid, dry=True), 200).json

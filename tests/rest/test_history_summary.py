@@ -9,7 +9,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
-from places import Place
+from lock_entries import LockEntry
 from sessions import Session
 
 
@@ -86,7 +86,7 @@ def test_a_change_of_configuration_stands_out_from_the_noise(api):
     expect(Session(api, 60000).ephemeral('/config/online'), 201)
     expect(api.multi({'op': 'create', 'path': '/config/lease', 'data': 'mine', 'ttl_ms': 3600000}), 200)
     wait_until(lambda: api.stat('/jobs/night/report') is None)
-    with Place(api.port, '/v1/groups/services/web') as member:
+    with LockEntry(api.port, '/v1/groups/services/web') as member:
         member.token()
         reply = summary(api, since='24h')
     assert collections.Counter(change['path'].split('/')[1] for change in reply['changes']) == {

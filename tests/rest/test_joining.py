@@ -35,7 +35,7 @@ def cluster(tmp_path):
 
     def found(*options):
         for number in (1, 2, 3):
-            start(f'founder{number}', '--id', number, *options)
+            start(f'initial{number}', '--id', number, *options)
         for node in nodes:
             node.await_ready()
         return nodes[:3]
@@ -57,19 +57,19 @@ needs_certtool = pytest.mark.skipif(shutil.which('certtool') is None, reason='ma
 @needs_certtool
 def test_a_node_joins_by_being_started(cluster, tmp_path):
     proof = certificates(tmp_path / 'certificates', cluster.address)
-    founders = cluster(*proof)
-    expect(Client(founders[0].port).put('/before', 'x'), 201)
+    initial = cluster(*proof)
+    expect(Client(initial[0].port).put('/before', 'x'), 201)
     place = ('--peer-address', f'{cluster.address}:2284', *proof)
     fourth = cluster.start('fourth', *place)
     fourth.await_ready()
-    for node in (*founders, fourth):
+    for node in (*initial, fourth):
         wait_until(lambda node=node: members(node).get(8) == 'spare', what=f'{members(node)}')
     api = Client(fourth.port)
     invitation = f'{{"peer":"{cluster.address}:2284"}}'.encode()
     assert 'is a spare' in wait_until(lambda: api.request('POST', '/v1/cluster/members', invitation).json.get('detail'))
     assert api.get('/before').json['data'] == 'x'
     expect(api.put('/through-it', 'y'), 201)
-    assert Client(founders[1].port).get('/through-it').json['data'] == 'y'
+    assert Client(initial[1].port).get('/through-it').json['data'] == 'y'
 
     # The node keeps its number after a crash, but gets a new one if its directory is empty.
     fourth.kill()
@@ -79,7 +79,7 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
     fourth.kill()
     shutil.rmtree(fourth.directory)
     fourth.start()
-    for node in (*founders, fourth):
+    for node in (*initial, fourth):
         wait_until(lambda node=node: sorted(members(node)) == [1, 2, 3, 9], what=f'{members(node)}')
     assert Client(fourth.port).get('/through-it').json['data'] == 'y'
 
@@ -87,9 +87,9 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
 @needs_certtool
 def test_a_wrong_address_can_be_corrected(cluster, tmp_path):
     proof = certificates(tmp_path / 'certificates', cluster.address)
-    founders = cluster(*proof)
+    initial = cluster(*proof)
     fourth = cluster.start('fourth', '--peer-address', f'{loopback_address()}:2284', *proof)
-    wait_until(lambda: 8 in members(founders[0]), what='that it is entered at an address that leads nowhere')
+    wait_until(lambda: 8 in members(initial[0]), what='that it is entered at an address that leads nowhere')
     fourth.kill()
     fourth.options[fourth.options.index('--peer-address') + 1] = f'{cluster.address}:2284'
     fourth.start()
@@ -104,8 +104,8 @@ def places(node):
 
 
 def test_a_member_that_moves_is_found_by_all(cluster):
-    founders = cluster()
-    *others, third = founders
+    initial = cluster()
+    *others, third = initial
     moved = {1: f'{cluster.address}:2281', 2: f'{cluster.address}:2282', 3: f'{cluster.address}:2289'}
     third.kill()
     third.options += ['--peer-address', moved[3]]
@@ -114,20 +114,20 @@ def test_a_member_that_moves_is_found_by_all(cluster):
     for node in others:  # their --peers still has the old address
         node.kill()
         node.start()
-        for each in founders:
+        for each in initial:
             wait_until(lambda each=each: places(each) == (moved, True), what=f'{places(each)}')
 
 
 def test_an_uninvited_node_cannot_join(cluster):
-    founders = cluster()
+    initial = cluster()
     stranger = cluster.start('stranger', '--peer-address', f'{cluster.address}:2284')
     stranger.expected_errors = True
     stranger.port = int(stranger.wait_line(rf'msg="{PEERS_OPEN}" address=\S+:(\d+)').group(1))
     api = Client(stranger.port)
     sentence = f'the node at {cluster.address}:2284 is not invited'
     wait_until(lambda: sentence in api.request('GET', '/readyz?verbose').json['detail'],
-               what='that it is told why')
-    assert sorted(members(founders[0])) == [1, 2, 3]
+               what='that it learns why')
+    assert sorted(members(initial[0])) == [1, 2, 3]
 
 
 def test_a_node_without_a_number_suggests_the_id_option(cluster):
@@ -135,7 +135,7 @@ def test_a_node_without_a_number_suggests_the_id_option(cluster):
     lost.port = int(lost.wait_line(rf'msg="{PEERS_OPEN}" address=\S+:(\d+)').group(1))
     sentence = 'is not in --peers (if it is, set its number with --id): waiting to be admitted to the cluster by node 1'
     wait_until(lambda: sentence in Client(lost.port).request('GET', '/readyz?verbose').json['detail'],
-               what='that it is told of --id')
+               what='that it mentions --id')
 
 
 def test_a_node_with_a_longer_peer_list_does_not_join(cluster):

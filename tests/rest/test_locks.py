@@ -12,7 +12,7 @@ import pytest
 from client import Client, expect, wait_until
 from daemon import SOURCE, environment
 from pace import HeldUp, again_if_held_up, leisure, patience
-from places import Place
+from lock_entries import LockEntry
 
 
 @pytest.fixture
@@ -29,9 +29,9 @@ def values(api, url):
 
 
 def test_waiting_clients_get_the_lock_in_order(api, lock):
-    with Place(api.port, lock, 'one') as one:
+    with LockEntry(api.port, lock, 'one') as one:
         token = one.token()
-        two, three = Place(api.port, lock, 'two'), Place(api.port, lock, 'three')
+        two, three = LockEntry(api.port, lock, 'two'), LockEntry(api.port, lock, 'three')
         assert two.waits() and values(api, lock) == ['one']
         now = line(api, lock)
         assert [place['token'] for place in now['held']] == [token]
@@ -45,9 +45,9 @@ def test_waiting_clients_get_the_lock_in_order(api, lock):
 
 
 def test_readers_share_the_lock_and_do_not_overtake_a_writer(api, lock):
-    with Place(api.port, lock, 'a', 'shared') as a, Place(api.port, lock, 'b', 'shared') as b:
+    with LockEntry(api.port, lock, 'a', 'shared') as a, LockEntry(api.port, lock, 'b', 'shared') as b:
         assert a.token() < b.token()
-        with Place(api.port, lock, 'writer') as writer, Place(api.port, lock, 'c', 'shared') as c:
+        with LockEntry(api.port, lock, 'writer') as writer, LockEntry(api.port, lock, 'c', 'shared') as c:
             assert writer.waits() and c.waits(0)
             a.close()
             assert writer.waits()
@@ -58,7 +58,7 @@ def test_readers_share_the_lock_and_do_not_overtake_a_writer(api, lock):
 
 
 def test_a_semaphore_admits_as_many_holders_as_it_has_slots(api, lock):
-    places = [Place(api.port, lock, str(i), 'slots=2') for i in range(3)]
+    places = [LockEntry(api.port, lock, str(i), 'slots=2') for i in range(3)]
     assert places[0].token() < places[1].token() and places[2].waits()
     expect(api.request('POST', lock + '?slots=3', b''), 409, 'lock-differs')
     expect(api.request('POST', lock, b''), 409, 'lock-differs')
@@ -69,15 +69,15 @@ def test_a_semaphore_admits_as_many_holders_as_it_has_slots(api, lock):
 
 
 def test_a_wait_that_times_out_returns_no_token(api, lock):
-    with Place(api.port, lock) as holder:
+    with LockEntry(api.port, lock) as holder:
         holder.token()
         expect(api.request('POST', lock + '?wait=0s', b''), 409, 'lock-held')
         assert len(line(api, lock)['waiting']) == 0
-        with Place(api.port, lock, query='wait=300ms') as waiter:
+        with LockEntry(api.port, lock, query='wait=300ms') as waiter:
             assert waiter.end() == 'ended' and not waiter.text.strip()
         wait_until(lambda: line(api, lock)['waiting'] == [])
     wait_until(lambda: line(api, lock)['held'] == [])
-    with Place(api.port, lock, query='wait=0s') as place:
+    with LockEntry(api.port, lock, query='wait=0s') as place:
         assert place.token()
 
 
@@ -89,16 +89,16 @@ def test_a_time_to_live_needs_no_connection(api, lock):
     expect(api.request('DELETE', f'{lock}?token={taken["token"]}'), 204)
     again = expect(api.request('POST', lock + '?ttl=300ms', b''), 200)
     assert again.headers['Content-Type'].startswith('text/plain') and int(again.body) > taken['token']
-    with Place(api.port, lock) as place:
+    with LockEntry(api.port, lock) as place:
         assert place.token() > int(again.body)
 
 
 def test_a_waiting_client_can_delete_its_entry(api, lock):
     """A waiting client finds its token in the X-Zxid header, even when it reconnects with its key."""
     key = {'Idempotency-Key': lock}
-    with Place(api.port, lock) as holder, Place(api.port, lock, 'late', 'timeout=10s', key) as place:
+    with LockEntry(api.port, lock) as holder, LockEntry(api.port, lock, 'late', 'timeout=10s', key) as place:
         assert holder.token() < int(place.headers['X-Zxid'])
-        with Place(api.port, lock, 'late', 'timeout=10s', key) as again:
+        with LockEntry(api.port, lock, 'late', 'timeout=10s', key) as again:
             token = again.headers['X-Zxid']
             assert token == place.headers['X-Zxid']
             expect(api.request('DELETE', f'{lock}?token={token}'), 204)
@@ -106,7 +106,7 @@ def test_a_waiting_client_can_delete_its_entry(api, lock):
 
 
 def test_delete_ends_the_reply_and_succeeds_only_once(api, lock):
-    with Place(api.port, lock) as place:
+    with LockEntry(api.port, lock) as place:
         token = place.token()
         assert expect(api.request('GET', f'{lock}?token={token}'), 200).json['value'] == 'me'
         expect(api.request('DELETE', f'{lock}?token={token}'), 204)
@@ -130,7 +130,7 @@ def test_a_delete_repeated_with_its_key_gets_the_same_reply(api, lock):
 
 
 def test_a_token_is_not_valid_for_another_path(api, lock):
-    with Place(api.port, lock + '/a') as place:
+    with LockEntry(api.port, lock + '/a') as place:
         token = place.token()
         expect(api.request('DELETE', f'{lock}/b?token={token}'), 412, 'lock-lost')
         expect(api.request('DELETE', f'{lock}?token={token}'), 412, 'lock-lost')
@@ -138,7 +138,7 @@ def test_a_token_is_not_valid_for_another_path(api, lock):
 
 def test_events_report_waiting_holding_and_release(api, lock):
     headers = {'Accept': 'application/x-ndjson'}
-    with Place(api.port, lock) as holder, Place(api.port, lock, headers=headers) as place:
+    with LockEntry(api.port, lock) as holder, LockEntry(api.port, lock, headers=headers) as place:
         holder.token()
         assert '"event":"waiting"' in place.line()
         holder.close()
@@ -167,18 +167,18 @@ def test_a_refusal_does_not_end_with_a_newline(api, url, body, slug):
 def test_an_entry_survives_a_restart_and_is_resumed_with_its_key(start):
     node = start()
     key = {'Idempotency-Key': 'mine'}
-    place = Place(node.port, '/v1/locks/job', query='timeout=1m', headers=key)
+    place = LockEntry(node.port, '/v1/locks/job', query='timeout=1m', headers=key)
     token = place.token()
     node.terminate()
     with pytest.raises((http.client.IncompleteRead, ConnectionError)):
         while place.line() is not None:
             pass
     node.start()
-    with Place(node.port, '/v1/locks/job', 'other') as other:
+    with LockEntry(node.port, '/v1/locks/job', 'other') as other:
         assert other.waits()
-        with Place(node.port, '/v1/locks/job', query='timeout=1m', headers=key) as again:
+        with LockEntry(node.port, '/v1/locks/job', query='timeout=1m', headers=key) as again:
             assert again.token() == token and other.waits(0)
-            with Place(node.port, '/v1/locks/job', query='timeout=1m', headers=key) as newest:
+            with LockEntry(node.port, '/v1/locks/job', query='timeout=1m', headers=key) as newest:
                 assert newest.token() == token
                 assert again.end() == 'ended'
                 api = Client(node.port)
@@ -243,7 +243,7 @@ def test_the_next_job_runs_when_curl_is_killed(api, shell, tmp_path):
 # ---- Tokens on writes ------------------------------------------------------------------------------
 
 def test_no_write_is_applied_after_its_lock_is_lost(api, top, lock):
-    with Place(api.port, lock) as place:
+    with LockEntry(api.port, lock) as place:
         token = place.token()
         fence = {'Curlew-Lock': str(token)}
         expect(api.put(top + '/result', b'1', fence), 201)
@@ -259,7 +259,7 @@ def test_no_write_is_applied_after_its_lock_is_lost(api, top, lock):
 
 
 def test_a_write_with_several_tokens_needs_all_their_locks(api, top, lock):
-    with Place(api.port, lock + '/a') as a, Place(api.port, lock + '/b') as b:
+    with LockEntry(api.port, lock + '/a') as a, LockEntry(api.port, lock + '/b') as b:
         tokens = f'{a.token()}, {b.token()}'
         expect(api.put(top + '/x', b'', {'Curlew-Lock': tokens}), 201)
         b.close()
@@ -274,7 +274,7 @@ def test_malformed_tokens_are_refused(api, top, value):
 # ---- Renewing --------------------------------------------------------------------------------------
 
 def test_put_renews_an_entry_and_can_change_its_value(api, lock):
-    with Place(api.port, lock, 'one') as place:
+    with LockEntry(api.port, lock, 'one') as place:
         token = place.token()
         assert expect(api.request('PUT', f'{lock}?token={token}', b''), 200).json['value'] == 'one'
         assert expect(api.request('PUT', f'{lock}?token={token}', b'two'), 200).json['value'] == 'two'
@@ -305,7 +305,7 @@ def test_a_renewing_client_keeps_the_lock_without_a_connection(api, lock):
     """With a grace period as long as the timeout, each renewal lasts for the whole timeout, even after the
     connection has closed."""
     timeout_ms = int(leisure(1) * 1000)
-    with Place(api.port, lock, query=f'timeout={timeout_ms}ms&grace={timeout_ms}ms') as place:
+    with LockEntry(api.port, lock, query=f'timeout={timeout_ms}ms&grace={timeout_ms}ms') as place:
         renewals = Renewals(api, f'{lock}?token={place.token()}', timeout_ms / 1000)
     until = time.monotonic() + 4 * timeout_ms / 1000
     while time.monotonic() < until:
@@ -320,7 +320,7 @@ SHORT = 'timeout=1h&grace=100ms'
 def outlast_grace(api, lock):
     """Waits until a grace period that started earlier must be over: another client disconnects, and its entry
     expires."""
-    with Place(api.port, f'{lock}/witness', query=SHORT) as witness:
+    with LockEntry(api.port, f'{lock}/witness', query=SHORT) as witness:
         witness.token()
     wait_until(lambda: line(api, f'{lock}/witness')['held'] == [])
 
@@ -328,12 +328,12 @@ def outlast_grace(api, lock):
 def test_a_renewed_lock_survives_the_loss_of_its_connection(api, lock):
     """It also survives the loss of connections that were opened after the renewal."""
     key = {'Idempotency-Key': lock}
-    with Place(api.port, lock, query=SHORT, headers=key) as place:
+    with LockEntry(api.port, lock, query=SHORT, headers=key) as place:
         url = f'{lock}?token={place.token()}'
         assert [expect(api.request('PUT', url, value), 200).json['value'] for value in (b'', b'two')] == ['me', 'two']
     for renews in (True, False):
         outlast_grace(api, lock)
-        with Place(api.port, lock, query=SHORT, headers=key) as again:
+        with LockEntry(api.port, lock, query=SHORT, headers=key) as again:
             assert url.endswith(f'={again.token()}')
             if renews:
                 expect(api.request('PUT', url, b''), 200)
@@ -342,9 +342,9 @@ def test_a_renewed_lock_survives_the_loss_of_its_connection(api, lock):
 
 
 def test_waiting_client_that_renews_keeps_its_entry(api, lock):
-    with Place(api.port, lock) as holder:
+    with LockEntry(api.port, lock) as holder:
         holder.token()
-        with Place(api.port, lock, 'late', SHORT) as place:
+        with LockEntry(api.port, lock, 'late', SHORT) as place:
             token = int(place.headers['X-Zxid'])
             expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
         outlast_grace(api, lock)
@@ -355,9 +355,9 @@ def test_waiting_client_that_renews_keeps_its_entry(api, lock):
 def test_waiting_client_that_renews_gets_the_lock(api, lock):
     """A renewal by PUT detaches the entry from its connection; if raising the timeout still
     required that connection, the queue would stop for ever."""
-    with Place(api.port, lock) as holder:
+    with LockEntry(api.port, lock) as holder:
         first = holder.token()
-        with Place(api.port, lock, 'late', SHORT) as place:
+        with LockEntry(api.port, lock, 'late', SHORT) as place:
             token = int(place.headers['X-Zxid'])
             expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
             expect(api.request('DELETE', f'{lock}?token={first}'), 204)
@@ -368,23 +368,23 @@ def test_waiting_client_that_renews_gets_the_lock(api, lock):
 def test_renewal_while_waiting_gives_the_full_timeout_after_reconnects(api, lock):
     """The client's full timeout applies, although the timeout was limited to 10 s while it waited."""
     key = {'Idempotency-Key': lock}
-    with Place(api.port, lock) as holder:
+    with LockEntry(api.port, lock) as holder:
         first = holder.token()
-        with Place(api.port, lock, 'late', SHORT, key) as place:
+        with LockEntry(api.port, lock, 'late', SHORT, key) as place:
             token = int(place.headers['X-Zxid'])
             expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
             expect(api.request('DELETE', f'{lock}?token={first}'), 204)
             assert place.token() == token
-    with Place(api.port, lock, 'late', SHORT, key) as again:
+    with LockEntry(api.port, lock, 'late', SHORT, key) as again:
         assert again.token() == token
-    with Place(api.port, f'{lock}/witness', query='timeout=1h&grace=11s') as witness:
+    with LockEntry(api.port, f'{lock}/witness', query='timeout=1h&grace=11s') as witness:
         witness.token()
     wait_until(lambda: line(api, f'{lock}/witness')['held'] == [], 30)
     expect(api.request('DELETE', f'{lock}?token={token}'), 204)
 
 
 def test_deleting_a_renewed_entry_ends_its_session(api, lock):
-    with Place(api.port, lock, query=SHORT) as place:
+    with LockEntry(api.port, lock, query=SHORT) as place:
         token = place.token()
         expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
         expect(api.request('DELETE', f'{lock}?token={token}'), 204)
@@ -393,7 +393,7 @@ def test_deleting_a_renewed_entry_ends_its_session(api, lock):
 
 
 def test_deleting_a_renewed_entry_without_a_connection_ends_its_session(api, lock):
-    with Place(api.port, lock, query=SHORT) as place:
+    with LockEntry(api.port, lock, query=SHORT) as place:
         token = place.token()
         expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
     expect(api.request('DELETE', f'{lock}?token={token}'), 204)
@@ -424,10 +424,10 @@ def test_a_repeated_renewal_renews_once_more(api, lock, value):
 # ---- Lists and groups ------------------------------------------------------------------------------
 
 def test_the_list_has_all_held_locks_and_no_groups(api, top, lock):
-    places = [Place(api.port, f'{lock}/{name}', name) for name in ('a', 'b', 'b', 'c')]
+    places = [LockEntry(api.port, f'{lock}/{name}', name) for name in ('a', 'b', 'b', 'c')]
     for place in places[:2] + places[3:]:
         place.token()
-    member = Place(api.port, f'/v1/groups{top}/g')
+    member = LockEntry(api.port, f'/v1/groups{top}/g')
     member.token()
     found, url = [], '/v1/locks?limit=2'
     while url:
@@ -454,7 +454,7 @@ def test_the_list_counts_only_waiting_clients(api, top, lock):
     """It counts neither other holders, nor group members and ordinary znodes at the same path."""
     expect(api.put(f'{top}/settings', b''), 201)
     expect(api.request('POST', f'/v1/groups{top}?ttl=1h', b'member'), 200)
-    places = [Place(api.port, lock, str(number), query) for number, query in enumerate(('shared', 'shared', '', 'shared'))]
+    places = [LockEntry(api.port, lock, str(number), query) for number, query in enumerate(('shared', 'shared', '', 'shared'))]
     for place in places[:2]:
         place.token()
     held = [each for each in api.request('GET', '/v1/locks').json['locks'] if each['path'] == top]
@@ -465,7 +465,7 @@ def test_the_list_counts_only_waiting_clients(api, top, lock):
 
 def test_a_group_lists_its_members_in_every_format(api, top):
     group = '/v1/groups' + top
-    members = [Place(api.port, group, value) for value in
+    members = [LockEntry(api.port, group, value) for value in
                ('10.0.0.7:8080', '{"address":"10.0.0.8","port":81,"zone":"a","weight":2,"a-b":"c","up":true}')]
     tokens = [member.token() for member in members]
     expect(api.request('POST', group + '?ttl=1h', b'slow'), 200)

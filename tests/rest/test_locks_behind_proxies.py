@@ -9,7 +9,7 @@ import pytest
 import proxies
 from client import wait_until
 from pace import patience
-from places import Place
+from lock_entries import LockEntry
 
 IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # the idle timeout of each proxy; 0 means none
 
@@ -33,7 +33,7 @@ def proxy(request, tmp_path, nodes):
 def take(proxy, value, key=None):
     headers = {'Idempotency-Key': key} if key else {}
     connection = http.client.HTTPConnection(proxy.host, proxy.port, timeout=patience(30))
-    return Place(None, f'/v1/locks/behind/{proxy.name}', value, 'timeout=1m&grace=0s', headers, connection)
+    return LockEntry(None, f'/v1/locks/behind/{proxy.name}', value, 'timeout=1m&grace=0s', headers, connection)
 
 
 def test_the_next_client_gets_the_lock_when_the_holder_disconnects(proxy):

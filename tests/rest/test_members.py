@@ -62,7 +62,7 @@ def want(api, role, **options):
 
 
 def test_the_last_voter_cannot_leave(api):
-    wait_until(lambda: want(api, 'as-needed').status == 200, what='that the founder is a member')
+    wait_until(lambda: want(api, 'as-needed').status == 200, what='that the first node is a member')
     for reply in (api.request('DELETE', f'{MEMBERS}/n1'), want(api, 'spare')):
         expect(reply, 409, 'last-voter')
         assert 'n1 is the only voter' in reply.json['detail']
@@ -70,7 +70,7 @@ def test_the_last_voter_cannot_leave(api):
 
 
 def test_the_preferred_role_can_be_set_and_read(api):
-    wait_until(lambda: want(api, 'as-needed').status == 200, what='that the founder is a member')
+    wait_until(lambda: want(api, 'as-needed').status == 200, what='that the first node is a member')
     key = {'Idempotency-Key': 'wish'}
     assert expect(want(api, 'voter', headers=key), 200).json == {'id': 1, 'wanted': 'voter'}
     assert expect(api.request('GET', f'{MEMBERS}/n1'), 200).json['wanted'] == 'voter'

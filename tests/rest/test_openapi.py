@@ -8,7 +8,7 @@ import pytest
 import contract
 import specification
 from client import expect, target
-from places import Place
+from lock_entries import LockEntry
 
 METHODS = ('GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'PATCH')
 OPERATIONS = [(template, method, operation['operationId'])
@@ -184,7 +184,7 @@ QUERIES = [(template, method, contract.resolve(parameter)['name'])
 def test_every_documented_parameter_is_known(api, top, template, method, name):
     url = url_of(template, top)
     if takes_place(template, method):
-        with Place(api.port, url, query=f'{name}={ACCEPTED[name]}') as place:
+        with LockEntry(api.port, url, query=f'{name}={ACCEPTED[name]}') as place:
             assert place.status == 200
         return
     if name == 'cursor' and 'sessions' in template:

@@ -7,7 +7,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
-from places import Place
+from lock_entries import LockEntry
 from sessions import Session
 
 
@@ -90,7 +90,7 @@ def test_last_skips_locks_members_expiring_znodes_and_equal_values(node, api):
     token = expect(api.request('POST', '/v1/locks/app/jobs/night?ttl=1h', b'me'), 200).body.decode().strip()
     expect(api.request('POST', '/v1/locks/app/jobs/day?ttl=1h', b'me'), 200)
     expect(api.request('DELETE', f'/v1/locks/app/jobs/night?token={token}'), 204)
-    with Place(node.port, '/v1/groups/app/web') as member:
+    with LockEntry(node.port, '/v1/groups/app/web') as member:
         member.token()
         assert expect(undo(api, '/app', 'last&dry'), 200).json['at'] == mistake - 1
         expect(undo(api, '/app', 'last'), 200)

@@ -8,7 +8,7 @@ import pytest
 from client import Wire, expect, wait_until
 from closed import Closed
 from daemon import Daemon
-from places import Place
+from lock_entries import LockEntry
 from sessions import Session, session_in_time
 from streams import Stream
 
@@ -244,7 +244,7 @@ def test_idempotency_keys_are_separate_for_each_user(closed):
 def test_a_user_that_lost_its_grant_cannot_resume_its_lock(closed):
     """This holds even on a connection on which the user was accepted before."""
     locker, key = closed.user('locker', {'/t': 'write'}), {'Idempotency-Key': 'back'}
-    with Place(closed.server.port, '/v1/locks/t/back', headers={'Authorization': locker.authorization, **key}) as place:
+    with LockEntry(closed.server.port, '/v1/locks/t/back', headers={'Authorization': locker.authorization, **key}) as place:
         place.token()
         expect(locker.get('/t'), 200)
         closed.user('locker', {'/other': 'write'})
@@ -258,7 +258,7 @@ def test_a_lock_whose_connection_the_node_cuts_stays_held(closed):
     rotated = closed.asker(closed.token(closed.root, user='cut')['token'])
 
     def take(asker, **headers):
-        return Place(closed.server.port, url, query='timeout=10m', headers={'Authorization': asker.authorization, **headers})
+        return LockEntry(closed.server.port, url, query='timeout=10m', headers={'Authorization': asker.authorization, **headers})
     with take(holder) as place, take(closed.root) as waiting:
         token = place.token()
         expect(rotated.request('DELETE', f'/v1/tokens/{old}'), 204)
@@ -322,7 +322,7 @@ def test_a_lock_cannot_be_renewed_through_another_path(tmp_path):
     server = Daemon(tmp_path / 'data', '--access', 'closed').start()
     closed = Closed(server)
     owner, other = closed.user('owner', {'/a': 'write'}), closed.user('other', {'/b': 'write'})
-    with Place(server.port, '/v1/locks/a/line', query='timeout=5s', headers={'Authorization': owner.authorization}) as place:
+    with LockEntry(server.port, '/v1/locks/a/line', query='timeout=5s', headers={'Authorization': owner.authorization}) as place:
         token = place.token()
         server.kill()
     server.start()

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the bulk thread (server/catchup/maintenance.c): spare segments, checkpoints and trimming.
+// Simulates the bulk thread (server/catchup/maintenance.c): spare segments, checkpoints and
+// trimming.
 #include <inttypes.h>
 #include <stdlib.h>
 

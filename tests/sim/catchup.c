@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the catch-up thread (server/catchup/catchup_thread.c). It runs the daemon's tasks one at a
-// time, with delays in place of the time that a thread and a disk would need.
+// Simulates the catch-up thread (server/catchup/catchup_thread.c). It runs the daemon's tasks one
+// at a time, with delays in place of the time that a thread and a disk would need.
 #include <stdlib.h>
 
 #include "base/memory.h"

@@ -205,7 +205,7 @@ void node_sessions_start(struct node *node)
         .contact_ns =
             (silence_ms > CONTACT_LEAST_MS ? silence_ms : CONTACT_LEAST_MS) * MILLISECOND_NS};
     struct session_expiry_ports ports = {.context = node,
-                                         .look = port_look,
+                                         .get_status = port_look,
                                          .send = port_send,
                                          .submit = port_submit,
                                          .barrier = port_barrier,

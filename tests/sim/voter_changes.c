@@ -59,7 +59,7 @@ static void forget(struct submission *submission, enum error error, struct blob 
     free(submission);
 }
 
-static void wish(struct node *node, uint16_t about, enum member_wish wish)
+static void wish(struct node *node, uint16_t about, enum preferred_role wish)
 {
     struct submission *submission = memory_zalloc(sizeof *submission);
     struct op op = {.type = OP_MEMBER_WISH,
@@ -107,8 +107,8 @@ static void maybe_set_role(struct node *node, const struct members *members)
         return;
     uint16_t about = members->row[choose(choices, (uint32_t)members->count)].node;
     wish(node, about,
-         (enum member_wish)choose(choices, node->world->mode == MODE_QUIET ? MEMBER_LEAVES
-                                                                           : MEMBER_LEAVES + 1));
+         (enum preferred_role)choose(choices, node->world->mode == MODE_QUIET ? MEMBER_LEAVES
+                                                                              : MEMBER_LEAVES + 1));
 }
 
 // The cluster must not depend on the disk of a node that has left.

@@ -65,7 +65,8 @@ struct history {
 
 void workload_make(struct world *world);
 void workload_free(struct world *world);
-// Returns the current user and token of a random client, or REQUESTER_OPEN if that client has no token.
+// Returns the current user and token of a random client, or REQUESTER_OPEN if that client has no
+// token.
 struct requester workload_any_requester(struct world *world);
 // Stops new requests. Those with an Idempotency-Key are still retried until they finish.
 void workload_finish(struct world *world);

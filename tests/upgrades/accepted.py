@@ -17,7 +17,7 @@ ACCEPTED = {
     'rest/test_export.py::test_an_export_whose_subtree_goes_breaks_off':
         'an export is of one moment, so a later delete does not concern it',
     'rest/test_history_kept.py::test_ephemerals_stay_or_are_in_the_way':
-        'the parent of an ephemeral znode stays, and the way back succeeds',
+        'the parent of an ephemeral znode stays, and the undo succeeds',
     'rest/test_users.py::test_what_would_change_is_told_by_the_grants_of_now':
         'a user cannot go back to a time before its grants, because it could read the old values then',
     **dict.fromkeys(['cli/test_documents.py::test_the_man_page_is_what_help_prints',

@@ -24,7 +24,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / 'lib'), str(HERE.parent / 'rest')]
 
-import by_chance  # noqa: E402
+import random_requests  # noqa: E402
 import offer  # noqa: E402
 import released  # noqa: E402
 import replies  # noqa: E402
@@ -58,7 +58,7 @@ def send_random_requests(directory):
     api = Client(node.port)
     root, user = ({'Authorization': f'Bearer {token}'} for token in (root_token(node), replies.TOKEN))
     expect(api.request('PUT', '/v1/users/chance', as_json(grants={'/r': 'write'}, token=replies.TOKEN), root), 201)
-    by_chance.send(node.port, [root, root, user, {}], RANDOM_REQUESTS)
+    random_requests.send(node.port, [root, root, user, {}], RANDOM_REQUESTS)
     for number in range(305):
         if number == 300:
             time.sleep(1.5)

@@ -26,9 +26,9 @@ def next_release() -> pathlib.Path:
     return new().parent / 'tests/upgrades/next_release'
 
 
-def make(directory: pathlib.Path, programs: list[pathlib.Path], founders: int | None = None) -> Cluster:
+def make(directory: pathlib.Path, programs: list[pathlib.Path], initial: int | None = None) -> Cluster:
     """Returns a cluster with one node for each program. No node is started yet."""
-    cluster = Cluster(len(programs), directory / 'cluster', network=Loopback(len(programs)), founders=founders)
+    cluster = Cluster(len(programs), directory / 'cluster', network=Loopback(len(programs)), initial=initial)
     for node, program in zip(cluster, programs):
         node.program = program
     return cluster

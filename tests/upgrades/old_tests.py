@@ -21,6 +21,14 @@ from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
+RENAMED = {  # today's name of a file, and its name in the release
+    'cli/test_cluster_subcommands.py': 'cli/test_cluster_words.py',
+    'cli/test_lock_subcommand.py': 'cli/test_lock_word.py',
+    'cli/test_user_subcommands.py': 'cli/test_user_words.py',
+    'rest/test_access_mode.py': 'rest/test_entrance.py',
+    'zookeeper/test_zk_fake_server.py': 'zookeeper/test_zk_liar.py',
+    'zookeeper/test_zk_four_letter.py': 'zookeeper/test_zk_words.py',
+}
 PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Curlew uses this
 
 
@@ -89,7 +97,8 @@ def with_users(found, suites):
 
 def select(old, today):
     """The tests below the directory `old` that have changed, as FILE::FUNCTION."""
-    before, now = read_suites(old), read_suites(today)
+    before = read_suites(old)
+    now = {(RENAMED.get(file, file), name): code for (file, name), code in read_suites(today).items()}
     kept = {(file, code.text) for (file, _), code in now.items()}
     changed = {(file, name) for (file, name), code in before.items()
                if pathlib.Path(file).name.startswith('test_') and (file, code.text) not in kept}

@@ -22,13 +22,13 @@ def start(tmp_path):
     """Returns a function that starts the initial members of a cluster, and writes one znode."""
     made = []
 
-    def started(*programs, founders=None, options=(), write=True):
-        cluster = mixed.make(tmp_path, list(programs), founders)
+    def started(*programs, initial=None, options=(), write=True):
+        cluster = mixed.make(tmp_path, list(programs), initial)
         made.append(cluster)
-        for number in cluster.founders:
+        for number in cluster.initial:
             cluster[number].options = list(options)
             cluster[number].spawn()
-        cluster.wait_ready(cluster[number] for number in cluster.founders)
+        cluster.wait_ready(cluster[number] for number in cluster.initial)
         if write:
             put(cluster[1], '/before')
         return cluster
@@ -135,7 +135,7 @@ def test_a_follower_asks_the_leader(start):
 
 
 def test_an_old_spare_prevents_the_switch(start):
-    cluster = start(new(), new(), new(), old(), founders=3)
+    cluster = start(new(), new(), new(), old(), initial=3)
     invite(cluster, cluster[4])
     restart(cluster[4], old())
     wait_upgrade(cluster[1], 'waiting', 'node 8 runs 0.2.0')
@@ -223,7 +223,7 @@ def wait_reported(nodes):
 
 
 def test_an_empty_node_joins_a_switched_cluster_only_with_the_new_release(start):
-    cluster = start(new(), new(), new(), old(), founders=3)
+    cluster = start(new(), new(), new(), old(), initial=3)
     cluster[1].switch_format()
     joiner = cluster[4]
     invite(cluster, joiner)

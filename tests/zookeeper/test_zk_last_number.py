@@ -8,7 +8,7 @@ from kazoo.exceptions import LockTimeout
 
 from client import expect, wait_until
 from pace import patience
-from places import Place
+from lock_entries import LockEntry
 
 JSON = {'Content-Type': 'application/json'}
 LOCK = '/v1/locks/last'
@@ -22,7 +22,7 @@ def queue(api):
 def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
     create = {'op': 'create', 'path': '/last', 'data': '', 'next_sequence': 2**31 - 1}
     expect(api.request('POST', '/v1/multi', json.dumps({'ops': [create]}).encode(), JSON), 200)
-    with Place(api.port, LOCK, 'reader', 'shared') as reader, Place(api.port, LOCK, 'writer') as writer:
+    with LockEntry(api.port, LOCK, 'reader', 'shared') as reader, LockEntry(api.port, LOCK, 'writer') as writer:
         assert reader.token() and writer.waits()
         assert queue(api) == [['reader'], ['writer']]
         assert [lock['value'] for lock in expect(api.request('GET', '/v1/locks'), 200).json['locks']] == ['reader']
@@ -32,7 +32,7 @@ def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
         lock = zk.Lock('/last', 'kazoo')
         with pytest.raises(LockTimeout):
             lock.acquire(timeout=0.2)
-        with Place(api.port, LOCK, 'third') as third:
+        with LockEntry(api.port, LOCK, 'third') as third:
             assert queue(api) == [['reader'], ['writer', 'third']]
             reader.close()
             assert writer.token() and third.waits()
@@ -40,7 +40,7 @@ def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
             assert third.token()
             assert not lock.acquire(blocking=False)
     assert lock.acquire(timeout=patience(10))
-    with Place(api.port, LOCK, 'fourth') as fourth:
+    with LockEntry(api.port, LOCK, 'fourth') as fourth:
         assert fourth.waits()
         lock.release()
         assert fourth.token()

@@ -67,7 +67,7 @@ class Node:
 
     def _name(self):
         """Returns the options that identify the node: --id for an initial member, --peer-address for a joining node."""
-        if self.number in self.cluster.founders:
+        if self.number in self.cluster.initial:
             return ['--id', str(self.number)]
         return ['--peer-address', self.place or self.peer]
 
@@ -187,14 +187,14 @@ class Node:
 class Cluster:
     """Several nodes and the network between them. `close` removes the processes and the network."""
 
-    def __init__(self, size, directory, options=(), place=None, founders=None, network=None):
-        """`place` maps a node's number to its data directory. The first `founders` nodes are the initial members;
+    def __init__(self, size, directory, options=(), place=None, initial=None, network=None):
+        """`place` maps a node's number to its data directory. The first `initial` nodes are the initial members;
         the others can join. `network` replaces the default network of namespaces."""
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
         self.options = [*heartbeat(options), *map(str, options)]
         self.network = network or Network(size)
-        self.founders = self.network.nodes()[:founders]
+        self.initial = self.network.nodes()[:initial]
         place = place or (lambda number: self.directory / f'node{number}')
         self.nodes = {number: Node(self, number, place(number)) for number in self.network.nodes()}
         self.events = []    # (monotonic ns, what happened)
@@ -215,12 +215,12 @@ class Cluster:
 
     @property
     def majority(self):
-        return len(self.founders) // 2 + 1
+        return len(self.initial) // 2 + 1
 
     def peer_options(self):
         if len(self) == 1:
             return self.options
-        peers = ','.join(f'{node}={self.network.peer_address(node)}:{PEER_PORT}' for node in self.founders)
+        peers = ','.join(f'{node}={self.network.peer_address(node)}:{PEER_PORT}' for node in self.initial)
         return ['--peers', peers, *self.options]
 
     def start(self):

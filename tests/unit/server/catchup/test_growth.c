@@ -22,7 +22,7 @@ static enum growth_advice look(const struct growth_start *start, uint64_t used_m
                               .held_bytes = held_mib * MIB,
                               .total_bytes = 500 * MIB};
 
-    return growth_look(&growth, &room);
+    return growth_advise(&growth, &room);
 }
 
 static void checkpoint_hurries_before_it_is_cancelled(void **context)

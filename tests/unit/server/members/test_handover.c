@@ -27,21 +27,21 @@ static void handover_requests_are_served_one_after_the_other(void **state)
 
     (void)state;
     waiters_init(&waiters);
-    assert_int_equal(waiters_wishes(&waiters).heir, 0);
+    assert_int_equal(waiters_requests(&waiters).heir, 0);
     add(&waiters, 0, 2, 100);
     add(&waiters, 1, 3, 100);
     add(&waiters, 2, 2, 100);
     waiters_check(&waiters, 1, FORMAT_FIRST, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
-    assert_int_equal(waiters_wishes(&waiters).heir, 2);
+    assert_int_equal(waiters_requests(&waiters).heir, 2);
     waiters_check(&waiters, 2, FORMAT_FIRST, 60);
     assert_int_equal(answers[0], ERROR_OK);
     assert_int_equal(answers[1], ERROR_COUNT);
     assert_int_equal(answers[2], ERROR_OK);
-    assert_int_equal(waiters_wishes(&waiters).heir, 3);
+    assert_int_equal(waiters_requests(&waiters).heir, 3);
     waiters_check(&waiters, 3, FORMAT_FIRST, 100); // exactly at the deadline
     assert_int_equal(answers[1], ERROR_OK);
-    assert_int_equal(waiters_wishes(&waiters).heir, 0);
+    assert_int_equal(waiters_requests(&waiters).heir, 0);
     waiters_deinit(&waiters);
 }
 
@@ -72,8 +72,8 @@ static void each_kind_of_wait_ends_by_its_own_event(void **state)
     waiters_add(&waiters, &waits[0]);
     waiters_add(&waiters, &waits[1]);
     add(&waiters, 2, 3, 100);
-    assert_int_equal(waiters_wishes(&waiters).heir, 3);
-    assert_int_equal(waiters_wishes(&waiters).format.format, 7);
+    assert_int_equal(waiters_requests(&waiters).heir, 3);
+    assert_int_equal(waiters_requests(&waiters).format.format, 7);
     waiters_advance(&waiters, 4);
     waiters_check(&waiters, 1, 6, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
@@ -83,7 +83,7 @@ static void each_kind_of_wait_ends_by_its_own_event(void **state)
     waiters_check(&waiters, 1, 7, 50);
     assert_int_equal(answers[1], ERROR_OK);
     assert_int_equal(answers[2], ERROR_COUNT);
-    assert_int_equal(waiters_wishes(&waiters).format.format, 0);
+    assert_int_equal(waiters_requests(&waiters).format.format, 0);
     answers[0] = ERROR_COUNT;
     waiters_add(&waiters, &waits[0]);
     assert_int_equal(answers[0], ERROR_OK);

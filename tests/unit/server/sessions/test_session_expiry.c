@@ -33,7 +33,7 @@ struct stage {
 
 // ---- Ports --------------------------------------------------------------------------------------
 
-static void look(void *context, struct paxos_status *status)
+static void get_status(void *context, struct paxos_status *status)
 {
     *status = ((struct stage *)context)->status;
 }
@@ -92,7 +92,7 @@ static int setup(void **state)
     static const struct heard_time heard; // all time counts
     struct session_expiry_settings settings = {.contact_ns = 1000 * ms, .heard = &heard};
     struct session_expiry_ports ports = {.context = stage,
-                                         .look = look,
+                                         .get_status = get_status,
                                          .send = send_frame,
                                          .submit = submit,
                                          .barrier = barrier,

@@ -337,12 +337,12 @@ static void make_user(struct fixture *fixture)
     static const uint8_t grants[] = {2, 1, 0, '/'}, hash[TOKEN_HASH_BYTES];
     const struct requester principal = fixture->requester;
     struct op op = {.type = OP_USER_PUT,
-                    .access = {.user = "he",
+                    .access = {.user = "al",
                                .user_length = 2,
                                .hash = hash,
                                .grants = grants,
                                .grants_length = sizeof grants,
-                               .subject = "CN=he",
+                               .subject = "CN=al",
                                .subject_length = 5,
                                .ttl_ms = 1000}};
 

@@ -180,16 +180,16 @@ static void each_operation_needs_its_level(void **context)
 
     run(fixture, op_create("/t", ""));
     enter(fixture, "other", "");
-    struct requester he = enter(fixture, "he", "");
+    struct requester al = enter(fixture, "al", "");
     run_as(fixture, root, user_put("anonymous", ""));
     struct requester anonymous = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
     for (unsigned level = LEVEL_NONE; level < LEVEL_COUNT; level++) {
         char grants[16];
         snprintf(grants, sizeof grants, "/=%s", level_name((enum level)level));
-        run_as(fixture, root, user_put("he", grants));
+        run_as(fixture, root, user_put("al", grants));
         run_as(fixture, root, user_put("anonymous", grants));
         for (unsigned i = 0; i < sizeof table / sizeof *table; i++) {
-            check_decision(fixture, &table[i], he, (enum level)level, ERROR_NO_AUTH);
+            check_decision(fixture, &table[i], al, (enum level)level, ERROR_NO_AUTH);
             if (level < table[i].needs)
                 check_decision(fixture, &table[i], anonymous, (enum level)level,
                                ERROR_UNAUTHENTICATED);
@@ -200,47 +200,47 @@ static void each_operation_needs_its_level(void **context)
 static void admin_of_a_subtree_manages_no_users(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/t=admin /=write");
+    struct requester al = enter(fixture, "al", "/t=admin /=write");
 
-    assert_int_equal(run_as(fixture, he, user_put("he", "/=admin")), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, he, on_access(OP_USER_DELETE, "he")), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, user_put("al", "/=admin")), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, on_access(OP_USER_DELETE, "al")), ERROR_NO_AUTH);
     // As a client of an open node.
-    assert_int_equal(run(fixture, user_put("he", "/=admin")), ERROR_NO_AUTH);
+    assert_int_equal(run(fixture, user_put("al", "/=admin")), ERROR_NO_AUTH);
 }
 
 static void longest_matching_grant_decides_for_every_affected_znode(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/a=write /a/secret=read /b/c=write");
+    struct requester al = enter(fixture, "al", "/a=write /a/secret=read /b/c=write");
 
     run(fixture, op_create("/a", ""));
     run(fixture, op_create("/a/open", ""));
     run(fixture, op_create("/a/secret", ""));
     run(fixture, op_create("/ab", ""));
-    assert_int_equal(run_as(fixture, he, op_set("/ab", "", -1)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, he, op_check("/a/secret", -1)), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_set("/a/secret", "", -1)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, he, op_tree("/a", 100, 0)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, he, op_tree("/a/open", 100, 0)), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_flagged(op_create("/b/c/d", ""), OP_PARENTS)),
+    assert_int_equal(run_as(fixture, al, op_set("/ab", "", -1)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_check("/a/secret", -1)), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_set("/a/secret", "", -1)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_tree("/a", 100, 0)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_tree("/a/open", 100, 0)), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_flagged(op_create("/b/c/d", ""), OP_PARENTS)),
                      ERROR_NO_AUTH); // it would create /b
-    assert_int_equal(run_as(fixture, he, op_flagged(op_put("/b/c/d", ""), OP_PARENTS)),
+    assert_int_equal(run_as(fixture, al, op_flagged(op_put("/b/c/d", ""), OP_PARENTS)),
                      ERROR_NO_AUTH);
     run(fixture, op_create("/b", ""));
-    assert_int_equal(run_as(fixture, he, op_flagged(op_create("/b/c/d", ""), OP_PARENTS)),
+    assert_int_equal(run_as(fixture, al, op_flagged(op_create("/b/c/d", ""), OP_PARENTS)),
                      ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_check("/zookeeper/config", -1)), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_check("/missing", -1)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_check("/zookeeper/config", -1)), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_check("/missing", -1)), ERROR_NO_AUTH);
 }
 
 static void grants_apply_to_the_generated_sequential_name(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/q=write /q/n-0000000001=none");
+    struct requester al = enter(fixture, "al", "/q=write /q/n-0000000001=none");
 
     run(fixture, op_create("/q", ""));
-    assert_int_equal(run_as(fixture, he, op_sequential("/q/n-")), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_sequential("/q/n-")), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_sequential("/q/n-")), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_sequential("/q/n-")), ERROR_NO_AUTH);
     assert_false(exists(fixture, "/q/n-0000000001"));
 }
 
@@ -248,7 +248,7 @@ static void a_multi_with_one_forbidden_operation_changes_nothing(void **context)
 {
     struct fixture *fixture = *context;
 
-    fixture->requester = enter(fixture, "he", "/a=write");
+    fixture->requester = enter(fixture, "al", "/a=write");
     assert_int_equal(RUN_MULTI(fixture, op_create("/a", ""), op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(fixture->last.result.failed_op, 1);
     assert_false(exists(fixture, "/a"));
@@ -267,8 +267,8 @@ static void command_without_a_requester_can_only_do_maintenance(void **context)
                                op_open(10000),
                                op_on_session(OP_SESSION_CLOSE, session),
                                op_bind(session, (struct session_binding){.node = 1}),
-                               user_put("he", ""),
-                               token_make("he", "text", 0)};
+                               user_put("al", ""),
+                               token_make("al", "text", 0)};
 
     for (unsigned i = 0; i < sizeof asked / sizeof *asked; i++)
         assert_int_equal(run_as(fixture, nobody, asked[i]), ERROR_UNAUTHENTICATED);
@@ -281,11 +281,11 @@ static void command_without_a_requester_can_only_do_maintenance(void **context)
 static void write_after_its_token_is_revoked_is_refused(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
     struct origin origin = {.node = 9, .boot = 1};
-    const struct op ops[] = {op_create("/before", ""), token_delete("he", he.token),
+    const struct op ops[] = {op_create("/before", ""), token_delete("al", al.token),
                              op_create("/behind", "")};
-    const struct requester principals[] = {he, root, he};
+    const struct requester principals[] = {al, root, al};
 
     buffer_clear(&fixture->batch);
     batch_begin(&fixture->batch, FORMAT_FIRST);
@@ -299,77 +299,77 @@ static void write_after_its_token_is_revoked_is_refused(void **context)
                      ERROR_OK);
     assert_true(exists(fixture, "/before"));
     assert_false(exists(fixture, "/behind"));
-    assert_int_equal(run_as(fixture, he, op_create("/behind", "")), ERROR_UNAUTHENTICATED);
-    he.token = 0; // authenticated by a certificate
-    assert_int_equal(run_as(fixture, he, op_create("/behind", "")), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_create("/behind", "")), ERROR_UNAUTHENTICATED);
+    al.token = 0; // authenticated by a certificate
+    assert_int_equal(run_as(fixture, al, op_create("/behind", "")), ERROR_OK);
 }
 
 static void changed_grants_apply_immediately(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
 
-    assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_create("/a", "")), ERROR_OK);
     uint64_t generation = position_of(fixture).access_zxid;
-    assert_int_equal(run_as(fixture, root, user_put("he", "/=read")), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, user_put("al", "/=read")), ERROR_OK);
     assert_true(position_of(fixture).access_zxid > generation);
-    assert_int_equal(run_as(fixture, he, op_set("/a", "", -1)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, op_set("/a", "", -1)), ERROR_NO_AUTH);
 }
 
 static void token_made_by_a_user_has_no_more_rights_than_its_maker(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/a=write /b=write");
+    struct requester al = enter(fixture, "al", "/a=write /b=write");
 
-    assert_int_equal(run_as(fixture, he, token_make("he", "endless", 0)), ERROR_BAD_ARGUMENTS);
-    assert_int_equal(run_as(fixture, he, narrowed(token_make("he", "build", 1000), "/a=admin")),
+    assert_int_equal(run_as(fixture, al, token_make("al", "endless", 0)), ERROR_BAD_ARGUMENTS);
+    assert_int_equal(run_as(fixture, al, narrowed(token_make("al", "build", 1000), "/a=admin")),
                      ERROR_OK);
     assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 1000);
-    struct requester build = with_token(he, fixture);
+    struct requester build = with_token(al, fixture);
     assert_int_equal(run_as(fixture, build, op_create("/a", "")), ERROR_OK);
     assert_int_equal(run_as(fixture, build, op_create("/b", "")), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, build, token_make("he", "more", 10)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, build, token_delete("he", he.token)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, build, token_make("al", "more", 10)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, build, token_delete("al", al.token)), ERROR_NO_AUTH);
     // The token still cannot create tokens after its user has become an admin.
-    run_as(fixture, root, user_put("he", "/=admin"));
-    assert_int_equal(run_as(fixture, build, token_make("he", "more", 10)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, build, token_delete("he", build.token)), ERROR_OK);
+    run_as(fixture, root, user_put("al", "/=admin"));
+    assert_int_equal(run_as(fixture, build, token_make("al", "more", 10)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, build, token_delete("al", build.token)), ERROR_OK);
     read_token(fixture, "build", ERROR_NOT_FOUND);
 }
 
 static void a_token_ends_with_the_one_that_made_it(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
 
-    assert_int_equal(run_as(fixture, root, narrowed(token_make("he", "day", 5000), "/a=write")),
+    assert_int_equal(run_as(fixture, root, narrowed(token_make("al", "day", 5000), "/a=write")),
                      ERROR_OK);
-    struct requester day = with_token(he, fixture);
-    assert_int_equal(run_as(fixture, day, token_make("he", "hour", 9000)), ERROR_OK);
+    struct requester day = with_token(al, fixture);
+    assert_int_equal(run_as(fixture, day, token_make("al", "hour", 9000)), ERROR_OK);
     // The new token expires no later than the one that made it.
     assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 5000);
-    struct requester hour = with_token(he, fixture);
+    struct requester hour = with_token(al, fixture);
     assert_int_equal(run_as(fixture, hour, op_create("/b", "")), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, day, token_delete("he", he.token)), ERROR_NO_AUTH);
-    assert_int_equal(run_as(fixture, he, token_delete("he", day.token)), ERROR_OK);
+    assert_int_equal(run_as(fixture, day, token_delete("al", al.token)), ERROR_NO_AUTH);
+    assert_int_equal(run_as(fixture, al, token_delete("al", day.token)), ERROR_OK);
     assert_int_equal(run_as(fixture, hour, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     read_token(fixture, "hour", ERROR_NOT_FOUND);
-    read_token(fixture, "he", ERROR_OK);
+    read_token(fixture, "al", ERROR_OK);
 }
 
 static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **context)
 {
     struct fixture *fixture = *context;
-    struct op op = user_put("he", "/=write");
+    struct op op = user_put("al", "/=write");
 
-    op.access.subject = "CN=he";
+    op.access.subject = "CN=al";
     op.access.subject_length = 5;
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
-    struct requester he = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
+    struct requester al = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
     op.access.user = "it";
     assert_int_equal(run_as(fixture, root, op), ERROR_CREDENTIAL_TAKEN);
-    op.access.user = "he";
-    assert_int_equal(run_as(fixture, he, token_make("he", "made", 1000)), ERROR_OK);
+    op.access.user = "al";
+    assert_int_equal(run_as(fixture, al, token_make("al", "made", 1000)), ERROR_OK);
     assert_int_equal(run_as(fixture, root, op), ERROR_OK); // the subject is unchanged
     read_token(fixture, "made", ERROR_OK);
     op.access.subject = "CN=me";
@@ -378,7 +378,7 @@ static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **c
     struct view *view;
     struct user user;
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_user_of_subject(view, "CN=he", 5, &user), ERROR_NOT_FOUND);
+    assert_int_equal(view_user_of_subject(view, "CN=al", 5, &user), ERROR_NOT_FOUND);
     assert_int_equal(view_user_of_subject(view, "CN=me", 5, &user), ERROR_OK);
     assert_int_equal(user.token_count, 0);
     view_close(view);
@@ -387,15 +387,15 @@ static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **c
 static void the_same_text_again_is_the_same_token(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
-    struct op op = user_put("he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
+    struct op op = user_put("al", "/=write");
 
     enter(fixture, "other", "");
     uint64_t before = position_of(fixture).zxid;
-    assert_int_equal(run_as(fixture, root, token_make("he", "he", 0)), ERROR_OK);
-    assert_int_equal(answered(fixture)->token, he.token);
+    assert_int_equal(run_as(fixture, root, token_make("al", "al", 0)), ERROR_OK);
+    assert_int_equal(answered(fixture)->token, al.token);
     assert_int_equal(position_of(fixture).zxid, before);
-    assert_int_equal(run_as(fixture, root, token_make("he", "other", 0)), ERROR_CREDENTIAL_TAKEN);
+    assert_int_equal(run_as(fixture, root, token_make("al", "other", 0)), ERROR_CREDENTIAL_TAKEN);
     // An existing user gets the token only if the caller chose its text, as a deployment does. A
     // generated token is only for a new user.
     op.access.hash = hash_of("second");
@@ -407,7 +407,7 @@ static void the_same_text_again_is_the_same_token(void **context)
     assert_int_not_equal(token, 0);
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
     assert_int_equal(answered(fixture)->token, token);
-    assert_int_equal(read_token(fixture, "second", ERROR_OK).user, he.user);
+    assert_int_equal(read_token(fixture, "second", ERROR_OK).user, al.user);
 }
 
 static bool note_expired(void *context, const struct token *token)
@@ -430,11 +430,11 @@ static uint64_t first_expired(struct fixture *fixture, uint64_t log_time_us)
 static void token_is_valid_until_it_expires(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
 
-    run_as(fixture, root, token_make("he", "late", 3000));
-    run_as(fixture, root, token_make("he", "soon", 2000));
-    struct requester soon = with_token(he, fixture);
+    run_as(fixture, root, token_make("al", "late", 3000));
+    run_as(fixture, root, token_make("al", "soon", 2000));
+    struct requester soon = with_token(al, fixture);
     uint64_t due_us = read_token(fixture, "soon", ERROR_OK).due_us;
     struct op expire = {.type = OP_TOKEN_EXPIRE,
                         .access = {.user_id = soon.user, .token = soon.token}};
@@ -447,7 +447,7 @@ static void token_is_valid_until_it_expires(void **context)
     assert_int_equal(fixture->last.ops[0].flags & RESULT_NO_EFFECT, 0);
     assert_int_equal(run_as(fixture, soon, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(first_expired(fixture, due_us), 0);
-    expire.access.token = he.token; // this token never expires
+    expire.access.token = al.token; // this token never expires
     fixture->log_time_us = UINT64_MAX / 2;
     assert_int_equal(run_as(fixture, (struct requester){0}, expire), ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0);
@@ -458,7 +458,7 @@ static void token_is_valid_until_it_expires(void **context)
 static void nothing_is_left_of_a_deleted_user(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
     struct op op = user_put("gone", "/=write");
 
     uint64_t bytes = bytes_of(fixture);
@@ -478,30 +478,30 @@ static void nothing_is_left_of_a_deleted_user(void **context)
     struct requester next = enter(fixture, "gone", "/=write");
     assert_int_not_equal(next.user, gone.user);
     assert_int_equal(run_as(fixture, gone, op_create("/a", "")), ERROR_UNAUTHENTICATED);
-    assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_create("/a", "")), ERROR_OK);
 }
 
 static void user_operations_check_their_preconditions(void **context)
 {
     struct fixture *fixture = *context;
 
-    assert_int_equal(run_as(fixture, root, op_flagged(user_put("he", ""), OP_MUST_EXIST)),
+    assert_int_equal(run_as(fixture, root, op_flagged(user_put("al", ""), OP_MUST_EXIST)),
                      ERROR_PRECONDITION_FAILED);
-    assert_int_equal(run_as(fixture, root, op_flagged(user_put("he", ""), OP_MUST_NOT_EXIST)),
+    assert_int_equal(run_as(fixture, root, op_flagged(user_put("al", ""), OP_MUST_NOT_EXIST)),
                      ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_CREATED) != 0);
     uint64_t mzxid = answered(fixture)->mzxid;
-    assert_int_equal(run_as(fixture, root, op_flagged(user_put("he", ""), OP_MUST_NOT_EXIST)),
+    assert_int_equal(run_as(fixture, root, op_flagged(user_put("al", ""), OP_MUST_NOT_EXIST)),
                      ERROR_PRECONDITION_FAILED);
-    assert_int_equal(run_as(fixture, root, op_matching(user_put("he", "/=read"), mzxid)), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, op_matching(user_put("al", "/=read"), mzxid)), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].flags & RESULT_CREATED, 0);
-    assert_int_equal(run_as(fixture, root, op_matching(user_put("he", ""), mzxid)),
+    assert_int_equal(run_as(fixture, root, op_matching(user_put("al", ""), mzxid)),
                      ERROR_PRECONDITION_FAILED);
-    assert_int_equal(run_as(fixture, root, op_matching(on_access(OP_USER_DELETE, "he"), mzxid)),
+    assert_int_equal(run_as(fixture, root, op_matching(on_access(OP_USER_DELETE, "al"), mzxid)),
                      ERROR_PRECONDITION_FAILED);
     assert_int_equal(
         run_as(fixture, root,
-               op_matching(on_access(OP_USER_DELETE, "he"), position_of(fixture).zxid)),
+               op_matching(on_access(OP_USER_DELETE, "al"), position_of(fixture).zxid)),
         ERROR_OK);
 }
 
@@ -538,16 +538,16 @@ static void user_names_have_limited_characters_and_length(void **context)
 static void numbers_of_users_and_tokens_are_limited(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write");
+    struct requester al = enter(fixture, "al", "/=write");
     char name[16];
 
     for (unsigned i = 1; i < USER_TOKENS_MAX; i++) {
         snprintf(name, sizeof name, "t%u", i);
-        assert_int_equal(run_as(fixture, root, token_make("he", name, 0)), ERROR_OK);
+        assert_int_equal(run_as(fixture, root, token_make("al", name, 0)), ERROR_OK);
     }
-    assert_int_equal(run_as(fixture, root, token_make("he", "more", 0)), ERROR_ACCESS_FULL);
-    assert_int_equal(run_as(fixture, root, token_delete("he", he.token)), ERROR_OK);
-    assert_int_equal(run_as(fixture, root, token_make("he", "more", 0)), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, token_make("al", "more", 0)), ERROR_ACCESS_FULL);
+    assert_int_equal(run_as(fixture, root, token_delete("al", al.token)), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, token_make("al", "more", 0)), ERROR_OK);
     for (unsigned i = 1; i < USERS_MAX; i++) {
         snprintf(name, sizeof name, "u%u", i);
         assert_int_equal(run_as(fixture, root, user_put(name, "")), ERROR_OK);
@@ -559,18 +559,18 @@ static void numbers_of_users_and_tokens_are_limited(void **context)
 static void a_restored_state_can_leave_out_the_tokens(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write"),
+    struct requester al = enter(fixture, "al", "/=write"),
                      other = enter(fixture, "other", "/=write");
 
-    run_as(fixture, root, token_make("he", "late", 1000));
+    run_as(fixture, root, token_make("al", "late", 1000));
     assert_int_equal(state_drop_tokens(fixture->state), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_UNAUTHENTICATED);
+    assert_int_equal(run_as(fixture, al, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(run_as(fixture, other, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(first_expired(fixture, UINT64_MAX), 0);
-    he.token = 0;
-    assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
-    assert_int_equal(run_as(fixture, root, token_make("he", "he", 0)), ERROR_OK);
-    assert_int_equal(run_as(fixture, root, on_access(OP_USER_DELETE, "he")), ERROR_OK);
+    al.token = 0;
+    assert_int_equal(run_as(fixture, al, op_create("/a", "")), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, token_make("al", "al", 0)), ERROR_OK);
+    assert_int_equal(run_as(fixture, root, on_access(OP_USER_DELETE, "al")), ERROR_OK);
 }
 
 // ---- Sessions ----------------------------------------------------------------------------------
@@ -578,10 +578,10 @@ static void a_restored_state_can_leave_out_the_tokens(void **context)
 static void session_cannot_be_used_by_another_user(void **context)
 {
     struct fixture *fixture = *context;
-    struct requester he = enter(fixture, "he", "/=write"),
+    struct requester al = enter(fixture, "al", "/=write"),
                      thief = enter(fixture, "thief", "/=write");
 
-    assert_int_equal(run_as(fixture, he, op_open(10000)), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_open(10000)), ERROR_OK);
     uint64_t session = fixture->last.result.zxid;
     act_as(fixture, session);
     assert_int_equal(run_as(fixture, thief, op_put("/a", "")), ERROR_SESSION_DENIED);
@@ -589,9 +589,9 @@ static void session_cannot_be_used_by_another_user(void **context)
                      ERROR_SESSION_DENIED);
     // Nor may a client of an open node use the session.
     assert_int_equal(run(fixture, op_put("/a", "")), ERROR_SESSION_DENIED);
-    run_as(fixture, root, token_make("he", "rotated", 0));
-    assert_int_equal(run_as(fixture, with_token(he, fixture), op_put("/a", "")), ERROR_OK);
-    assert_int_equal(run_as(fixture, he, op_on_session(OP_SESSION_CLOSE, session)), ERROR_OK);
+    run_as(fixture, root, token_make("al", "rotated", 0));
+    assert_int_equal(run_as(fixture, with_token(al, fixture), op_put("/a", "")), ERROR_OK);
+    assert_int_equal(run_as(fixture, al, op_on_session(OP_SESSION_CLOSE, session)), ERROR_OK);
     // A session that was opened on an open node can be used by any user with its credential.
     act_as(fixture, 0);
     act_as(fixture, open_session(fixture));

@@ -220,7 +220,7 @@ static void check_way(const struct drawn_pair *pair, const char *path)
 
 static void random_lists_answer_as_the_naive_evaluator(void **context)
 {
-    struct drawn_pair pair = {.principal = {.requester.kind = REQUESTER_USER, .name = "he"}};
+    struct drawn_pair pair = {.principal = {.requester.kind = REQUESTER_USER, .name = "al"}};
 
     (void)context;
     for (unsigned i = 0; i < ROUNDS; i++) {

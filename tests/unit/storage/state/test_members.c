@@ -372,7 +372,7 @@ static void last_voter_cannot_be_removed(void **context)
     assert_int_equal(run(*context, op_gone(1)), ERROR_LAST_VOTER);
 }
 
-static enum error wish(struct fixture *fixture, uint16_t node, enum member_wish wanted)
+static enum error wish(struct fixture *fixture, uint16_t node, enum preferred_role wanted)
 {
     struct op op = op_on_member(OP_MEMBER_WISH, node, 0, "");
 

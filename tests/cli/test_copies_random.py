@@ -13,7 +13,7 @@ import pytest
 
 from client import expect
 from command import Curlew
-from places import Place
+from lock_entries import LockEntry
 from relay import Relay
 from sessions import Session
 from trees import api_lines, plant, read
@@ -52,7 +52,7 @@ def inhabited(api, top, tree, chance):
     session, (one, two, three) = Session(api, 600000), chance.choices(sorted(tree), k=3)
     expect(session.ephemeral(f'{top}{one}/mine'), 201)
     expect(api.request('POST', f'/v1/locks{quote(top + two)}/lock?ttl=1h', b'me'), 200)
-    with Place(api.port, f'/v1/groups{quote(top + three)}/group', query='timeout=10m') as member:
+    with LockEntry(api.port, f'/v1/groups{quote(top + three)}/group', query='timeout=10m') as member:
         member.token()
         yield with_parents(read(api, top).keys() - tree.keys())
     session.close()

@@ -10,7 +10,7 @@ from pace import patience
 DEADLINE_S = patience(20)
 
 
-class Place:
+class LockEntry:
     """A client that takes a lock or joins a group. It reads the reply line by line, like a shell's `read`."""
 
     def __init__(self, port, url, value='me', query='', headers=None, connection=None):

@@ -64,7 +64,7 @@ def want(asked, node, role):
 # ---- Changes that no client may notice ----
 
 def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
-    cluster = make_cluster(5, founders=1)
+    cluster = make_cluster(5, initial=1)
     first, = start_founders(cluster)
     crowd = Crowd(cluster, seed, [first])
     for numbers in ((2, 3), (4, 5)):
@@ -141,14 +141,14 @@ class Meddler:
 
 @pytest.mark.long(80)
 def test_constant_changes_of_roles_and_leader_fail_no_request(make_cluster, seed):
-    cluster = make_cluster(5, founders=3)
-    founders = start_founders(cluster)
-    crowd = Crowd(cluster, seed, founders)
-    crowd.workload.through += join(cluster, founders[0], 4, 5)
+    cluster = make_cluster(5, initial=3)
+    initial = start_founders(cluster)
+    crowd = Crowd(cluster, seed, initial)
+    crowd.workload.through += join(cluster, initial[0], 4, 5)
     meddler = Meddler(cluster, crowd, seed)
     meddler.meddle(SECONDS, meddler.role, meddler.role, meddler.leader)
     meddler.rest()
-    cluster.wait(lambda: len(voters(founders[0])) % 2 == 1, 'the number of voters is odd', 60)
+    cluster.wait(lambda: len(voters(initial[0])) % 2 == 1, 'the number of voters is odd', 60)
     crowd.finish()
     assert crowd.failures() == []
 
@@ -156,7 +156,7 @@ def test_constant_changes_of_roles_and_leader_fail_no_request(make_cluster, seed
 @pytest.mark.long(80)
 def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
     """The removed nodes return with empty directories."""
-    cluster = make_cluster(6, founders=1)
+    cluster = make_cluster(6, initial=1)
     first, = start_founders(cluster)
     crowd = Crowd(cluster, seed, [first])
     crowd.workload.through += join(cluster, first, 2, 3, 4, 5, 6)
@@ -172,7 +172,7 @@ def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
 def test_removed_node_refuses_requests_without_waiting(make_cluster):
     """Otherwise a session would expire while its renewal waits there. Each request allows a longer wait than the
     timeout of `ask`."""
-    cluster = make_cluster(2, founders=1)
+    cluster = make_cluster(2, initial=1)
     first, = start_founders(cluster)
     spare, = join(cluster, first, 2)
     session = spare.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': 600_000}).encode()).json
@@ -195,28 +195,28 @@ def test_removed_node_refuses_requests_without_waiting(make_cluster):
 @pytest.mark.long
 def test_node_being_removed_reports_correct_outcomes(make_cluster, seed):
     """Clients keep using the node. A write without a reply may have been applied, but a refused one has not."""
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
-    spare, = join(cluster, founders[0], 4)
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
+    spare, = join(cluster, initial[0], 4)
     crowd = Crowd(cluster, seed, cluster)
     for _ in range(15):
         crowd.workload.wait_progress([spare])
-        remove(founders[0], spare)
-        await_gone(cluster, founders[0], spare)
-        crowd.workload.wait_progress(founders)
+        remove(initial[0], spare)
+        await_gone(cluster, initial[0], spare)
+        crowd.workload.wait_progress(initial)
         spare.terminate()
         shutil.rmtree(spare.directory)
-        join(cluster, founders[0], 4)
+        join(cluster, initial[0], 4)
     crowd.finish()
 
 
 def test_only_the_majority_side_changes_the_voters(make_cluster, seed):
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
-    spare, = join(cluster, founders[0], 4)
-    crowd = Crowd(cluster, seed, founders)
-    leader = cluster.leader(among=founders)
-    others = [node for node in founders if node is not leader]
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
+    spare, = join(cluster, initial[0], 4)
+    crowd = Crowd(cluster, seed, initial)
+    leader = cluster.leader(among=initial)
+    others = [node for node in initial if node is not leader]
     before = leader.status()['config_epoch']
     crowd.workload.leave(leader)
     with split(cluster, [leader, spare], others):
@@ -239,8 +239,8 @@ def test_voter_stays_if_another_one_has_just_died(make_cluster):
     """A voter dies, and another one is removed before the leader can notice. The removal would leave two voters, of
     which only one runs."""
     cluster = make_cluster(3)
-    founders = start_founders(cluster)
-    leader = cluster.led_by(founders[0].status())
+    initial = start_founders(cluster)
+    leader = cluster.led_by(initial[0].status())
     dying, leaving = cluster.others(leader)
     time.sleep(patience(6))  # the leader can make this mistake only after it has seen that all have caught up
     dying.kill()
@@ -267,9 +267,9 @@ def await_change(cluster, logs):
 
 
 def test_change_of_voters_completes_when_the_leader_dies(make_cluster, seed):
-    cluster = make_cluster(4, founders=3)
-    founders = start_founders(cluster)
-    spare, = join(cluster, founders[0], 4)
+    cluster = make_cluster(4, initial=3)
+    initial = start_founders(cluster)
+    spare, = join(cluster, initial[0], 4)
     crowd, chance = Crowd(cluster, seed, cluster), random.Random(seed)
     for turn in range(60 if IS_LONG else 1):
         logs = {node: node.log.stat().st_size for node in cluster}
@@ -288,10 +288,10 @@ def test_change_of_voters_completes_when_the_leader_dies(make_cluster, seed):
 
 @pytest.mark.long(40)
 def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
-    cluster = make_cluster(6, founders=3)
-    founders = start_founders(cluster)
-    crowd = Crowd(cluster, seed, founders)
-    for old, number in zip(founders, (4, 5, 6)):
+    cluster = make_cluster(6, initial=3)
+    initial = start_founders(cluster)
+    crowd = Crowd(cluster, seed, initial)
+    for old, number in zip(initial, (4, 5, 6)):
         asked = crowd.workload.through[-1]
         crowd.workload.through += join(cluster, asked, number)
         crowd.workload.leave(old)
@@ -302,15 +302,15 @@ def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
     assert voters(new[0]) == {node.peer for node in new}
     ballot = cluster.wait(lambda: (status := new[0].status())['leader'] and status['ballot'], 'there is a leader')
 
-    for old in founders:
+    for old in initial:
         old.spawn()
-    for old in founders:
+    for old in initial:
         cluster.wait(lambda: 'removed from the cluster' in why(old), f'{old} says that it was removed')
         refused = old.ask('PUT', '/v1/znodes/old', b'', {'Prefer': 'wait=1'})
         assert (refused.status, refused.json['outcome']) == (503, 'not_applied')
     crowd.workload.wait_progress(writes=500, deadline_s=60)
     assert new[0].status()['ballot'] == ballot
-    cluster.retire(*founders)
+    cluster.retire(*initial)
     for node in new:  # restart although all nodes in --peers are gone
         node.kill()
     cluster.start()
@@ -320,15 +320,15 @@ def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
 @pytest.mark.long(80)
 def test_cluster_survives_lost_directories_and_killed_nodes(make_cluster, seed):
     """Only one directory is lost at a time, and a majority of the voters keeps running."""
-    cluster = make_cluster(7, '--replace-after', '2s', founders=3)
-    founders = start_founders(cluster)
-    crowd, chance = Crowd(cluster, seed, founders), random.Random(seed)
-    others = join(cluster, founders[0], 4, 5, 6, 7)
+    cluster = make_cluster(7, '--replace-after', '2s', initial=3)
+    initial = start_founders(cluster)
+    crowd, chance = Crowd(cluster, seed, initial), random.Random(seed)
+    others = join(cluster, initial[0], 4, 5, 6, 7)
     for node in cluster:  # a node that dials the lost member may reach its replacement before it knows of it
         node.expected_faults = f'{REFUSALS}|correct the address'
     crowd.workload.through += others
     for _ in range(20 if IS_LONG else 4):
-        cluster.wait(lambda: founders[0].status()['tolerates'] == 2, 'five vote and are ready', 60)
+        cluster.wait(lambda: initial[0].status()['tolerates'] == 2, 'five vote and are ready', 60)
         lost = chance.choice(others)
         time.sleep(chance.uniform(0, 1))
         lost.kill()
@@ -368,10 +368,10 @@ class Restless(threading.Thread):
 
 @pytest.mark.long(80)
 def test_cluster_survives_random_faults_while_the_voters_change(make_cluster, library, seed):
-    cluster = make_cluster(5, '--replace-after', '6s', '--checkpoint-journal-bytes', 4 << 20, founders=3)
+    cluster = make_cluster(5, '--replace-after', '6s', '--checkpoint-journal-bytes', 4 << 20, initial=3)
     Power(cluster, library, random.Random(f'power/{seed}')).strike_at_kills(0.5)
-    founders = start_founders(cluster)
-    join(cluster, founders[0], 4, 5)
+    initial = start_founders(cluster)
+    join(cluster, initial[0], 4, 5)
     workload, nemesis, restless = Workload(cluster, seed).begin(), Nemesis(cluster, seed), Restless(cluster, seed)
     restless.start()
 
@@ -385,6 +385,6 @@ def test_cluster_survives_random_faults_while_the_voters_change(make_cluster, li
         restless.stop()
     print(f'{restless.taken} role requests, epoch', cluster[1].status()['config_epoch'])
     for node in cluster:
-        assert want(founders[0], node, 'as-needed').status == 200
-    await_voters(cluster, founders[0], [1, 2, 3, 4, 5])
+        assert want(initial[0], node, 'as-needed').status == 200
+    await_voters(cluster, initial[0], [1, 2, 3, 4, 5])
     workload.finish()
