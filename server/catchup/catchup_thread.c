@@ -37,7 +37,7 @@ static void *run(void *argument)
     struct catchup_task *task;
     uint64_t rest_ns;
 
-    pthread_setname_np(pthread_self(), "courier");
+    pthread_setname_np(pthread_self(), "catchup");
     while ((task = next(catchup)) != NULL) {
         enum error error = catchup_tasks_run(catchup->tasks, task, clock_monotonic_ns(), &rest_ns);
         if (error != ERROR_OK)

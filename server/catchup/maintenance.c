@@ -686,7 +686,7 @@ static void *run(void *argument)
 {
     struct maintenance *maintenance = argument;
 
-    pthread_setname_np(pthread_self(), "bulk");
+    pthread_setname_np(pthread_self(), "maintenance");
     while (!atomic_load(&maintenance->stopping)) {
         check_space(maintenance, 0);
         make_spares(maintenance);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The storage maintenance thread (named "bulk"): keeps spare journal segments ready, writes
+// The storage maintenance thread: keeps spare journal segments ready, writes
 // checkpoints when they are due, trims the journal before them, and watches the free space of the
 // disk and the database. Nothing urgent waits for it.
 #pragma once

@@ -243,7 +243,7 @@ static void *run(void *argument)
 {
     struct voter_change *voter_change = argument;
 
-    pthread_setname_np(pthread_self(), "steward");
+    pthread_setname_np(pthread_self(), "voters");
     while (!pause_or_stop(voter_change, PAUSE_MS))
         voter_change_tick(voter_change, clock_monotonic_ns());
     return NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the bulk thread (server/catchup/maintenance.c): spare segments, checkpoints and
+// Simulates the maintenance thread (server/catchup/maintenance.c): spare segments, checkpoints and
 // trimming.
 #include <inttypes.h>
 #include <stdlib.h>

@@ -149,7 +149,7 @@ void apply_unstick(struct node *node);
 void apply_on_run(struct world *world, struct event *event);
 void apply_on_applied(struct world *world, struct event *event);
 
-// ---- bulk.c: the bulk thread -------------------------------------------------------------------
+// ---- bulk.c: the maintenance thread ------------------------------------------------------------
 void bulk_start(struct node *node);
 // Makes the most advanced node send decided entries to `node` without a request. That must be safe
 // at any time: late, twice, or during an election.

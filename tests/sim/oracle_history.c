@@ -255,7 +255,7 @@ static void check_voters(const struct replay *replay)
     view_close(view);
     for (size_t i = 0; i < voters.count && members.count > 0; i++) {
         if (members_find(&members, voters.node[i]) == NULL)
-            world_fail(replay->world, SIM_CORRECTNESS, "steward",
+            world_fail(replay->world, SIM_CORRECTNESS, "voters",
                        "node %u votes in epoch %" PRIu64 " but is not a member", voters.node[i],
                        voters.epoch);
     }

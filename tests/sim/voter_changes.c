@@ -157,7 +157,7 @@ static void check_next(struct node *node, const struct paxos_members *next)
     for (size_t i = 0; i < next->count; i++)
         fit += is_fit(node, &node->world->nodes[next->node[i] - 1]);
     if (2 * fit <= next->count)
-        world_fail(node->world, SIM_CORRECTNESS, "steward",
+        world_fail(node->world, SIM_CORRECTNESS, "voters",
                    "node %u proposes %u voters, but only %zu of them can vote", node->id,
                    next->count, fit);
 }

@@ -61,7 +61,7 @@ const char *sim_mode_name(enum sim_mode mode);
     E(PERSISTED, persisted, flush_on_persisted) /* a: persist sequence */                          \
     E(APPLY, apply, apply_on_run)               /* the apply thread runs a transaction */          \
     E(APPLIED, applied, apply_on_applied)       /* a: slot */                                      \
-    E(BULK, bulk, bulk_on_check)                /* the bulk thread's periodic work */              \
+    E(BULK, bulk, bulk_on_check)                /* periodic storage maintenance */                 \
     E(TASK, task, catchup_on_task)              /* the catch-up thread runs a task */              \
     E(INSTALL, install, catchup_on_install)     /* data: struct paxos_install */                   \
     E(STOP, stop, node_on_stop)                 /* an orderly shutdown has ended */                \
