@@ -9,3 +9,5 @@
 // Like live_room, but for a database in a tmpfs the free space is capped by the memory limit.
 // Thread: any.
 enum error database_space_read(struct live *live, uint64_t enough, struct state_room *room);
+// Returns the pair `action`, after a space, for the log line about a full database.
+const char *database_space_advice(const struct state_room *room);

@@ -8,6 +8,8 @@
 
 #include "base/log.h"
 
+#define RESTART "the process exits; fix the cause, then start it again"
+
 _Noreturn void fatal_exit_with_action(const char *what, enum error error, const char *action)
 {
     char quoted[LOG_QUOTED_MAX];
@@ -20,7 +22,17 @@ _Noreturn void fatal_exit_with_action(const char *what, enum error error, const 
 
 _Noreturn void fatal_exit(const char *what, enum error error)
 {
-    fatal_exit_with_action(what, error, "the process exits; fix the cause, then start it again");
+    fatal_exit_with_action(what, error, RESTART);
+}
+
+_Noreturn void fatal_exit_with_reason(const char *what, enum error error, const char *reason)
+{
+    char quoted[LOG_QUOTED_MAX];
+
+    log_write(LOG_ERROR, what, "error=%s reason=%s action=\"" RESTART "\"",
+              error_entry(error)->slug, log_quote(quoted, reason));
+    log_queue_drain();
+    _exit(FATAL_EXIT_STATUS);
 }
 
 // Logging is safe here: SIGBUS comes from the faulting instruction, which is never inside the

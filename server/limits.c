@@ -100,7 +100,7 @@ static enum error fit_memory(struct options *options, struct failure *failure)
             memory_for_connections(limit, options->tls_certificate[0] != '\0');
     if (limit < small_memory)
         give_memory_back();
-    log_write(LOG_INFO, "memory",
+    log_write(LOG_INFO, "memory limit in bytes, and the limits that follow from it",
               "limit=%" PRIu64 " max_bodies_bytes=%" PRIu64 " max_connections=%" PRIu64, limit,
               options->max_bodies_bytes, options->max_connections);
     return ERROR_OK;

@@ -169,7 +169,8 @@ static void install(struct node *node, struct job *job)
     enum error error = installer_load(&node->installer, job->install, &state, &info, &failure);
 
     if (error != ERROR_OK)
-        fatal_exit(failure.text, error);
+        fatal_exit_with_reason("a checkpoint received from a peer could not be loaded", error,
+                               failure.text);
     free(job);
     live_replace(node->live, state);
     digests_note(&node->digests, &info.position);

@@ -28,10 +28,12 @@ enum {
 static void log_leader(uint16_t before, const struct paxos_status *status)
 {
     if (status->leader == 0)
-        log_write(LOG_WARNING, "there is no leader", "before=%u", (unsigned)before);
+        log_write(LOG_WARNING, "there is no leader: writes wait until one is elected", "before=%u",
+                  (unsigned)before);
     else
-        log_write(LOG_INFO, "the leader is", "node=%u ballot=%" PRIu64 ".%u",
-                  (unsigned)status->leader, status->ballot.round, (unsigned)status->ballot.node);
+        log_write(LOG_INFO, "the cluster has a leader", "node=%u ballot=%" PRIu64 ".%u role=%s",
+                  (unsigned)status->leader, status->ballot.round, (unsigned)status->ballot.node,
+                  status->role == PAXOS_LEADER ? "leader" : "follower");
 }
 
 // Logs and counts changes of leader. After an incident, operators first ask which node led when.

@@ -59,6 +59,8 @@ struct core_thread {
 struct roster {
     struct core_loop_peer peers[PAXOS_NODES_MAX];
     size_t count;
+    uint64_t led_ns;       // the last tick at which this node knew a leader, or its first tick
+    uint64_t outage_log_s; // seconds without a leader after which that is logged next
     struct pace pace;
     struct busy_flag busy;       // the `busy` flag of this node's reports
     struct ballot handed_ballot; // ballot of the last offer of leadership

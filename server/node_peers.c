@@ -14,6 +14,9 @@
 enum {
     PEER_SILENCE_NS = 1000000000,   // pacing ignores a peer that is silent for longer
     HANDOVER_RETRY_NS = 1000000000, // delay before an unaccepted handover is offered again
+    // An election takes less than a second, so a longer time without a leader is an outage.
+    OUTAGE_AFTER_S = 3,
+    OUTAGE_REPEAT_S = 60,
 };
 
 // Returns NULL if the node is not in the roster.
@@ -220,6 +223,24 @@ static void keep_pace(struct node *node, uint64_t now_ns)
     replica_set_pace(node->replica, node->roster.pace.bytes_per_ms, now_ns);
 }
 
+// Logs an outage with its reason, first after OUTAGE_AFTER_S and then every OUTAGE_REPEAT_S.
+static void log_outage(struct node *node, const struct report *own, uint64_t now_ns)
+{
+    struct roster *roster = &node->roster;
+    char quoted[LOG_QUOTED_MAX];
+
+    if (roster->led_ns == 0 || replica_status(node->replica)->leader != 0 || own->draining) {
+        roster->led_ns = now_ns;
+        roster->outage_log_s = OUTAGE_AFTER_S;
+    }
+    uint64_t seconds = (now_ns - roster->led_ns) / 1000000000;
+    if (seconds < roster->outage_log_s)
+        return;
+    roster->outage_log_s = seconds + OUTAGE_REPEAT_S;
+    log_write(LOG_WARNING, "there is still no leader: writes and linearizable reads wait or fail",
+              "seconds=%" PRIu64 " reason=%s", seconds, log_quote(quoted, own->reason));
+}
+
 void node_peers_tick(struct node *node)
 {
     uint64_t now_ns = clock_monotonic_ns();
@@ -233,4 +254,5 @@ void node_peers_tick(struct node *node)
         send_report(node, &node->roster.peers[i], &report, now_ns / 1000);
     hand_over(node, &report, now_ns);
     keep_pace(node, now_ns);
+    log_outage(node, &report, now_ns);
 }

@@ -57,8 +57,10 @@ static void log_unreachable(struct link *link, const char *why)
         return;
     link->unreachable_logged_ms = now(link);
     log_write(LOG_WARNING, "another node cannot be reached",
-              "node=%u host=%s port=%u address=%s reason=%s", address->node, address->host,
-              address->port, link->dialler.resolved, log_quote(quoted, why));
+              "node=%u host=%s port=%u address=%s reason=%s action=\"check that it runs; this node "
+              "keeps trying\"",
+              address->node, address->host, address->port, link->dialler.resolved,
+              log_quote(quoted, why));
 }
 
 static void on_lost(void *context, enum loss how, const char *why)

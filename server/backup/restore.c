@@ -111,9 +111,14 @@ static enum error load(struct restore *restore)
     if (error == ERROR_OK && restore->source->up_to_damage && restore->position.zxid == 0)
         return failure_set(&restore->failure, ERROR_CORRUPT,
                            "%s: nothing was written before the damage", restore->chosen);
-    if (error == ERROR_OK && restore->source->without_tokens)
+    if (error != ERROR_OK)
+        return error;
+    if (restore->source->without_tokens)
         error = state_drop_tokens(restore->cluster.state);
-    return error == ERROR_OK ? start_new_cluster(restore) : error;
+    if (error != ERROR_OK)
+        return failure_set(&restore->failure, error, "the tokens could not be removed: %s",
+                           error_entry(error)->title);
+    return start_new_cluster(restore);
 }
 
 // Verifies a backup before anything is written, so that a truncated one leaves the data directory

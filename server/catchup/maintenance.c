@@ -50,6 +50,7 @@ struct maintenance {
     atomic_uint_fast64_t newest_slot; // for other threads
     bool full;                        // the disk is nearly full
     bool journal_full;                // so is the journal's disk, which may be a separate one
+    bool journal_logged;              // `journal_full` was logged, so its end is logged too
     bool database_full;               // the database is nearly full
     bool near;                        // not full yet, but close to it
     uint64_t available;               // free bytes of the disk at the last check
@@ -228,12 +229,11 @@ static void check_live(struct maintenance *maintenance)
         room.free_bytes < (maintenance->database_full ? reserve + reserve / 16 : reserve);
     if (database_full != maintenance->database_full)
         log_write(database_full ? LOG_ERROR : LOG_INFO,
-                  database_full
-                      ? "the database is nearly full: only reads and deletes are served; check "
-                        "--map-size and the free space of the live directory"
-                      : "the database has room again: all requests are served",
-                  "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 " total_bytes=%" PRIu64,
-                  room.free_bytes, reserve, room.total_bytes);
+                  database_full ? "the database is nearly full: only reads and deletes are served"
+                                : "the database has room again: all requests are served",
+                  "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 " total_bytes=%" PRIu64 "%s",
+                  room.free_bytes, reserve, room.total_bytes,
+                  database_full ? database_space_advice(&room) : "");
     maintenance->database_full = database_full;
     if (room.free_bytes < NEAR_RESERVES * reserve && room.free_bytes < room.total_bytes / 2)
         maintenance->near |= !database_full;
@@ -278,10 +278,13 @@ static void check_disk(struct maintenance *maintenance, uint64_t written)
         maintenance->available > reserve ? maintenance->available - reserve : 0;
     bool full = maintenance->available < (maintenance->full ? reserve + reserve / 16 : reserve);
     if (full != maintenance->full)
-        log_write(full ? LOG_ERROR : LOG_INFO,
-                  full ? "the disk is nearly full: only reads and deletes are served"
-                       : "the disk has room again: all requests are served",
-                  "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64, maintenance->available, reserve);
+        log_write(
+            full ? LOG_ERROR : LOG_INFO,
+            full ? "the disk is nearly full: only reads and deletes are served"
+                 : "the disk has room again: all requests are served",
+            "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 "%s", maintenance->available, reserve,
+            full ? " action=\"free space on the file system of --data-dir; writes then resume\""
+                 : "");
     maintenance->full = full;
     if (maintenance->available < NEAR_RESERVES * reserve)
         maintenance->near |= !full;
@@ -297,11 +300,14 @@ static void check_journal(struct maintenance *maintenance)
         fatal_exit("the free space of the journal could not be read", ERROR_IO);
     uint64_t missing = missing_spares(maintenance) * JOURNAL_SEGMENT_BYTES;
     bool full = maintenance->journal_available < missing + JOURNAL_SEGMENT_BYTES;
-    if (full != maintenance->journal_full && !maintenance->full)
+    // While the data directory's disk is reported as full, a second line would add nothing.
+    bool logged = full && (maintenance->journal_logged || !maintenance->full);
+    if (logged != maintenance->journal_logged)
         log_write(full ? LOG_ERROR : LOG_INFO,
                   full ? "the disk of the journal is nearly full: only reads and deletes are served"
                        : "the disk of the journal has room again: all requests are served",
                   "free_bytes=%" PRIu64, maintenance->journal_available);
+    maintenance->journal_logged = logged;
     maintenance->journal_full = full;
     if (maintenance->journal_available < NEAR_RESERVES * JOURNAL_SEGMENT_BYTES)
         maintenance->near |= !full;

@@ -349,11 +349,13 @@ static enum error has_room(const struct transfer *transfer, paxos_slot slot, uin
     enum error error = disk->operations->free_bytes(disk, "", &disk_free);
     if (error == ERROR_OK)
         error = transfer->ports.database_space(transfer->ports.context, &tree_free);
-    *enough = disk_free >= for_file && tree_free >= for_tree;
+    bool disk_short = disk_free < for_file;
+    *enough = !disk_short && tree_free >= for_tree;
     if (error == ERROR_OK && !*enough)
         log_write(LOG_WARNING, "not enough space to receive and load the checkpoint of a peer",
                   "slot=%" PRIu64 " bytes=%" PRIu64 " free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
-                  slot, bytes, tree_free, for_tree);
+                  slot, bytes, disk_short ? disk_free : tree_free,
+                  disk_short ? for_file : for_tree);
     return error;
 }
 

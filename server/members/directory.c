@@ -39,7 +39,9 @@ static enum error format(const struct directory_owner *owner, struct disk *disk,
         error = identity_format(disk, id, identity, failure);
     if (error != ERROR_OK)
         return error;
-    log_write(LOG_INFO, "data directory formatted", "directory=%s node=%u", owner->path, id);
+    char quoted[LOG_QUOTED_MAX];
+    log_write(LOG_INFO, "the data directory was empty: starting as a new node",
+              "directory=%s node=%u", log_quote(quoted, owner->path), id);
     return identity_boot(disk, id, identity, failure);
 }
 

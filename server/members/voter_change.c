@@ -191,13 +191,14 @@ static void note_waiting(struct voter_change *voter_change, const struct voter_r
                          uint64_t now_ns)
 {
     uint16_t node = step->verdict == VOTER_RULES_WAITS ? step->node : 0;
+    char quoted[LOG_QUOTED_MAX];
 
     if (node != voter_change->waits_for)
         voter_change->log_at_ns = now_ns + LOG_DELAY_MS * NS_PER_MS;
     voter_change->waits_for = node;
     if (node == 0 || now_ns < voter_change->log_at_ns)
         return;
-    log_write(LOG_INFO, "voters cannot change yet", "reason=%s", step->reason);
+    log_write(LOG_INFO, "voters cannot change yet", "reason=%s", log_quote(quoted, step->reason));
     voter_change->log_at_ns = UINT64_MAX;
 }
 

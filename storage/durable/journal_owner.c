@@ -26,7 +26,9 @@ enum error journal_owner(struct disk *disk, struct identity *identity, struct fa
     if (error == ERROR_OK && oldest == UINT64_MAX)
         error = ERROR_MISSING;
     if (error != ERROR_OK)
-        return failure_set(failure, error, "there is no journal");
+        return failure_set(failure, error, "%s",
+                           error == ERROR_MISSING ? "there is no journal"
+                                                  : "the journal's directory cannot be read");
     journal_segment_name(name, oldest, "");
     error = disk->operations->open(disk, name, DISK_READ, &file);
     if (error != ERROR_OK)

@@ -106,7 +106,8 @@ enum error state_room(struct state *state, uint64_t enough, struct state_room *r
                                 .reusable_bytes = found.reusable_bytes,
                                 .held_bytes = found.held_bytes,
                                 .total_bytes = found.total_bytes,
-                                .in_memory = found.in_memory};
+                                .in_memory = found.in_memory,
+                                .limited_by_map = found.limited_by_map};
     return error;
 }
 

@@ -63,7 +63,8 @@ struct state_room {
     uint64_t reusable_bytes; // the part of `free_bytes` in free pages of the environment
     uint64_t held_bytes;     // freed by writes, but needed by open views
     uint64_t total_bytes;
-    bool in_memory; // the file system is a tmpfs
+    bool in_memory;      // the file system is a tmpfs
+    bool limited_by_map; // the map has less space left than the file system
 };
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room);
 // Takes the page faults for this range of the file in advance, without changing its content. Both

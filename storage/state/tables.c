@@ -341,6 +341,7 @@ enum error tables_room(struct tables *tables, uint64_t enough, struct tables_roo
         .free_bytes = smaller(map.me_mapsize - used, disk.f_bavail * block),
         .total_bytes = smaller(map.me_mapsize, disk.f_blocks * block),
         .in_memory = disk.f_type == TMPFS_MAGIC,
+        .limited_by_map = map.me_mapsize - used < disk.f_bavail * block,
     };
     if (room->free_bytes >= enough)
         return ERROR_OK;

@@ -87,6 +87,7 @@ struct tables_room {
     uint64_t held_bytes;
     uint64_t total_bytes;
     bool in_memory;
+    bool limited_by_map;
 };
 enum error tables_room(struct tables *tables, uint64_t enough, struct tables_room *room);
 // See state_prefault and state_release_unused.

@@ -3,7 +3,9 @@
 space without a restart."""
 import contextlib
 import http.client
+import itertools
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -89,6 +91,17 @@ def test_a_full_disk_refuses_writes_and_clears_by_itself(node, disk):
     (disk / 'ballast').unlink()
     wait_until(lambda: is_writable(api), what='room')
     node.stop()
+    assert re.search('the disk is nearly full.*action="free space on the file system of --data-dir', node.log())
+    assert node.log().count('is nearly full') == node.log().count('has room again')
+
+
+def test_a_full_database_names_the_option_that_limits_it(make):
+    node = make('--map-size', 16 * MIB)
+    node.expected_errors = True
+    api = Client(node.start().port)
+    names = itertools.count()
+    wait_until(lambda: api.put(f'/n{next(names)}', bytes(200_000)).status == 507, what='507')
+    assert node.wait_line('the database is nearly full.*action="delete znodes, or restart with a larger --map-size"')
 
 
 def test_backups_are_complete_on_a_full_disk(node, disk):

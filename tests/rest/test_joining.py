@@ -144,3 +144,11 @@ def test_a_node_with_a_longer_peer_list_does_not_join(cluster):
     fourth = cluster.start('fourth', '--id', 4, '--peers', longer)
     fourth.expected_errors = True
     assert fourth.wait_line('node 4 is not among the members that node [123] was started with')
+
+
+def test_the_log_says_why_there_is_no_leader(cluster):
+    first, *others = cluster()
+    assert first.wait_line(r'msg="the cluster has a leader" node=\d ballot=\S+ role=(leader|follower)')
+    for node in others:
+        node.kill()
+    assert first.wait_line(r'msg="there is still no leader: .*" seconds=\d+ reason="no quorum: this node reaches 1 of 3 voters')
