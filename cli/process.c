@@ -42,8 +42,9 @@ static _Noreturn void exec_child(char *const *command, int input, int output)
         (output >= 0 && dup2(output, STDOUT_FILENO) < 0))
         _exit(PROCESS_FAILED);
     execvp(command[0], command);
-    fprintf(stderr, "curlew: %s cannot be run: %s\n", command[0], strerror(errno));
-    _exit(errno == ENOENT ? NO_PROGRAM : NO_PERMISSION);
+    int cause = errno;
+    fprintf(stderr, "curlew: %s cannot be run: %s\n", command[0], strerror(cause));
+    _exit(cause == ENOENT ? NO_PROGRAM : NO_PERMISSION);
 }
 
 static int run(char *const *command, int input, int output)

@@ -78,20 +78,23 @@ static enum status send(struct call *call, const char *method, const char *targe
 static enum status change(struct call *call, const char *what, const char *member, const char *role)
 {
     struct buffer target = {0};
-    enum status status = STATUS_USAGE;
+    bool adds = strcmp(what, "add") == 0, removes = strcmp(what, "remove") == 0;
+    enum status status;
 
-    target_path(&target, MEMBERS, member);
-    if (!call_permits(call, strcmp(what, "remove") == 0, "%s %s%s%s", what, member,
-                      role != NULL ? " " : "", role != NULL ? role : ""))
-        status = call_declined(call);
-    else if (strcmp(what, "add") == 0 && role == NULL)
-        status = send(call, "POST", MEMBERS, "peer", member);
-    else if (strcmp(what, "remove") == 0 && role == NULL)
-        status = send(call, "DELETE", target_text(&target), NULL, NULL);
-    else if (strcmp(what, "wish") == 0 && role != NULL)
-        status = send(call, "PUT", target_text(&target), "role", role);
-    else
+    if (role == NULL ? !adds && !removes : strcmp(what, "wish") != 0) {
         notify("usage: curlew members %s", call->subcommand->operands);
+        return STATUS_USAGE;
+    }
+    target_path(&target, MEMBERS, member);
+    if (!call_permits(call, removes, "%s %s%s%s", what, member, role != NULL ? " " : "",
+                      role != NULL ? role : ""))
+        status = call_declined(call);
+    else if (adds)
+        status = send(call, "POST", MEMBERS, "peer", member);
+    else if (removes)
+        status = send(call, "DELETE", target_text(&target), NULL, NULL);
+    else
+        status = send(call, "PUT", target_text(&target), "role", role);
     buffer_deinit(&target);
     return status;
 }

@@ -58,6 +58,10 @@ def test_members_lists_and_changes_the_members(curlew):
         assert curlew.run('members', *words).returncode == 64
 
 
+def test_dry_run_of_members_refuses_an_unknown_action(curlew):
+    assert curlew.run('members', '--dry-run', 'frobnicate', 'n1').returncode == 64
+
+
 def test_sessions_lists_sessions_and_their_znodes(curlew, api, top):
     opened = api.request('POST', '/v1/sessions', b'{"timeout_ms":60000,"name":"etl-7"}').json
     api.post(top, 'x', headers={'Curlew-Session': opened['credential']}, ephemeral=True)
