@@ -45,7 +45,7 @@ def test_image_is_small_and_runs_unprivileged(image):
     assert engine.size_of(image) - engine.size_of(engine.base_image()) < 16e6
     assert engine.docker('run', '--rm', image, '--version').startswith('curlewd ')
     found = engine.docker('run', '--rm', '--entrypoint', 'sh', image, '-c', 'ls -A /src /tmp /var/lib/apt/lists 2>&1; id -u')
-    assert found.endswith('2180') and 'curlew.c' not in found
+    assert found.endswith('2180') and 'configure.ac' not in found
 
 
 def test_a_backup_is_read_from_standard_input(single, image):

@@ -69,12 +69,12 @@ static uint64_t run_seed(const struct options *options, enum sim_mode mode, uint
                                   .members = options->members,
                                   .counters = counters,
                                   .effects = effects};
+    char replay[REPLAY_MAX];
 
+    world_replay_command(&world, replay, sizeof replay);
     snprintf(crash_line, sizeof crash_line,
-             "CRASH mode=%s seed=%" PRIu64
-             " nodes=%zu replay=\"tests/sim/sim --mode %s --seed %" PRIu64 "%s%s --log full\"\n",
-             sim_mode_name(mode), seed, options->nodes, sim_mode_name(mode), seed,
-             options->strain ? " --strain" : "", options->members ? " --members" : "");
+             "CRASH mode=%s seed=%" PRIu64 " nodes=%zu replay=\"%s\"\n", sim_mode_name(mode), seed,
+             options->nodes, replay);
     if (options->shrink_seconds > 0)
         exit(shrink_seed(&world, options->shrink_seconds, SHRUNK_FILE));
     uint32_t *choices = NULL;
@@ -194,7 +194,7 @@ static bool parse_option(struct options *options, int option)
         return true;
     case 'n':
         options->nodes = strtoull(optarg, NULL, 10);
-        return options->nodes <= NODES_MAX;
+        return options->nodes <= PAXOS_VOTERS_MAX;
     case 'm':
         options->mode = parse_mode(optarg);
         return options->mode != MODE_COUNT;

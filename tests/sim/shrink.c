@@ -116,8 +116,10 @@ uint32_t *shrink_read(const char *file, size_t *count)
     uint32_t choice;
 
     *count = 0;
-    if (stream == NULL)
-        return NULL;
+    if (stream == NULL) {
+        perror(file);
+        exit(EXIT_FAILURE);
+    }
     while (fscanf(stream, "%" SCNu32, &choice) == 1) {
         list = memory_realloc(list, (*count + 1) * sizeof *list);
         list[(*count)++] = choice;

@@ -88,12 +88,21 @@ void world_fail(struct world *world, enum sim_exit status, const char *oracle, c
     va_start(arguments, format);
     vprintf(format, arguments);
     va_end(arguments);
-    printf("\" replay=\"tests/sim/sim --mode %s --seed %" PRIu64 "%s%s --log full\"\n",
-           sim_mode_name(world->mode), world->seed, world->strain ? " --strain" : "",
-           world->members ? " --members" : "");
+    printf("\" replay=\"%s\"\n", world->replay);
     fflush(stdout);
     world_end(world);
     exit((int)status);
+}
+
+void world_replay_command(const struct world_options *options, char *into, size_t size)
+{
+    char nodes[32] = "";
+
+    if (options->nodes != 0)
+        snprintf(nodes, sizeof nodes, " --nodes %zu", options->nodes);
+    snprintf(into, size, "tests/sim/sim --mode %s --seed %" PRIu64 "%s%s%s --log full",
+             sim_mode_name(options->mode), options->seed, nodes, options->strain ? " --strain" : "",
+             options->members ? " --members" : "");
 }
 
 void world_log(struct world *world, const struct node *node, const char *format, ...)
@@ -394,6 +403,7 @@ uint64_t world_run(const struct world_options *options)
         choices_replay(&world.choices, options->choices, options->choice_count);
     else
         choices_seed(&world.choices, options->seed * MODE_COUNT + options->mode);
+    world_replay_command(options, world.replay, sizeof world.replay);
     make(&world, options->nodes);
     run_until(&world, world.swarm.faults_ns);
     faults_end(&world, world.mode == MODE_LIVENESS);

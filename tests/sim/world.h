@@ -13,6 +13,7 @@
 
 enum {
     NODES_MAX = PAXOS_VOTERS_MAX + 2,
+    REPLAY_MAX = 128,       // bytes of the command that repeats a run
     NODE_NONE = UINT16_MAX, // the node of an event that belongs to no node
 };
 
@@ -325,25 +326,24 @@ struct world {
     struct oracle *oracle;
     struct epochs *epochs;
     struct trigger triggers[TRIGGERS_MAX];
-    bool end_faults;       // the final trigger has fired
-    bool healing;          // the fault phase has ended
-    bool switches;         // a leader has decided to switch the format
-    bool partial_healing;  // only the nodes in `healed_nodes` are healed
-    bool must_converge;    // the healed nodes reach no broken node, so all must converge
-    bool only_reads;       // clients only read, which must also succeed
-    uint32_t healed_nodes; // bit set of the healed nodes, which must make progress
-    uint32_t away;         // bit set of nodes that clients avoid: not started or not caught up
-    uint64_t *counters;    // COUNT_COUNT totals over all runs
-    uint64_t *effects;     // by operation type: how many had an effect, over all runs
-    uint64_t digest;       // hash of everything that happened
-    bool log;              // print every event
-    bool strain;           // see world_options
-    bool members;          // see world_options
+    bool end_faults;         // the final trigger has fired
+    bool healing;            // the fault phase has ended
+    bool switches;           // a leader has decided to switch the format
+    bool partial_healing;    // only the nodes in `healed_nodes` are healed
+    bool must_converge;      // the healed nodes reach no broken node, so all must converge
+    bool only_reads;         // clients only read, which must also succeed
+    uint32_t healed_nodes;   // bit set of the healed nodes, which must make progress
+    uint32_t away;           // bit set of nodes that clients avoid: not started or not caught up
+    uint64_t *counters;      // COUNT_COUNT totals over all runs
+    uint64_t *effects;       // by operation type: how many had an effect, over all runs
+    uint64_t digest;         // hash of everything that happened
+    bool log;                // print every event
+    char replay[REPLAY_MAX]; // the command that repeats this run
+    bool strain;             // see world_options
+    bool members;            // see world_options
     void (*made)(const struct choice_stream *choices); // see world_options
 };
 
-// Options for world_run, which runs one seed up to the last check and returns the digest of the
-// run. It ends the process if an oracle fails.
 struct world_options {
     uint64_t seed;
     enum sim_mode mode;
@@ -358,7 +358,11 @@ struct world_options {
     // If set, receives the choices at the end of the run, even if the run fails.
     void (*made)(const struct choice_stream *choices);
 };
+// Runs one seed up to the last check, and returns the digest of the run. Ends the process if an
+// oracle fails.
 uint64_t world_run(const struct world_options *options);
+// Writes the command that repeats a run with these options.
+void world_replay_command(const struct world_options *options, char *into, size_t size);
 
 // The current run, for code that gets no pointer to it, such as machine.c and the crash handler.
 extern struct world *world_current;

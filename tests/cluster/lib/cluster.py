@@ -166,7 +166,8 @@ class Node:
 
     def describe(self):
         if not self.alive():
-            ended = 'never started' if self.process is None else self.process.returncode
+            # broken_promise in tests/suite/stages.sh recognises a crash by "ended with".
+            ended = 'never started' if self.process is None else f'ended with {self.process.returncode}'
             return f'{self}: not running ({ended})'
         if self.paused:
             return f'{self}: stopped'

@@ -333,13 +333,14 @@ static void time_before_the_start_of_the_history_is_reported_incomplete(void **c
 struct expected_data {
     const uint8_t *data;
     size_t length;
-    bool null, left_out;
+    bool null, left_out, seen;
 };
 
 static bool check_data(void *context, const struct change *change)
 {
-    const struct expected_data *expected = context;
+    struct expected_data *expected = context;
 
+    expected->seen = true;
     assert_int_equal(change->null_data, expected->null);
     assert_int_equal(change->data_left_out, expected->left_out);
     assert_int_equal(change->data_length, expected->length);
@@ -357,6 +358,7 @@ static void check_last(struct fixture *fixture, struct expected_data expected)
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_changes(view, view_position(view)->zxid - 1, check_data, &expected),
                      ERROR_OK);
+    assert_true(expected.seen);
     view_close(view);
 }
 
