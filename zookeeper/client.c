@@ -8,8 +8,9 @@
 #include "storage/state/session.h"
 
 enum {
-    UNREAD_MAX = 24 << 20, // unread bytes above which a client is closed; a long list fits
-    TOUCH_NS = 100000000,  // between two reports to the session clock
+    // An event closes a client that has more unread bytes than this. The longest list fits.
+    UNREAD_MAX = ZK_LONG_LISTING_MAX + (8 << 20),
+    TOUCH_NS = 100000000, // between two reports to the session clock
 };
 
 uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid)

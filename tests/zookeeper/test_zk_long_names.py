@@ -2,6 +2,7 @@
 """Names of more than 500 bytes, which format 19 allows: over both protocols, across the switch, restarts and backups."""
 import json
 import queue
+import select
 import subprocess
 from urllib.parse import quote
 
@@ -9,6 +10,7 @@ import pytest
 from kazoo.exceptions import BadArgumentsError, NoNodeError
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
+import raw
 from client import Client, expect, target, wait_until
 from daemon import Daemon, binary
 from pace import patience
@@ -119,6 +121,22 @@ def test_ten_thousand_names_of_2000_bytes_are_listed_in_order(api, zk, top):
     while expect(api.delete(top, recursive=True, limit=10000), 200).json['more']:
         pass
     assert not zk.exists(top)
+
+
+def test_an_event_does_not_disconnect_a_client_that_receives_a_long_list(api, daemon, top):
+    create_all(api, top, [f'{i:04}' * 2000 for i in range(4100)])
+    client = raw.Raw(daemon.port)
+    client.hello()
+    client.send((1, raw.CHILDREN, raw.watch(top)))
+    assert select.select([client.socket], [], [], patience(20))[0]  # the reply has begun, and most of it is unread
+    expect(api.put(f'{top}/new', 'x'), 201)
+    other = raw.Raw(daemon.port)
+    other.hello()
+    other.ask(raw.EXISTS, raw.watch(f'{top}/new', False))  # gives the workers time to send the event
+    assert len(client.reply().body) > 32_000_000
+    assert client.reply().xid == -1
+    client.close()
+    other.close()
 
 
 def test_the_cursor_after_a_longest_name_fits_into_a_url(api, top):
