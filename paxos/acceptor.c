@@ -374,8 +374,8 @@ static bool promise_what_is_learned(struct paxos *paxos, struct ballot ballot)
     return true;
 }
 
-// Appends decided entries from `index` on. Entries that contradict them were never decided, and are
-// dropped in the same group of records. log_ballot does not change.
+// Appends decided entries from `index` on, as far as there is room. Entries that contradict them
+// were never decided, and are dropped in the same group of records. log_ballot does not change.
 static void learn_from(struct paxos *paxos, const struct paxos_message *message, uint32_t index)
 {
     paxos_slot keep = message->slot + index;

@@ -21,7 +21,7 @@ _Static_assert(PEERS_MAX <= 32, "a set of peers is a uint32_t");
 struct peer {
     uint16_t node;
     bool voter;
-    // From its newest heartbeat reply, which may belong to an earlier round.
+    // From its heartbeat messages, mostly its newest reply, which may belong to an earlier round.
     uint64_t replied_round;
     bool accepts_leader;
     struct paxos_health health; // as last reported; see message.h
@@ -30,8 +30,8 @@ struct peer {
     struct ballot seen_promised;
     struct ballot seen_log_ballot; // its claim; only a hint about which node should lead
     paxos_slot seen_last;
-    // Its claim, from a PROMISE of our ballot or (LEADER) from a later request. A heartbeat reply
-    // must not change it, because the reply may be older than the promise.
+    // Its claim, from a PROMISE of our ballot or (LEADER) from a later request or NACK. A heartbeat
+    // reply must not change it, because the reply may be older than the promise.
     struct ballot log_ballot;
     paxos_slot last;
     struct hash128 last_hash; // set only by a PROMISE
@@ -42,8 +42,8 @@ struct peer {
     paxos_slot next;       // LEADER: next slot to send
     paxos_slot match;      // LEADER: last slot that it has accepted in our ballot
     paxos_slot refused_at; // LEADER: its executed slot in its last NACK
-    // LEADER: when the peer last made progress or entries were resent, and how long its reply may
-    // take from then: the time for the network, and the time for the peer's flushes.
+    // LEADER: when the wait for the peer's reply last began, and how long the reply may take from
+    // then: the time for the network, and the time for the peer's flushes.
     uint64_t heard_us;
     uint64_t timeout_us;
     uint64_t flushes_us;
@@ -72,19 +72,19 @@ struct heartbeat_round {
     paxos_slot decided;
 };
 
-// What this node has promised to others. Written by acceptor.c, recovery.c and, for this node's own
-// ballot, proposer.c.
+// What this node has promised to others. Written by acceptor.c, recovery.c, epochs.c and, for this
+// node's own ballot, proposer.c.
 struct acceptor {
     struct ballot promised;   // highest ballot promised; its record may not be durable yet
-    struct ballot log_ballot; // ballot whose leader's full log this log contains; <= promised
+    struct ballot log_ballot; // ballot whose adopted log this log contains; <= promised
     // FOLLOWER: entries of this ballot were dropped for lack of room, and are requested again once
     // `dropped_until` is executed. Round 0: none were dropped.
     struct ballot dropped_ballot;
     paxos_slot dropped_until;
 };
 
-// What is durable, and which writes are outstanding. Written by paxos.c, and by recovery.c before
-// the first step.
+// What is durable, and which writes are outstanding. Written by paxos.c, by epochs.c when an epoch
+// begins, and by recovery.c before the first step.
 struct durable {
     paxos_slot last;          // last durable slot of the log
     struct ballot log_ballot; // the durable log's ballot
@@ -143,7 +143,7 @@ struct leadership {
     bool transferring;            // proposals are paused until a follower has caught up
     uint16_t successor;           // the voter that is to take over; 0: the first to catch up
     uint64_t transfer_ends_us;    // when the handover times out
-    unsigned unhealthy_rounds;    // consecutive heartbeat rounds without a quorum
+    unsigned unhealthy_rounds;    // consecutive rounds in which it did not accept itself
     uint64_t confirmed_us;        // start of the newest round that a quorum followed; 0: none
     paxos_slot confirmed_decided; // the decided slot at that time
 };
@@ -217,8 +217,8 @@ struct paxos {
     struct paxos_health health; // this node's, as last reported by the driver
 
     enum paxos_role role;
-    struct ballot own;    // CANDIDATE, LEADER: its ballot; FOLLOWER: its last one in this run
-    uint16_t leader;      // owner of the ballot in its accept phase, 0 = none
+    struct ballot own;    // CANDIDATE, LEADER: its ballot; FOLLOWER: its last in this run and epoch
+    uint16_t leader;      // the node that is known to lead (phase 2); 0: none
     struct paxos_log log; // log.applied: executed, or held by a checkpoint
     uint64_t log_time_us; // time of the last entry
     uint64_t wall_ms;     // wall time of the last entry
@@ -359,8 +359,8 @@ void paxos__proposer_peer_down(struct paxos *paxos, uint16_t node);
 
 void paxos__propose(struct paxos *paxos, struct blob *value);
 void paxos__append_own(struct paxos *paxos, enum entry_type type, struct blob *value);
-// Sends `node` the decided entries after slot `after`, in a message of their epoch, or asks the
-// driver to do so. Returns the bytes of the values sent.
+// Sends `node` one LEARN with the first decided entries after slot `after`, or asks the driver to
+// send them. The message names their epoch. Returns the bytes of the values sent.
 size_t paxos__send_missing(struct paxos *paxos, uint16_t node, paxos_slot after);
 void paxos__sync_peer(struct paxos *paxos, struct peer *peer);
 void paxos__send_to_synced(struct paxos *paxos);

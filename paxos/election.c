@@ -93,7 +93,8 @@ static bool leads_ballot(const struct paxos *paxos)
     return paxos->role != PAXOS_FOLLOWER && ballot_equal(paxos->own, paxos->election.leader_ballot);
 }
 
-// Counts the voters that have followed this node in `round` or later, including this node.
+// Counts this node, and the voters that have replied in `round` or later and follow no higher
+// ballot.
 static size_t count_followers(const struct paxos *paxos, uint64_t round)
 {
     size_t followers = 1;
@@ -129,7 +130,8 @@ static bool is_fit_to_lead(const struct paxos *paxos)
     return !paxos__is_stuck(paxos) && !paxos__is_outdone(paxos);
 }
 
-// Replies may be a few rounds late if large values saturate a link.
+// A follower's reply counts for ROUNDS_KEPT rounds, because replies may be late if large values
+// saturate a link.
 static bool leader_is_healthy(struct paxos *paxos)
 {
     size_t followers = count_followers(paxos, paxos->election.round + 1 - ROUNDS_KEPT);
@@ -401,7 +403,8 @@ void paxos__on_heartbeat(struct paxos *paxos, const struct paxos_message *messag
     if (paxos->role == PAXOS_FOLLOWER)
         paxos->leader = message->from; // also after a restart, when only heartbeats arrive
     paxos__learn_decided(paxos, message->decided);
-    // The leader does not know where our log ends, because a reply was lost.
+    // Our log lacks decided entries. They may be in flight, or the leader may not know where our
+    // log ends because a reply was lost.
     if (message->decided > paxos->log.last)
         paxos__request_prepare(paxos, message->from);
 }

@@ -220,8 +220,9 @@ void paxos__reset_catchup(struct paxos *paxos, uint16_t node)
         paxos->epoch_catchup.by = 0;
 }
 
-// A node that asks again from the same slot has no room, or has not received the entries yet. That
-// takes long on a saturated link, and resending would make it slower.
+// Sends decided entries, unless the same ones may still be in flight. A node that asks again from
+// the same slot has no room, or has not received them yet. That takes long on a saturated link, and
+// resending would make it slower.
 static void send_missing(struct paxos *paxos, const struct paxos_message *message)
 {
     struct catchup_send *catchup_send = catchup_send_of(paxos, message->from);

@@ -78,7 +78,7 @@ struct paxos_message {
     // (FETCH), executed slot (NACK), read index (READ_REPLY).
     paxos_slot slot;
     struct hash128 hash; // chain hash at slot; at last (PROMISE, ACCEPTED); at decided (DECIDE)
-    paxos_slot last;     // last slot of the sender's log; last wanted (FETCH)
+    paxos_slot last;     // sender's last slot; last durable (ACCEPTED); last wanted (FETCH)
     paxos_slot decided;  // highest slot that the sender knows is decided
     bool accepts_leader; // the sender accepts a leader, which may be itself
     struct paxos_health health; // the sender's; flush.waiting_us is UINT64_MAX if it could not lead

@@ -10,9 +10,9 @@
 // - The driver has checked cluster, incarnation and connection. So a message is for this node, and
 //   comes from the newest known run of the node that it names.
 // - Steps run one at a time. The output of a step is carried out before the next step.
-// - Whatever depends on the disk (a promise, a vote, even the leader's own) leaves the core only in
-//   the step that reports its records as durable (PAXOS_PERSISTED). No driver can send it too
-//   early.
+// - Whatever depends on the disk (a promise, a vote, even the leader's own) does not leave the core
+//   before the step that reports its records as durable (PAXOS_PERSISTED). No driver can send it
+//   too early.
 // - Records of several outputs may be flushed together, in order. PERSISTED names the last one.
 // - Recovery begins with paxos_recover_start. For each flush group of the journal, pass its
 //   records, call paxos_recover_group and execute the slots that it returns. End with
@@ -46,7 +46,7 @@ struct paxos_config {
     uint64_t boot;                        // boot_count of this run
     struct paxos_members initial_members; // voters of the first epoch; the log names later ones
     struct paxos_spares spares;           // updated by PAXOS_SPARES
-    uint32_t window; // limit on slots above the applied one, 4..PAXOS_WINDOW; 0: the maximum
+    uint32_t window; // proposals wait at this many unexecuted slots; 0: PAXOS_WINDOW, the maximum
     // Executed entries kept for followers, at most PAXOS_WINDOW; 0: the maximum. A node without
     // peers keeps none.
     uint32_t retain;
@@ -137,7 +137,8 @@ struct paxos_read_answer {
 // that must wait for the disk comes in a later output.
 struct paxos_output {
     // Append these records to the journal as one unit, and answer with PERSISTED(persist_sequence).
-    // Their values are borrowed from the core until then. record_count 0: nothing to persist.
+    // Their values are borrowed until the next step, so take references to keep them. record_count
+    // 0: nothing to persist.
     uint64_t persist_sequence;
     struct paxos_scalars scalars; // the acceptor's state before these records
     size_t record_count;
@@ -152,11 +153,11 @@ struct paxos_output {
     paxos_slot apply_from;
     paxos_slot apply_to;
     // The input was refused. The reasons are:
-    // - PROPOSE: this node does not lead, or the window is full. Retry after a change of role or an
-    //   APPLIED.
+    // - PROPOSE: paxos_room is 0 or less than the value's length. Retry when there is room.
     // - INSTALL: the log already holds that slot, another checkpoint is being installed, this node
     //   leads, or too many journal writes are outstanding.
-    // - CHANGE: this node cannot propose, or the log or the executed slot is not at the given slot.
+    // - CHANGE: this node cannot propose, the log or the executed slot is not at the given slot, or
+    //   no voter is named.
     // - TRANSFER: this node does not lead or is the only voter. For a named node also: it is no
     //   voter, it has not been sent all entries, or a handover is in progress.
     bool refused;
@@ -193,11 +194,12 @@ enum error paxos_recover_start(struct paxos *paxos, const struct paxos_scalars *
 enum error paxos_recover_record(struct paxos *paxos, const struct paxos_record *record,
                                 struct failure *failure);
 // Ends a flush group that carried the mark `decided`. Returns the slots to execute in `*from` and
-// `*to` (0 if there are none). Call paxos_recover_applied after executing them.
+// `*to` (0 if there are none). Call paxos_recover_applied after executing them. Errors: CORRUPT if
+// the mark is beyond the log, or the log differs from the checkpoint.
 enum error paxos_recover_group(struct paxos *paxos, paxos_slot decided, paxos_slot *from,
                                paxos_slot *to, struct failure *failure);
 void paxos_recover_applied(struct paxos *paxos, paxos_slot slot);
-// Ends recovery, and checks that the log reaches the executed slot. Errors: CORRUPT.
+// Ends recovery, and checks that the log reaches and matches the checkpoint. Errors: CORRUPT.
 enum error paxos_recover_end(struct paxos *paxos, struct failure *failure);
 
 // What the log of a recovered acceptor holds, for comparison with other logs of a lost cluster.

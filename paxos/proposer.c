@@ -168,8 +168,8 @@ static const struct peer *best_promise(const struct paxos *paxos)
     return best;
 }
 
-// Returns how many voters have promised our ballot. Sets `*decided` to the highest decided slot
-// among them.
+// Returns how many voters have promised our ballot, including this node. Sets `*decided` to the
+// highest decided slot among them.
 static size_t count_promises(const struct paxos *paxos, paxos_slot *decided)
 {
     size_t count = 1;
@@ -186,8 +186,8 @@ static size_t count_promises(const struct paxos *paxos, paxos_slot *decided)
     return count;
 }
 
-// The node with the best claim is too far ahead to fetch from. Asks it to lead instead, and steps
-// down.
+// The entries of the node with the best claim cannot be fetched, or not in time. Asks that node to
+// lead instead, and steps down.
 static void forfeit(struct paxos *paxos)
 {
     ASSERT(paxos->candidacy.fetching_from != 0);
@@ -201,7 +201,8 @@ static void forfeit(struct paxos *paxos)
 }
 
 // Once a quorum has promised, no lower ballot can decide anything, and the best claim in that
-// quorum holds all decided entries. So the log is chosen once: later promises change nothing.
+// quorum holds all decided entries. So later promises do not change the choice of log. Only
+// give_up_fetching leads to a new choice.
 static void try_to_lead(struct paxos *paxos)
 {
     paxos_slot decided;
@@ -315,7 +316,7 @@ void paxos__on_entries(struct paxos *paxos, const struct paxos_message *message)
     }
     if (paxos->candidacy.fetching_to > paxos->log.applied + PAXOS_WINDOW ||
         !paxos__may_persist(paxos))
-        return; // asked for again when there is room
+        return; // no room: paxos__proposer_tick forfeits when the fetch times out
     uint32_t missing = message->entry_count - same;
     adopt(paxos, winner->log_ballot, keep, missing > 0 ? &message->entries[same] : NULL, missing);
     ASSERT(paxos->leadership.adopted_last == paxos->candidacy.fetching_to);
@@ -387,8 +388,8 @@ void paxos__proposer_tick(struct paxos *paxos)
     if (paxos->role != PAXOS_CANDIDATE || !ballot_equal(paxos->durable.promised, paxos->own) ||
         paxos->step.now_us < paxos->candidacy.asked_us + paxos->config.heartbeat_us / 2)
         return;
-    // A second FETCH would fill a slow link with duplicates. The node that has the entries can lead
-    // without any transfer.
+    // A fetch that times out is not repeated, because a second FETCH would fill a slow link with
+    // duplicates. The node that has the entries can lead without any transfer.
     if (paxos->candidacy.fetching_from != 0 &&
         paxos->step.now_us >
             paxos->candidacy.fetching_since_us + FETCH_HEARTBEATS * paxos->config.heartbeat_us) {

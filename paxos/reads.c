@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Linearizable reads (ReadIndex). The leader notes its decided slot, confirms in one round that it
 // still leads, and replies with that slot. A node may serve the read once it has executed the slot.
-// A round serves the reads that arrived before it began. Correctness does not depend on clocks.
+// A round serves only reads that arrived before it began, at most PAXOS_READS_OUT_MAX of them.
+// Correctness does not depend on clocks.
 //
 // The slot is at least that of the ballot's first entry, because only that entry covers all earlier
 // decisions.
@@ -169,8 +170,8 @@ void paxos__on_read_ack(struct paxos *paxos, const struct paxos_message *message
     start_check(paxos);
 }
 
-// This node's reads fail, and the driver asks the next leader under new numbers. The reads of other
-// nodes time out on those nodes.
+// This node's reads fail, and the driver asks the next leader under new numbers. Other nodes get no
+// answer to their reads, and ask again.
 void paxos__fail_reads(struct paxos *paxos)
 {
     paxos->reads.count = paxos->reads.covered = 0;

@@ -373,8 +373,8 @@ void paxos__decide(struct paxos *paxos)
 
 // ---- Handover -----------------------------------------------------------------------------------
 
-// Asks the named voter, or else the first one, to campaign if it has caught up. Spares are never
-// asked.
+// Asks a voter that has caught up to campaign: the named one, or the first if none is named. Spares
+// are never asked.
 static void hand_over(struct paxos *paxos)
 {
     struct leadership *leadership = &paxos->leadership;

@@ -32,7 +32,7 @@ enum {
     PAXOS_RUNS_KEPT = 16,             // how many of its own run ids a node remembers
     PAXOS_WINDOW = 1024,              // maximum number of slots above the applied one
     PAXOS_VALUE_MAX = 4 << 20,        // maximum size of one entry's value
-    PAXOS_WINDOW_BYTES_MAX = 8 << 20, // bytes of undecided values before proposals wait
+    PAXOS_WINDOW_BYTES_MAX = 8 << 20, // bytes of unexecuted values before proposals wait
     PAXOS_BYTES_PER_US = 1            // assumed minimum speed of a link, for resend timeouts
 };
 
@@ -110,7 +110,7 @@ enum entry_type {
 // stored: it follows from the entry's.
 struct blob *paxos_members_value(const struct paxos_members *members);
 // Decodes that value into `count` and `node`. Returns false if the length is wrong, or the list is
-// empty, too long or not ascending.
+// empty, too long, not ascending or contains 0.
 bool paxos_members_read(const void *value, size_t length, struct paxos_members *members);
 
 // One decided or proposed value. (epoch, origin, slot) identifies it permanently.

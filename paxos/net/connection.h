@@ -3,7 +3,8 @@
 //
 //   open --connection_end--> ending (writes what is left, half-closes, and waits for
 //                            the other side to close) --> closed
-//   open or ending --connections_close_ending, loss, deadline--> closed
+//   open or ending --loss, deadline--> closed
+//   ending --connections_close_ending--> closed
 //
 // A closed connection is freed when its libuv handles are closed. No callback is called after
 // connection_end.
@@ -63,7 +64,8 @@ void connection_flush(struct connection *connection);
 // Returns how many queued bytes have not left this process.
 size_t connection_queued(const struct connection *connection);
 
-// Closes the connection gracefully, within `linger_ms`.
+// Closes the connection gracefully, within `linger_ms`. Closes it immediately during the TLS
+// handshake, or if too many connections are already ending.
 void connection_end(struct connection *connection, uint64_t linger_ms);
 // Immediately closes the connections that are ending.
 void connections_close_ending(struct connections *set);

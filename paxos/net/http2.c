@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each connection has one stream at a time: the endless stream between two nodes, or a request from
-// a tool such as curl. Received bytes other than the data of a node's stream use up a budget, which
-// that data refills. This ends floods of every kind.
+// a tool such as curl. Received bytes use up a budget, which the data of a node's stream and the
+// data sent from here refill. This ends a flood of other HTTP/2 frames.
 #include "paxos/net/http2.h"
 
 #include <inttypes.h>

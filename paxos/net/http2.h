@@ -15,7 +15,8 @@ struct http2;
 // http2_receive and http2_pull.
 struct http2_events {
     // The other node's hello has arrived, and its proof of the secret, if any, has been checked.
-    // Called once, before any frame. Not called for a dialler that died after sending its hello.
+    // Called once, before any frame. A listener first waits until the dialler has replied to it,
+    // which shows that the dialler is alive.
     void (*hello)(void *context, enum peer_channel channel,
                   const struct introduction *introduction);
     void (*frame)(void *context, const void *data, size_t length);

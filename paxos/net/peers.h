@@ -2,11 +2,11 @@
 // Connections to the other nodes, over HTTP/2. This is the only component that uses nghttp2.
 //
 // Every node opens three connections to every other one: heartbeat (heartbeats and other small,
-// urgent messages), control (the core's other messages and forwarded commands) and bulk (log
-// catch-up and checkpoints). So neither bulk data nor large values delay a heartbeat, in TCP or in
-// HTTP/2 flow control.
+// urgent messages), control (the core's other messages and forwarded commands) and bulk (catch-up
+// from the journal, and checkpoints). So neither bulk data nor large values delay a heartbeat, in
+// TCP or in HTTP/2 flow control.
 //
-// A node sends only on the connections that it dialled. Each carries one POST whose body is an
+// A node sends data only on the connections that it dialled. Each carries one POST whose body is an
 // endless sequence of frames, each with length and checksum. Frames of one connection arrive in
 // order and at most once. There is no order between connections. A connection is closed before a
 // newer one of the same peer and channel replaces it, so none of its frames arrives after a frame
@@ -18,7 +18,7 @@
 // 403 response or a frame, so that both ends log it. A hello is refused without asking the owner if
 // its protocol is unknown, the secret is not proved, or one node does not know the other's active
 // format. So is a hello that is meant for another node or does not come from a peer, unless the
-// `unknown_peer` port takes it.
+// `unknown_peer` port takes it. A peer that dials a former node at this address gets no answer.
 //
 // Bytes from a peer are untrusted: they are limited and checked, and never trigger an assertion.
 //
@@ -52,9 +52,9 @@ struct peers_settings {
     uint64_t silence_ms; // a connection is dead if sent bytes stay unacknowledged this long
 };
 
-// Listens on the address of `self` (on all addresses if that is a name), and starts to dial.
-// Errors: IO, with a message that names the address or the file. Ownership: peers_free after
-// peers_close, once the loop has closed all handles.
+// Listens on the address of `self` (on all addresses if that is a name other than "localhost"), and
+// starts to dial. Errors: IO, with a message. Ownership: peers_free after peers_close, once the
+// loop has closed all handles.
 enum error peers_open(uv_loop_t *loop, const struct peers_settings *settings,
                       const struct peers_ports *ports, struct peers **peers,
                       struct failure *failure);
@@ -76,9 +76,9 @@ void peers_ask_again(struct peers *peers);
 void peers_introduce(struct peers *peers, const struct hello *hello);
 // Sets the active format for later hellos. Existing connections stay.
 void peers_note_format(struct peers *peers, uint32_t format);
-// These answer the `hello` port. A token whose connection has ended is ignored. `sentence` says
-// what the operator should do. It is sent to the peer, and logged here at most once a minute while
-// it stays the same.
+// These answer the `hello` port; peers_refuse also answers `unknown_peer`. A token whose connection
+// has ended is ignored. `sentence` says what the operator should do. It is sent to the other node,
+// and logged here with a rate limit.
 void peers_accept(struct peers *peers, uint64_t token);
 void peers_refuse(struct peers *peers, uint64_t token, const char *sentence);
 

@@ -27,8 +27,8 @@ struct secret;
 // so the secret can be changed while the cluster runs. Trailing whitespace and empty lines are
 // ignored. Returns NULL on success, or an error message that reveals nothing of the text.
 const char *secret_parse(const char *text, size_t length, struct secret **secret);
-// Reads and parses a file, which must not be world-readable. If `path` is NULL, `*secret` is NULL.
-// Errors: IO, with a message.
+// Reads and parses a regular file, which must not be world-readable or world-writable. If `path` is
+// NULL, `*secret` is NULL. Errors: IO, with a message.
 enum error secret_read(const char *path, struct secret **secret, struct failure *failure);
 void secret_free(struct secret *secret);
 

@@ -10,7 +10,7 @@ enum {
     REFUSED_RETRY_MS = 1000, // delay before redialling after a refusal by either node
     INTRODUCE_MS = 2000,     // timeout for the handshake of a new connection
     LINGER_MS = 1000,        // time for the other side to close a connection that is ending
-    LOG_AGAIN_MS = 60000,    // minimum time between identical log lines
+    LOG_AGAIN_MS = 60000,    // pause before a log line about a peer is repeated
     REFUSED_FRESH_MS = 5000, // a refusal expires if it is not repeated within this time
 };
 
@@ -101,6 +101,6 @@ void peer_changed(struct peer *peer);
 void peer_gone(struct peer *peer);
 // Notes that one of the peer's links has finished closing. The last one frees the peer.
 void peer_link_closed(struct peer *peer);
-// Records a refusal, by this node if `ours`. Logs it, unless the same one was logged within the
-// last minute.
+// Records a refusal, by this node if `ours`. Logs it, unless it repeats the previous one and that
+// was logged within the last minute.
 void peer_note_refusal(struct peer *peer, const char *sentence, bool ours);

@@ -7,7 +7,7 @@
 
 // The channels between two nodes.
 enum peer_channel {
-    PEER_HEARTBEAT, // heartbeats, and the messages for reads
+    PEER_HEARTBEAT, // heartbeats, health and other reports, and the messages for reads
     PEER_CONTROL,
     PEER_BULK,
     PEER_CHANNELS,
@@ -52,16 +52,16 @@ struct peer_address {
     uint8_t incarnation[16]; // zero: not known
 };
 
-// The owner's callbacks. `hello` is called once for each connection, in either direction, when a
-// peer's hello has arrived. The owner answers, immediately or later, by passing the token to
-// peers_accept or peers_refuse.
+// The owner's callbacks. `hello` is called once for a connection, in either direction, when a
+// peer's hello has arrived and passed the checks in peers.h. The owner answers, immediately or
+// later, by passing the token to peers_accept or peers_refuse.
 struct peers_ports {
     void *context;
     void (*hello)(void *context, uint64_t token, const struct hello *hello);
-    // Like `hello`, for a connection that can only be refused: the sender is not a peer, or this
-    // node has no number yet, or the sender knows it by another number, or one of the two has an
-    // empty directory and the other expects a different incarnation. Without an answer, the
-    // connection stays until the sender closes it. May be NULL: these connections are then refused.
+    // Like `hello`, for an inbound connection that can only be refused: the sender is not a peer,
+    // or this node has no number yet, or the sender knows it by another number, or one of the two
+    // has an empty directory and the other expects a different incarnation. Without an answer, the
+    // connection stays pending. May be NULL: these hellos are then checked like any other.
     void (*unknown_peer)(void *context, uint64_t token, const struct hello *hello);
     // A whole frame of an accepted connection; borrowed.
     void (*receive)(void *context, uint16_t from, enum peer_channel channel, const void *data,

@@ -43,7 +43,7 @@ LINES = [
     ('hash128_equal(message->hash, paxos_log_hash(&paxos->log, message->slot)))', 1,
      'entries that answer another request; rare'),
     ('if (is_too_much(paxos, message, same))', 2, 'needs megabytes of values; test_core'),
-    ('return; // asked for again when there is room', 0, 'rare'),
+    ('return; // no room', 0, 'rare'),
     ('end > PAXOS_WINDOW ? end - PAXOS_WINDOW : 0', 1, 'rare; test_cluster'),
     ('*first = pending->oldest', 0, 'the simulated apply thread never runs in the middle of a step'),
     ('renew(transfer->ports.context, want->file.slot)', 0, 'rare: a file is damaged while it is sent; test_transfer'),
