@@ -6,5 +6,5 @@
 
 // Returns nanoseconds of a clock that is never set and also counts suspend. Use it for durations.
 uint64_t clock_monotonic_ns(void);
-// Returns milliseconds since 1970-01-01 UTC, for times that people read.
+// Returns milliseconds since 1970-01-01 UTC. This clock can be set, so it may jump.
 uint64_t clock_wall_ms(void);

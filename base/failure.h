@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A message that explains to the operator why something could not start. Only startup, recovery and
-// configuration use it; other code returns just an `enum error`.
+// A message that explains to the operator why something failed. It is mainly for startup, recovery,
+// configuration and the offline tools; most other code returns just an `enum error`.
 #pragma once
 
 #include "base/errors.h"

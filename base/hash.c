@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only this file knows which hash function is used.
+// Only this file uses the xxHash library.
 #include "base/hash.h"
 
 #define XXH_INLINE_ALL

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Searches bytes for a text, ignoring the case of Latin, Greek, Cyrillic and Armenian letters. The
-// time is linear in the number of bytes for any text, and the result does not depend on the locale.
+// Searches bytes for a text, ignoring the case of common Latin, Greek, Cyrillic and Armenian
+// letters. The time is linear in the number of bytes for any text, and the result does not depend
+// on the locale.
 #pragma once
 
 #include <stdbool.h>

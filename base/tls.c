@@ -383,8 +383,9 @@ static void set_up_client_tls(struct tls *tls, const struct tls_context *context
     gnutls_session_set_verify_function(tls->session, check_client);
 }
 
-// GnuTLS 3.7 writes other string types as "\\#" and hexadecimal digits, which can also be the text
-// of another value. Two subjects would then be one user.
+// Returns whether a part of a subject has an ASCII or UTF-8 string type. GnuTLS 3.7 writes other
+// types as "\\#" and hexadecimal digits, which can also be the text of another value. Two subjects
+// would then be one user.
 static bool is_text(const gnutls_x509_ava_st *part)
 {
     enum { UTF8_STRING = 12, PRINTABLE_STRING = 19, IA5_STRING = 22 };

@@ -61,7 +61,7 @@ void tls_context_free(struct tls_context *context);
 struct tls *tls_new(struct tls_context *context, int fd, const char *host);
 void tls_free(struct tls *tls);
 // Returns the subject of the other side's certificate in RFC 4514 form, or NULL if it presented
-// none. Call it after the handshake. The caller frees the result.
+// none or tls_subject_of refuses it. Call it after the handshake. The caller frees the result.
 char *tls_subject(const struct tls *tls);
 // Like tls_subject, for a certificate in DER. Different subjects never give the same text. Returns
 // NULL if the bytes are not a certificate, or a part of the subject is neither ASCII nor UTF-8.
