@@ -37,12 +37,14 @@ struct checkpoint_pace {
 struct checkpoint_draft;
 
 // Copies the rows of the view, which is not needed afterwards. Only checkpoint_finish frees the
-// draft, and `pace` must stay valid until then. After an error nothing is kept. Errors: CORRUPT if
-// the rows differ from what was written into the state. Thread: bulk.
+// draft, and `pace` must stay valid until then. After an error nothing is kept. Errors: CORRUPT
+// (the rows differ from what was written into the state), DRAINING (see `keep_going`), DISK_FULL,
+// IO. Thread: in a node, storage maintenance.
 enum error checkpoint_draft(struct disk *disk, const struct identity *identity, struct view *view,
                             struct checkpoint_pace *pace, struct checkpoint_draft **draft);
-// Makes the checkpoint durable, gives it its final name, and frees the draft. After an error
-// nothing is kept.
+// Makes the checkpoint durable, gives it its final name, and frees the draft. After an error the
+// file is removed, unless only the final sync of the directory failed: the complete file then stays
+// under its final name.
 enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_info *info);
 // Calls checkpoint_draft and checkpoint_finish.
 enum error checkpoint_write(struct disk *disk, const struct identity *identity, struct view *view,
@@ -50,7 +52,8 @@ enum error checkpoint_write(struct disk *disk, const struct identity *identity, 
                             struct checkpoint_info *info);
 // Verifies every checksum in the checkpoint of `slot`, and loads it into the state. If the state is
 // already at the checkpoint's position, only the header is read. Errors: MISSING, CORRUPT, FOREIGN
-// (format version, cluster, state version); `failure` names the file and what is wrong.
+// (format version, cluster, state version), DISK_FULL (the database), IO; `failure` names the file
+// and what is wrong.
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);

@@ -17,11 +17,12 @@ struct checkpoint_file {
 
 // ---- The sender --------------------------------------------------------------------------------
 
-// Describes the checkpoint file of `slot` in *file. Errors: MISSING (never written, or removed),
-// IO.
+// Describes the checkpoint file of `slot` in *file. Errors: MISSING (never written, removed, or too
+// short), CORRUPT (unreadable), IO.
 enum error checkpoint_find(struct disk *disk, paxos_slot slot, struct checkpoint_file *file);
 // Reads up to *length bytes of the checkpoint file of `slot`, and sets *length to the number read,
-// which is less only at the end of the file. Errors: MISSING (never written, or removed), IO.
+// which is less only at the end of the file. Errors: MISSING (never written, or removed), CORRUPT
+// (unreadable), IO.
 enum error checkpoint_read(struct disk *disk, paxos_slot slot, uint64_t offset, void *into,
                            size_t *length);
 
@@ -30,7 +31,7 @@ enum error checkpoint_read(struct disk *disk, paxos_slot slot, uint64_t offset, 
 struct checkpoint_part;
 
 // Starts to receive a file, or resumes an earlier attempt at the same file. Removes all other
-// ".part" files. Sets *offset to the number of bytes already received. Errors: IO, DISK_FULL.
+// ".part" files. Sets *offset to the number of bytes already received. Errors: those of the disk.
 enum error checkpoint_part_open(struct disk *disk, const struct checkpoint_file *file,
                                 struct checkpoint_part **part, uint64_t *offset);
 // Closes the part but keeps its file. NULL is allowed.
@@ -42,6 +43,6 @@ enum error checkpoint_part_drop(struct checkpoint_part *part);
 enum error checkpoint_part_write(struct checkpoint_part *part, const void *data, size_t length);
 // Syncs and verifies the complete file, and durably gives it its final name. Always closes the
 // part. Errors: CORRUPT or FOREIGN (the file is removed), MISSING (checkpoint_prune has removed it,
-// because this node wrote a newer checkpoint), IO.
+// because this node has a checkpoint that is at least as new), DISK_FULL, IO.
 enum error checkpoint_part_finish(struct checkpoint_part *part, const struct identity *identity,
                                   struct checkpoint_info *info, struct failure *failure);

@@ -417,7 +417,8 @@ static enum error open_data_directory(const char *directory, int *descriptor,
     return ERROR_IO;
 }
 
-// Returns whether a node or a restore creates this name in a data directory.
+// Returns whether this name shows that the directory is a data directory. Comparing prefixes also
+// covers names such as "identity.copy".
 static bool is_ours(const char *name)
 {
     static const char *const ours[] = {"identity", "restoring", "journal", "checkpoint"};

@@ -12,29 +12,30 @@
 
 // Writes a durable identity into an empty directory: a random incarnation, no cluster yet,
 // boot_count 0. If `node` is 0, the node gets its number when it joins a cluster (identity_join).
-// Errors: FOREIGN if there is an identity already, CORRUPT if there are journal or checkpoint files
-// but no identity.
+// Errors: those of identity_require_none, and DISK_FULL.
 enum error identity_format(struct disk *disk, uint16_t node, struct identity *identity,
                            struct failure *failure);
-// Checks that the directory is empty, as identity_format requires. Errors: the same as there.
+// Checks that the directory holds no identity, journal or checkpoint. Errors: FOREIGN if there is
+// an identity, CORRUPT if there are journal or checkpoint files but no identity, IO.
 enum error identity_require_none(struct disk *disk, struct failure *failure);
-// Reads the identity, increments boot_count, and makes that durable before returning. `node` is the
+// Reads the identity, increases boot_count, and makes that durable before returning. `node` is the
 // number that the operator gave, or 0. For a node that joined the cluster later it is ignored,
 // because the cluster assigned the number. Otherwise it must match the stored number, if there is
 // one.
 //
-// Errors: MISSING (empty directory), CORRUPT (both files unreadable), FOREIGN (another format
-// version or node), IO.
+// Errors: MISSING (empty directory), CORRUPT (both files are damaged or lost), FOREIGN (another
+// format version or node), DISK_FULL, IO.
 enum error identity_boot(struct disk *disk, uint16_t node, struct identity *identity,
                          struct failure *failure);
 // Durably makes the node an initial member of a new cluster. `members` must be in ascending order
-// of node, and include this node with its incarnation (asserted). The identity must come from
-// identity_boot and belong to no cluster yet (asserted).
+// of node. It must include this node with its incarnation (asserted). The identity must come from
+// identity_boot. It must belong to no cluster yet (asserted).
 enum error identity_bootstrap(struct disk *disk, struct identity *identity,
                               const uint8_t cluster[16], const struct cluster_member *members,
                               size_t count, struct failure *failure);
 // Like identity_bootstrap, for a node that an existing cluster has admitted, so the initial members
-// are passed separately. The node may have received its number with the admission.
+// are passed separately. If the node received its number with the admission, set identity->node
+// first.
 enum error identity_join(struct disk *disk, struct identity *identity, const uint8_t cluster[16],
                          const uint16_t *initial_members, size_t initial_member_count,
                          const struct cluster_member *members, size_t count,
@@ -50,14 +51,16 @@ const struct cluster_member *identity_member(const struct identity *identity, ui
 // Returns the voters of the first epoch.
 struct paxos_members identity_initial_members(const struct identity *identity);
 // Checks the identity that another member presents, and durably records its boot_count if that is
-// new. Call it before trusting any message from that member. Errors, described in `failure`:
-// FOREIGN (not a member; another incarnation, so its disk was wiped; an older boot_count, or the
-// same one from another run, so its disk was rolled back), IO.
+// new. Call it before trusting any message from that member. Errors, described in `failure`: those
+// of the disk, and FOREIGN if the node
+// - is not another member;
+// - has another incarnation, so its disk was wiped;
+// - has an older boot_count, or does not know the run last seen here, so its disk was rolled back.
 enum error identity_meet(struct disk *disk, struct identity *identity, const struct node_met *met,
                          struct failure *failure);
-// Returns whether `met` is an earlier run of the same data directory as `newest`, which proves that
-// its process has ended. A run from an older copy of the directory does not match, because each
-// start draws a new random number.
+// Returns whether `met` is one of the earlier runs that `newest` remembers (see PAXOS_RUNS_KEPT),
+// which proves that its process has ended. A run from an older copy of the directory does not
+// match, because each start draws a new random number.
 bool identity_ran_before(const struct node_met *met, const struct node_met *newest);
 // Durably records that the journal was created. The identity must come from identity_boot.
 enum error identity_note_journal(struct disk *disk, struct identity *identity,

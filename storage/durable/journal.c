@@ -16,8 +16,8 @@ enum {
     SEGMENT_BYTES_MIN = 2 * JOURNAL_ALIGNMENT,
 };
 
-// The largest allowed group must fit into a segment: its values and two heads, in sectors that
-// carry 480 of 512 bytes, plus one block of padding.
+// The largest allowed group must fit into a segment after its header: its values and two heads, in
+// sectors that carry 480 of 512 bytes, plus two blocks for the footer and padding.
 _Static_assert((JOURNAL_GROUP_BYTES_MAX +
                 2LL * (JOURNAL_GROUP_HEADER_BYTES +
                        (long long)JOURNAL_GROUP_RECORDS_MAX * JOURNAL_RECORD_HEADER_BYTES)) /

@@ -3,9 +3,10 @@
 // zero-filled segment files. Each group takes one write and one flush, and is never rewritten.
 //
 // Fault model: a 512-byte sector is written whole or not at all. If the last group's flush did not
-// return, any subset of its sectors may be missing. Opening repairs exactly that. Anything else is
-// damage: unless a checkpoint covers it, the journal refuses to open and names the file, offset and
-// field.
+// return, any subset of its sectors may be missing. Opening discards such a group. Anything else is
+// damage. Opening tolerates damage that a checkpoint covers, and some that loses no group, such as
+// a bad block in unused space. Otherwise the journal refuses to open, and names the file and what
+// is wrong.
 //
 // The guarantees do not hold if single files of the directory are edited or copied back, if the
 // storage lies about flushes, or if two copies of one directory are run.
@@ -90,7 +91,8 @@ enum {
 // Creates zero-filled spare segments until there are `wanted`. Thread: any except the journal
 // thread; may run concurrently with journal_append.
 enum error journal_make_spares(struct journal *journal, unsigned wanted);
-// Removes whole segments that hold nothing above `slot`. Thread: as journal_make_spares.
+// Removes the oldest segments, as long as they hold nothing above `slot`. The newest one in use
+// stays. Thread: as journal_make_spares.
 enum error journal_trim(struct journal *journal, paxos_slot slot);
 // Returns the size of the groups that hold entries above `slot`, counted by whole segments. Thread:
 // any.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The journal's format on disk, and the functions that encode and decode it. Private to
 // storage/durable/journal*.c and their tests. All integers are little-endian. Unused bytes are
-// zero, and are checked to be.
+// zero; in a group, the reader checks that.
 //
 // FILES. In the directory "journal", a segment's name is its sequence as 16 hex digits. Sequences
 // start at 1 and have no gaps. A segment is created as "<name>.new": it is filled with a header and

@@ -45,7 +45,7 @@ struct journal {
 
 // ---- journal_segments.c ------------------------------------------------------------------------
 
-// Creates a segment file, which is durable on return. Leaves no file if the disk is full.
+// Creates a segment file, which is durable on return. Leaves no partial file if the disk is full.
 enum error journal_segment_make(struct disk *disk, const struct identity *identity,
                                 uint64_t sequence, uint32_t segment_bytes);
 // Creates one more spare if there are fewer than `wanted`. Sets *enough if none was needed.
@@ -66,8 +66,9 @@ enum error journal_latch(struct journal *journal, enum error error);
 
 // ---- journal_directory.c -----------------------------------------------------------------------
 
-// Fills the table with the segments in the directory. Creates the first one if the node has never
-// had a journal. Errors, described in `failure`: CORRUPT (segments are missing), IO, DISK_FULL.
+// Fills the table with the segments in the directory, including those missing between them. Creates
+// the first one if the node has never had a journal. Errors, described in `failure`: CORRUPT (all
+// segments are missing, or more than 1000 in a row), IO, DISK_FULL.
 enum error journal_list(struct journal *journal, struct failure *failure);
 
 // ---- journal_recovery.c ------------------------------------------------------------------------

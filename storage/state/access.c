@@ -180,8 +180,8 @@ static enum error make_token(const struct step *step)
     return error;
 }
 
-// Removes the user's tokens that the token `maker` created, and adds their number to *removed. With
-// `maker` 0, removes the dependent tokens that were created without a token.
+// Removes the user's dependent tokens that the token `maker` created, and adds their number to
+// *removed. With `maker` 0, removes those that were created without a token.
 static enum error remove_dependent(const struct step *step, uint64_t user, uint64_t maker,
                                    uint32_t *removed)
 {

@@ -46,7 +46,7 @@ struct user {
 struct token {
     uint64_t id;
     uint64_t user;
-    uint64_t maker;      // the token that created this one; deleting it deletes both. 0: none
+    uint64_t maker;      // the creator of a dependent token; deleting it deletes both. 0: none
     uint64_t ctime;      // ms since 1970
     uint64_t expires_ms; // expiry by the log's wall clock, for display; 0: never
     uint64_t due_us;     // expiry in log time, which is the one enforced; 0: never
@@ -100,8 +100,8 @@ enum error view_principal(struct view *view, const struct requester *requester,
                           struct principal *principal);
 void principal_deinit(struct principal *principal);
 
-// Returns the access level at a path. Root has LEVEL_ADMIN, and a client of an open node has
-// LEVEL_WRITE. Every user has at least LEVEL_READ at and below /zookeeper.
+// Returns the access level at a path. Root has LEVEL_ADMIN, and REQUESTER_OPEN has LEVEL_WRITE.
+// Every user has at least LEVEL_READ at and below /zookeeper.
 enum level principal_level(const struct principal *principal, const char *path, size_t length,
                            struct grant *because);
 // Returns the lowest access level at or below the path, for a recursive delete.
@@ -119,8 +119,8 @@ enum error principal_permits_path(const struct principal *principal, const char 
                                   size_t reached, size_t length);
 // Returns whether the requester may write to at least one path. Opening a session requires this.
 bool principal_writes(const struct principal *principal);
-// Returns whether the requester is an operator: it has `admin` on /, or is a client of an open
-// node. Managing users and tokens always requires `admin` on /.
+// Returns whether the requester is an operator: it has `admin` on /, or is REQUESTER_OPEN. This is
+// not enough to manage other users and their tokens: see OP_USER_PUT in op_table.h.
 bool principal_operates(const struct principal *principal);
 // Returns the owner of the sessions that this requester opens, a number unique to the user. 0 means
 // that any client with the session's credential may use them.

@@ -13,7 +13,8 @@
 // without a lookup. Errors: CORRUPT.
 enum error acl_read(struct transaction *transaction, uint32_t id, struct acl *acl);
 // Checks that the requester has at least one of these permissions for the znode with this list and
-// path (acl_permits). Errors: NO_AUTH; UNAUTHENTICATED if the client gave no credential; CORRUPT.
+// path (acl_permits). Errors: NO_AUTH; UNAUTHENTICATED for an anonymous client of a closed node;
+// CORRUPT.
 enum error acl_check(struct transaction *transaction, uint32_t id,
                      const struct principal *principal, const char *path, size_t length,
                      uint32_t permissions);

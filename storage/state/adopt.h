@@ -66,8 +66,9 @@ struct adopted_start {
     struct paxos_members members;
     uint64_t orphans; // result: ephemerals that were deleted because they had no session
 };
-// Turns the state into the first state of a cluster; call it after all other changes. Adds the
-// /zookeeper of a new cluster, and the user `anonymous` with `write` on the root.
+// Turns the state into the first state of a cluster; call it after all other changes. Replaces
+// /zookeeper with that of a new cluster, deletes the ephemerals that have no session, and adds the
+// user `anonymous` with `write` on the root.
 enum error adoption_complete(struct adoption *adoption, struct adopted_start *start);
 
 // Flushes the state and leaves it as the file `name` in its directory. Only state_close may follow.

@@ -19,7 +19,7 @@ struct changes {
     struct buffer
         row; // u32 length of what follows, u64 time, user, the changes; empty when there are none
     struct buffer path; // the previous change's path; a path is stored as the difference to it
-    const char *user;   // the requester's user name, borrowed; NULL if there is none
+    const char *user;   // the requester's user name, borrowed; NULL or empty if there is none
     bool too_long;      // the changes exceed HISTORY_BYTES_MAX
 };
 
@@ -42,8 +42,8 @@ struct erasure {
     uint32_t changes; // erased so far; in the history of watchers, a transaction counts once
     bool more;        // the step has stopped before the end
 };
-// Call this before erasing a change. The first call always returns true, so each step makes
-// progress.
+// Call this before erasing a change. Returns false if the step has exceeded its limit and must
+// stop. The first call always returns true, so each step makes progress.
 static inline bool erasure_continues(struct erasure *erasure)
 {
     erasure->more = erasure->rows > erasure->op->limit;

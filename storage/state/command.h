@@ -101,7 +101,7 @@ struct session_op {
     uint64_t generation;            // EXPIRE
     struct ballot leader;           // EXPIRE: the leader whose clock expired the session
     struct session_binding binding; // BIND, UNBIND_CLOSE, EXTEND; ENTER
-    uint32_t timeout_ms;            // OPEN, EXTEND; ENTER: applies once the entry holds the lock
+    uint32_t timeout_ms;            // OPEN, EXTEND; ENTER: capped at LOCK_ENTRY_WAITING_MS
     uint32_t grace_ms;              // BIND; ENTER
     const uint8_t *proof;           // OPEN; ENTER; borrowed, SESSION_PROOF_BYTES
     const char *name;               // OPEN: for display; borrowed, not NUL-terminated; may be empty
@@ -131,12 +131,12 @@ enum { JOIN_UNUSED_NUMBER = 1 }; // format 19: no member had the number `node` (
 
 // The arguments of the MEMBER operations.
 struct member_op {
-    uint16_t node; // FOUND, GONE, WISH; JOIN: the requested number, 0 for any
+    uint16_t node; // BOOTSTRAP, GONE, WISH; JOIN: the requested number, 0 for any
     uint8_t wish;  // WISH: enum preferred_role. JOIN: 0 or JOIN_UNUSED_NUMBER
-    // FOUND, JOIN; borrowed, 16 bytes. All zero in a JOIN: `node` has a new address.
+    // BOOTSTRAP, JOIN; borrowed, 16 bytes. All zero in a JOIN: `node` has a new address.
     const uint8_t *incarnation;
     uint32_t departures; // JOIN: has no effect unless members.departures still has this value
-    const char *address; // FOUND, JOIN, INVITE; borrowed, not NUL-terminated
+    const char *address; // BOOTSTRAP, JOIN, INVITE; borrowed, not NUL-terminated
     size_t address_length;
 };
 
@@ -179,7 +179,7 @@ struct op {
     uint32_t limit;      // DELETE_TREE: sum of node_work. HISTORY_ERASE: rows
     uint8_t match_count; // If-Match: mzxid must be one of match[]; 0 = no such condition
     uint64_t match[COMMAND_MATCH_MAX]; // REAP: exactly one
-    // CREATE: the time to live; for a container, how long it stays without children.
+    // CREATE, ENTER: the time to live; for a container, how long it stays without children.
     uint64_t ttl_ms;
     int32_t next_sequence; // NUMBERED: raise the znode's child counter to at least this
     struct acl acl;        // SET_ACL; CREATE: for the znode only, not for ancestors created with it

@@ -45,8 +45,8 @@ struct grants {
 const char *level_name(enum level level);
 enum level level_parse(const char *text, size_t length);
 
-// Sorts the grants and appends them as an encoded list. Errors: BAD_ARGUMENTS (too many grants, or
-// an invalid or duplicate path); *reason is then a sentence without a full stop.
+// Sorts the grants and appends them as an encoded list. Errors: BAD_ARGUMENTS (too many grants or
+// bytes, or an invalid or duplicate path); *reason is then a sentence without a full stop.
 enum error grants_write(struct buffer *into, struct grant *grants, size_t count,
                         const char **reason);
 // Returns whether the bytes are a list that grants_write could have written.

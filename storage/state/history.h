@@ -55,9 +55,9 @@ struct change {
     bool last;           // the last change of its zxid
 };
 
-// Visits the changes with a zxid above `after`, in order, until `visit` returns false. Some are
-// missing if `after` is below view_history_start. The visitor may use the view, except for
-// view_changes. Errors: CORRUPT.
+// Visits the changes with a zxid above `after`, in order, until `visit` returns false. Some may be
+// missing if `after` is below view_history_start. The visitor may use the view, but not to read or
+// search a history: those functions share its cursor or buffer. Errors: CORRUPT.
 typedef bool (*change_visit)(void *context, const struct change *change);
 enum error view_changes(struct view *view, uint64_t after, change_visit visit, void *context);
 // Sets *last to the highest zxid up to `zxid` that has changes in the history, or to 0. Errors:
@@ -105,7 +105,7 @@ enum error view_past_of(struct view *view, const char *path, size_t length,
 // Visits all chosen histories. `top` has history->path_length bytes. Errors: CORRUPT.
 typedef void (*recorded_visit)(void *context, const struct kept_history *history, const char *top);
 enum error view_recorded_pasts(struct view *view, recorded_visit visit, void *context);
-// Finds the default history. Errors: MISSING (no znode has changed under format 19), CORRUPT.
+// Finds the default history. Errors: MISSING (it has not recorded its first change), CORRUPT.
 enum error view_default_past(struct view *view, struct kept_history *history);
 // Visits the changes of a history after a zxid, in order and without values, until `visit` returns
 // false. Errors: CORRUPT.

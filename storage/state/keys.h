@@ -20,7 +20,7 @@ bool keys_due_plausible(struct bytes key, struct bytes value);
 // Errors: CORRUPT.
 enum error kept_outcome_decode(struct bytes value, struct kept_outcome *outcome);
 // Finds the outcome of a key. Errors: MISSING, even if it has only expired or another key has the
-// same hash.
+// same hash; CORRUPT.
 enum error keys_find(struct transaction *transaction, const void *key, size_t key_length,
                      uint64_t now_us, struct kept_outcome *outcome);
 // Returns a copy of a stored result, marked as replayed.

@@ -17,10 +17,10 @@
 // still the last one, even for ZooKeeper's libraries, and the numbers fall back when the newest
 // entries end.
 //
-// An entry's name contains the *marks* that the locks of ZooKeeper's libraries look for, each
-// followed by the number in ten digits. Other children whose names end in ten digits are in the
-// queue too: as readers if the name contains "__READ__" or "__rlock__", otherwise as writers.
-// Members of a group do not queue.
+// The name of a reader or writer contains the *marks* that the locks of ZooKeeper's libraries look
+// for, each followed by the number in ten digits. Other children whose names end in ten digits are
+// in the queue too: as readers if the name contains "__READ__" or "__rlock__", otherwise as
+// writers. Members of a group do not queue.
 #pragma once
 
 #include "storage/state/path.h"
@@ -28,9 +28,10 @@
 
 enum {
     LOCK_ENTRY_NAME_MAX = 80, // bytes of a name that OP_ENTER gives, with NUL
-    // Children of a queue with names that clients chose; more: TOO_MANY_NODES.
-    LOCK_ENTRY_WAITING_MS =
-        10000, // the longest timeout of an entry until its client knows that it holds the lock
+    // LOCK_ENTRY_WAITING_MS is the longest timeout of an entry until its client knows that it holds
+    // the lock. LOCK_ENTRY_FOREIGN_MAX limits the children of a queue with names that clients
+    // chose; more: TOO_MANY_NODES.
+    LOCK_ENTRY_WAITING_MS = 10000,
     LOCK_ENTRY_FOREIGN_MAX = 10000,
     LOCK_ENTRY_NUMBER_MAX = INT32_MAX // where the counter of a znode stops
 };
@@ -63,7 +64,7 @@ static inline bool lock_entry_holds(const struct lock_entry_name *entry,
 struct lock_entry_info {
     const char *path; // of its znode; borrowed until the view is closed
     size_t path_length;
-    struct znode node; // with data, as by view_get
+    struct znode node; // with data, but without `name`; it may be `denied`
 };
 
 // Reads the entry with this token. Errors: LOCK_LOST (there is none), CORRUPT.

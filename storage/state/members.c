@@ -372,7 +372,8 @@ static enum error found(struct transaction *transaction, struct members *members
 }
 
 // Removes a member, and its row in TABLE_ORIGIN, because no more of its commands will run. A spare
-// that leaves in the epoch in which it joined has never voted, so its number is freed.
+// that leaves in the epoch in which it joined has never voted. Its number is freed if it is above
+// LISTED_NUMBERS and the spare joined with format 19.
 static enum error remove_member(struct tree *tree, struct members *members,
                                 const struct member *member)
 {

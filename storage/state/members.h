@@ -43,7 +43,7 @@ struct member {
     uint16_t replaces;
     uint64_t epoch; // in which it joined; 0 for an initial member, or if it joined with format 18
     char address
-        [MEMBER_ADDRESS_MAX]; // where other nodes reach it, "host:port"; empty in a cluster of one
+        [MEMBER_ADDRESS_MAX]; // where other nodes reach it, "host:port"; a lone node may have none
 };
 
 struct invitation {

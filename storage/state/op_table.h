@@ -26,13 +26,13 @@ enum op_subject {
 enum op_permission {
     BY_GRANT,    // a client whose grants allow it at the operation's path
     BY_CLIENT,   // any client; the code for the subject decides
-    BY_OPERATOR, // a client with `admin` on /, or any client of a node that requires no tokens
+    BY_OPERATOR, // a client with `admin` on /, or one without a credential on an open node
     BY_NODE,     // a node proposes it, or the API has checked the client; execution checks nothing
 };
 
 enum { OP_ALONE = 0 }; // never part of a multi
 
-// X(number, name, subject, asker, first format, first format in a multi, takes data)
+// X(number, name, subject, permission, first format, first format in a multi, takes data)
 // clang-format off
 #define OP_TABLE(X)                                                                                \
     /* Checks the version, or only existence with version -1. */                                   \
@@ -82,7 +82,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     X(21, USER_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                        \
     /* Has no effect if the user already has a token with this text. */                            \
     X(22, TOKEN_MAKE, ACCESS, CLIENT, 18, OP_ALONE, false)                                         \
-    /* Also deletes the tokens that this token created. */                                         \
+    /* Also deletes all tokens that depend on this one. */                                         \
     X(23, TOKEN_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                       \
     /* Deletes the token if it has expired. */                                                     \
     X(24, TOKEN_EXPIRE, ACCESS, NODE, 18, OP_ALONE, false)                                         \

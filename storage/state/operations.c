@@ -627,8 +627,8 @@ static enum error pop_spot(struct tree *tree, struct buffer *stack, struct spot 
     return node_decode(key, value, spot);
 }
 
-// Removes up to `limit` of work at and below *spot, leaves first, and sets RESULT_MORE if znodes
-// are left. *parent is the parent of *spot.
+// Removes znodes at and below *spot, leaves first, until their work reaches `limit`. Sets
+// RESULT_MORE if znodes are left. *parent is the parent of *spot.
 static enum error remove_leaves(struct step *step, struct spot *parent, struct spot *spot,
                                 uint64_t limit)
 {

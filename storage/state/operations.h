@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rules of the operations: first the preconditions, with errors in ZooKeeper's order, then the
-// change. An operation checks everything before it changes anything, so a failed one leaves no
-// trace. Private to storage/.
+// change. An operation checks its preconditions before it changes anything, so a failed one leaves
+// no trace. The exception is QUOTA_EXCEEDED, after which the caller must roll back. Private to
+// storage/.
 #pragma once
 
 #include "storage/state/tree.h"

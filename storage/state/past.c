@@ -269,8 +269,9 @@ static void begin_line(struct past_line *line, uint64_t id, uint64_t from, const
     buffer_append(&line->path, path, length);
 }
 
-// The default history begins with the first change under format 19. A command that has pushed out
-// one of its own changes cannot be undone, so the rest of it is not copied.
+// Returns the default history, which begins with the first change under format 19. Returns NULL
+// before that format, and once the current command has pushed out one of its own changes: its
+// record is then incomplete, so the rest of it is not worth copying.
 static struct past_line *default_line(struct tree *tree, uint64_t zxid)
 {
     struct past_line *all = &tree->past.all;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Znode paths: ZooKeeper's rules (its PathUtils.validatePath) and one more: the length of a
-// component is limited, and the limit depends on the format.
+// Znode paths: ZooKeeper's rules (its PathUtils.validatePath), and limits on the length of a path
+// and of a component. The limit for a component depends on the format.
 #pragma once
 
 #include <stdbool.h>

@@ -39,7 +39,7 @@ struct principal;
 
 // Returns whether the requester may use the session, provided that it has the session's credential.
 bool session_belongs(const struct session_info *info, const struct principal *principal);
-// Reads a session. Errors: SESSION_EXPIRED (no session has this id).
+// Reads a session. Errors: SESSION_EXPIRED (no session has this id), CORRUPT.
 enum error view_session(struct view *view, uint64_t id, struct session_info *info);
 // Visits the sessions with an id above `after`, in ascending order, until `visit` returns false.
 typedef bool (*session_visit)(void *context, const struct session_info *info);
@@ -54,7 +54,7 @@ enum error view_session_nodes(struct view *view, uint64_t id, uint64_t after, ow
 // view_due visits the znodes that have expired at a log time, until `visit` returns false. These
 // are containers that have lost their last child, and then TTL znodes without children, each in the
 // order of their deadlines. The leader proposes OP_REAP for each; execution checks again. The
-// visitor may use the view, except for view_due.
+// visitor may use the view, except for view_due and view_expired_tokens.
 struct due_item {
     uint64_t deadline_us; // log time
     uint8_t kind;         // enum znode_kind: CONTAINER, TTL

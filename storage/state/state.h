@@ -22,8 +22,8 @@ struct state_position {
     struct ballot ballot;         // origin ballot of the entry at `applied`
     struct paxos_members members; // the voters that decide the next slot
     uint64_t zxid;                // of the last change; 0 in a new cluster
-    // The zxid at which the cluster began: 0, or that of its restore (restart.h). Lower zxids come
-    // from another cluster.
+    // The zxid at which the cluster began: 0, or that of its restore (restart.h) or adoption
+    // (adopt.h). Lower zxids come from another cluster.
     uint64_t bootstrapped;
     uint64_t log_time_us; // of the entry at `applied`
     uint64_t wall_ms;
@@ -44,9 +44,9 @@ struct state_position {
 
 // Opens an empty environment in `directory`, with `map_bytes` of address space. Creates the
 // directory if necessary, and removes an earlier state from it. Creates the root, /zookeeper, and
-// its children quota and config. As in ZooKeeper, their stat fields are zero, except that the
-// versions of config are -1. Errors: LOCKED (another process uses the directory), IO, DISK_FULL,
-// with a message in `failure`. Ownership: state_close.
+// its children quota and config. As in ZooKeeper, their zxids and times are zero, and config has
+// version and aversion -1. Errors: LOCKED (another process uses the directory), IO, DISK_FULL, with
+// a message in `failure`. Ownership: state_close.
 enum error state_open(const char *directory, uint64_t map_bytes, struct state **state,
                       struct failure *failure);
 // Closes the state and removes its files. Requires that no view is open. NULL is allowed.
@@ -68,8 +68,8 @@ struct state_room {
 };
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room);
 // Takes the page faults for this range of the file in advance, without changing its content. Both
-// numbers are multiples of the page size. Returns false if the system does not support it. Thread:
-// any.
+// numbers are multiples of the page size. Returns false if the range is not within the map, or the
+// system cannot do it. Thread: any.
 bool state_prefault(struct state *state, uint64_t offset, size_t length);
 // Frees the disk and memory between the used pages and this offset. Does nothing while a write
 // transaction is open, as after a failed load.
@@ -118,9 +118,10 @@ enum error view_open(struct state *state, struct view **view);
 void view_close(struct view *view);
 const struct state_position *view_position(const struct view *view);
 
-// Sets the requester for which the view reads. All later reads apply the access lists (acl.h) for
-// it, so no caller can forget the check. By default, a view reads for an unauthenticated client.
-// The principal is borrowed until the view is closed or gets another reader.
+// Sets the requester for which the view reads. Later reads of a znode's stat or data, current or
+// past, apply the access lists (acl.h) for it, so callers need no check of their own. view_nearest
+// and view_rows ignore the lists. By default, a view reads for an unauthenticated client. The
+// principal is borrowed until the view is closed or gets another reader.
 struct principal;
 void view_read_for(struct view *view, const struct principal *reader);
 // Makes the view ignore access lists, for the node's own reads.
@@ -172,13 +173,13 @@ enum error view_children(struct view *view, const char *path, size_t length, con
 // Visits the znode and its descendants down to `depth` levels (UINT32_MAX: all): parents first,
 // children in byte order. Starts after the full path `after`, which need not exist. node->name is
 // the full path. Access lists are not inherited, so the children of a `denied` znode are still
-// visited.
+// visited. Errors: NO_NODE, CORRUPT.
 enum error view_tree(struct view *view, const char *path, size_t length, const char *after,
                      size_t after_length, uint32_t depth, bool with_data, znode_visit visit,
                      void *context, bool *more);
 
 // Reads the stored outcome of an idempotency key. Returns ERROR_OK with a result that is marked as
-// replayed (one reference), or MISSING.
+// replayed (one reference). Errors: MISSING (there is none, or it has expired), CORRUPT.
 enum error view_key(struct view *view, const void *key, size_t length, struct hash128 *identity,
                     struct blob **result);
 

@@ -18,7 +18,7 @@
 enum table {
     TABLE_NODE,        // parent id (8 bytes, big-endian) and name -> record (tree.h, names.h)
     TABLE_BLOB,        // blob id (8, big-endian), chunk number (4, big-endian) -> bytes
-    TABLE_ACL,         // id (4, big-endian) -> list
+    TABLE_ACL,         // id (4, big-endian) -> count, list; hash of a list -> id (acl_rows.h)
     TABLE_ORIGIN,      // node (2, big-endian) -> boot, next sequence
     TABLE_IDEMPOTENCY, // hash of the key (16) -> outcome
     TABLE_DUE,         // kind, deadline (8, big-endian), ... (due.h)

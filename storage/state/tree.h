@@ -75,7 +75,7 @@ struct stamp {
 
 // A subtree whose replaced values are recorded (past.h).
 struct past_line {
-    uint64_t id;      // the zxid that started the history
+    uint64_t id;      // the zxid that started a chosen history; a constant for the default one
     uint64_t from;    // the history is complete after this zxid
     uint64_t bytes;   // the size of its changes
     uint32_t changes; // the number of its changes
