@@ -11,8 +11,8 @@
 struct access_mode {
     // A client without a token is the user `anonymous`, which has no rights until it is created.
     bool closed;
-    // --access was not given. An open node then refuses requests that a proxy has forwarded,
-    // because a proxy on this machine makes every client look local.
+    // --access was not given. An open node then refuses HTTP requests without a token that a proxy
+    // has forwarded, because a proxy on this machine makes every client look local.
     bool by_default;
     // The node is open because its port is published only for its own machine. Docker before 28.0
     // still lets in other machines on the same network. They arrive with their own addresses,
@@ -21,7 +21,7 @@ struct access_mode {
     struct root_token *root;
 };
 
-// Returns whether this client needs a token. Routes may change while the node runs, so call it once
-// for each connection.
+// Returns whether this client needs a token. The answer may depend on the kernel's routing table,
+// which can change, so keep it for the connection.
 bool access_mode_is_closed(const struct access_mode *access_mode,
                            const struct client_address *client);

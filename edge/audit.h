@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The audit log records each change and each refusal: user, address, operation and outcome. A line
-// never contains a value, a token's secret, a credential, a cookie, an Idempotency-Key or a body.
+// The audit log records changes and refusals: user, address, operation and outcome. At most 100
+// refusals a second get a line; a later line reports how many were left out. A line never contains
+// a value, a token's secret, a credential, a cookie, an Idempotency-Key or a body.
 //
 // Without a file (--audit), the ordinary log reports changes of access rules and quotas, and the
 // number of refused requests.

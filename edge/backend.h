@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The interface through which protocols call the node; the server implements it. A protocol reads
-// the database directly and passes everything else through here. No call blocks.
+// the database directly and passes everything else through here. No call waits for the cluster, but
+// `open_scratch` and `has_room` use the file system.
 #pragma once
 
 #include "base/bytes.h"
@@ -18,15 +19,16 @@ struct backend {
     // Submits several in order, and empties the queue. The node wakes only once for all of them.
     void (*submit_all)(void *context, struct fifo *submissions);
     void (*status)(void *context, struct node_status *status);
-    // Returns whether a linearizable read may skip the read barrier (a single voter that leads).
+    // Returns whether a linearizable read may skip the read barrier: this node leads, and no other
+    // node can reach it.
     bool (*read_at_once)(void *context);
     // Starts a read barrier. Takes over `wait` until it is completed, which may happen before this
     // returns.
     void (*read)(void *context, struct read_wait *wait);
     // Returns how stale the database may be, in milliseconds; UINT64_MAX: unknown.
     uint64_t (*staleness_ms)(void *context);
-    // Returns whether this node has heard from a quorum recently. If so, the absence of new changes
-    // means that there are none.
+    // Returns whether the database was up to date within the last two seconds, or three heartbeats
+    // if that is longer. If so, the absence of new changes means that there were none until then.
     bool (*in_contact)(void *context);
     // Appends the node's metrics (base/exposition.h).
     void (*metrics)(void *context, struct buffer *text);

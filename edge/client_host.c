@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 
 enum {
-    WINDOW_LEAST_BYTES = 1024, // no heartbeat is sent into a receive window this small
+    WINDOW_LEAST_BYTES = 1024, // a receive window this small counts as closed
     PROBED_MS = 2000, // allowed time since the answer to a probe; the kernel probes every second
 };
 
@@ -25,7 +25,8 @@ void client_host_set_timeout(int fd, uint32_t milliseconds)
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &value, sizeof value);
 }
 
-// The defaults cover old kernels, which do not report the window.
+// Old kernels do not report the window, which then counts as open. If the call fails, the last
+// acknowledgement also counts as very old.
 static struct tcp_info ask_kernel(int fd)
 {
     struct tcp_info info = {.tcpi_snd_wnd = UINT32_MAX, .tcpi_last_ack_recv = UINT32_MAX};

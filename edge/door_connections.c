@@ -30,7 +30,7 @@ enum {
     RECORDS_PER_ITERATION = 64,
     HANDSHAKES_PER_ITERATION = 1, // each takes half a millisecond or more
     HANDSHAKES_MAX = 4000,        // beyond this, the oldest handshake is aborted
-    PARTIAL_MS = 250, // without the whole first line, a protocol may choose a worse thread
+    PARTIAL_MS = 250,             // for the rest of the first line, by which HTTP chooses a thread
     REFUSED_MS = 250,
     LINGERING_MS = 1000,
     HANDSHAKE_MAX_MS = 10000,
@@ -430,8 +430,8 @@ static void serve_queue(struct door_connections *connections, struct queue *queu
     }
 }
 
-// A timeout alone never passes a connection to a protocol. Check its bytes once more, because they
-// may have arrived while this thread was stopped.
+// Checks the first bytes once more, because they may have arrived while this thread was stopped. An
+// admitted connection whose protocol is still unknown is closed.
 static void stop_waiting(struct door_connections *connections, struct door_connection *connection)
 {
     struct verdict verdict = judge(connections, connection);

@@ -27,7 +27,7 @@ struct frontend {
     struct frontend_limits limits;
     struct admission *admission;
     struct hangups *hangups;
-    atomic_uint undecided; // admitted connections whose first bytes have not arrived
+    atomic_uint undecided; // admitted connections without enough first bytes yet
     // When the door's certificate expires, since 1970; 0: there is none.
     atomic_uint_fast64_t certificate_end_s;
     struct budget budget;

@@ -35,8 +35,9 @@ void hangups_free(struct hangups *hangups);
 int hangups_fd(const struct hangups *hangups);
 void hangups_poll(struct hangups *hangups);
 
-// Arranges for `notify` to be called once when the connection ends, or immediately if it already
-// has. Costs one system call in the life of a connection. Thread: any.
+// Arranges for `notify` to be called once when the connection ends, even if it already has. If that
+// end was seen before, the call is immediate. Costs one system call in the life of a connection.
+// Thread: any.
 void hangups_arm(struct hangups *hangups, struct hangup *hangup,
                  void (*notify)(void *context, bool left), void *context);
 // After this returns, `notify` is not running and will not be called. Thread: any.

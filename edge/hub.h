@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Wakes the streams and requests that wait for a change, and no others. The hub stores no events,
-// because the state keeps them in its history (storage/state/history.h). The hub's thread reads
+// Wakes the streams and requests that wait for a change. The hub stores no events, because the
+// state keeps them in its history (storage/state/history.h). The hub's thread, the notifier, reads
 // each new row once and wakes the waits that match it. Their owners then read the changes
 // themselves.
 //
@@ -57,7 +57,7 @@ struct hub_range {
 enum { HUB_RANGES = 8 }; // ranges per wait; further matches extend the last one
 
 // A waiting stream or request. Zero it, then set the owner's members. A lasting wait stays until
-// hub_remove. Any other is removed just before its only wake.
+// hub_remove. Any other is a single wait, which is removed just before its only wake.
 struct hub_wait {
     // Set by the owner:
     struct hub_key *keys; // borrowed while added; without keys, it waits for hub_open
@@ -70,8 +70,8 @@ struct hub_wait {
     void (*wake)(struct hub_wait *wait, unsigned reasons);
     // Set by the hub:
     bool added;
-    bool ended;                          // hub_end was called
-    uint64_t clear;                      // after a single wake: nothing up to this zxid has matched
+    bool ended;     // hub_end was called
+    uint64_t clear; // once a single wait is woken: nothing up to this zxid has matched
     struct hub_range ranges[HUB_RANGES]; // matches not yet taken, in order
     size_t range_count;
     struct deadline deadline;
@@ -87,8 +87,8 @@ enum hub_added {
     HUB_CLOSED, // the hub is draining
 };
 
-// Starts the thread, which records its busy time in `timer`. Until hub_open, only deadlines wake a
-// wait.
+// Starts the thread, which records its busy time in `timer`. Until hub_open, no change of a znode
+// wakes a wait.
 struct hub *hub_start(struct busy_timer *timer);
 // Gives the hub the database, which must outlive it, and its current zxid. Wakes all waits with
 // HUB_CHANGED. Call it once.

@@ -41,8 +41,8 @@ void hub_keys_add(struct hub_keys *keys, struct hub_wait *wait, struct hub_key *
         keys->tree_length = key->length;
 }
 
-// The key is in the owner's memory. If the owner has modified it since it was added, its hash does
-// not lead to its chain.
+// The key is in the owner's memory. It must be unchanged since it was added, because its stored
+// hash selects the chain.
 void hub_keys_remove(struct hub_keys *keys, struct hub_key *key)
 {
     ASSERT(keys->kind_count[key->kind] > 0);

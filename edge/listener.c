@@ -74,8 +74,8 @@ static bool is_absent(int number)
     return number == EADDRNOTAVAIL || number == EAFNOSUPPORT || number == EINVAL;
 }
 
-// Returns 0 if at least one address was bound. Otherwise returns an errno and leaves no socket
-// open.
+// Binds the addresses that this machine has. If it has none of them, or one fails for another
+// reason, returns an errno and leaves no socket open. Otherwise returns 0.
 static int bind_all(struct binding *binding, const struct addrinfo *info, uint16_t port)
 {
     struct listener *listener = binding->listener;

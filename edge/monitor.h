@@ -20,8 +20,8 @@ struct monitor {
 
 // Returns whether ZooKeeper's clients can get a session here. Requires that startup is complete.
 bool monitor_takes_clients(const struct backend *backend, const struct frontend *frontend);
-// Returns whether the node has had no leader for longer than an election takes. Requires that
-// startup is complete.
+// Returns whether the node knows no leader and is out of contact (`in_contact` in backend.h). An
+// ordinary election is too short for that. Requires that startup is complete.
 bool monitor_is_cut_off(const struct backend *backend);
 // Fills in `monitor`. `mode` is set only while the node is ready and accepts clients. Thread: any,
 // at any time.

@@ -26,8 +26,9 @@ struct protocol {
     // result or a number of the protocol's own, which is passed back as `first` below.
     int (*judge)(const char *bytes, size_t length);
     // Takes over a non-blocking socket that admission.h has counted; call admission_leave when
-    // closing it. `first` is FIRST_PARTIAL if the rest did not arrive soon, and FIRST_UNKNOWN if
-    // the client has closed the connection or its sending half.
+    // closing it. `first` is FIRST_PARTIAL if the rest did not arrive soon or the client stopped
+    // sending. The last protocol also gets FIRST_UNKNOWN if the client stopped sending after too
+    // few bytes, and FIRST_TLS if the door could not start the handshake.
     void (*adopt)(void *context, int fd, const struct client_address *address, int first);
     // Sends the client the reason for a refusal (OVERLOADED, TOO_MANY_REQUESTS), or sends nothing.
     // Called once per refused connection. The door keeps the socket, and gives the client time to

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Passes the ids of changed sessions from the apply thread to the hub's thread. The list is
-// bounded: if it overflows, any session may have changed.
+// Passes the ids of changed sessions from the apply thread to the notifier, or to a worker for
+// ZooKeeper's clients. For such a worker, each connection counts as a wait. The list is bounded: if
+// it overflows, any session may have changed.
 #pragma once
 
 #include <pthread.h>

@@ -46,7 +46,7 @@ struct member_status {
     char reason[NODE_REASON_MAX];   // why it does not serve, for people; empty: it serves
     uint64_t zxid;
     uint64_t lag_zxids; // distance to the highest zxid of all members
-    uint64_t lag_slots; // distance to the slot that this node has executed; UINT64_MAX: not known
+    uint64_t lag_slots; // how far it is behind this node's executed slot; UINT64_MAX: not known
     uint64_t heard_ns;  // when this node last heard from it, by the local monotonic clock; 0: never
     uint64_t rtt_us;    // round-trip time; 0: not known, silent, or this node
     uint64_t disk_free_bytes; // UINT64_MAX: not known

@@ -16,14 +16,14 @@ struct submission {
     struct fifo_link link; // used by the backend while it holds the submission
     struct blob *command;  // encoded (storage/state/command.h); the submission owns a reference
     uint64_t deadline_ns;  // clock_monotonic_ns by which it must be answered
-    bool shrinks;          // it only deletes, so it is admitted while the disk is nearly full
+    bool shrinks;          // accepted even while the disk is nearly full, as deletes are
     // Never refuse it for overload, because later submissions of the same client could then
     // overtake it. The submitter must limit how many there are.
     bool ordered;
     // Times of its stages, by clock_monotonic_ns; 0: not reached, or not known on this node.
     uint64_t received_ns;  // the request was complete
     uint64_t proposed_ns;  // set by the backend: proposed, or sent to the leader
-    uint64_t committed_ns; // set by the backend: decided and durable here
+    uint64_t committed_ns; // set by the backend: decided, and queued for the apply thread
     // Called once, from any thread, possibly before `submit` returns. If `error` is OK, the callee
     // gets one reference to the encoded `result`. Otherwise `result` is NULL, and `error` is
     // NO_LEADER, OUTCOME_UNKNOWN, DISK_FULL, OVERLOADED, DRAINING, ...

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token has 128 random bits and cannot be guessed, so a plain, unsalted hash is enough.
+// A generated token has 128 random bits and cannot be guessed, so a plain, unsalted hash is enough.
 #include "edge/token.h"
 
 #include <gnutls/crypto.h>

@@ -36,6 +36,6 @@ struct upgrade {
 // Describes the state of the upgrade by rule 3. `frozen` is this program's format_frozen().
 void upgrade_describe(const struct node_status *status, uint32_t frozen, struct upgrade *upgrade);
 
-// Returns whether a member's state differs from this node's. If so, `text` says which node is
-// probably wrong.
+// Returns whether a member's state differs from this node's. If so, `text` names that member and,
+// if enough nodes agree, the node that is probably wrong.
 bool upgrade_find_difference(const struct node_status *status, char text[UPGRADE_DETAIL_MAX]);
