@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// For most requests, the check only compares the credential with the previous one and scans a few
-// grants. It opens a view only for a new credential, or before a refusal.
+// For most requests, access_check only compares the credential with the previous one and scans a
+// few grants. It opens a view only for a new credential, or before a refusal.
 #include "api/access.h"
 
 #include <arpa/inet.h>
@@ -157,7 +157,7 @@ static enum error refuse_tree(const struct request *request, struct problem *pro
                        principal->name, shown, path, level_name(has), granted, because.path);
 }
 
-// Makes the same check as the execution of the operation.
+// Checks the grants as the execution of the operation will. Access lists are not checked here.
 static enum error check_write(const struct request *request, struct problem *problem)
 {
     const struct query *query = &request->query;
@@ -277,8 +277,8 @@ static bool is_address_of_network(const char *host)
 }
 
 // Not every proxy identifies itself. But a request that arrives over loopback and has a network
-// address in Host has been forwarded. It is admitted with a warning, because it may come from a
-// container on this machine.
+// address in Host has been forwarded. It is admitted, because it may come from a container on this
+// machine. The first such request logs a warning.
 static void warn_of_proxy(struct request *request)
 {
     const struct access_mode *access_mode = request->service->access_mode;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Access control for HTTP requests: enforces the `needs` column of the route table.
 //
-// A request is refused before its body is read and before any znode is looked up, so a refusal does
-// not reveal what exists. This node's copy of the users may be older than that of other nodes. A
-// client that sends a credential is therefore refused only after a read barrier, by which time a
-// small body has been read. Writes are checked again when they are executed.
+// A request is refused by its head, before any znode is looked up, so a refusal does not reveal
+// what exists. This node's copy of the users may be older than that of other nodes. A client that
+// sends a credential is therefore refused only after a read barrier, by which time its body has
+// been read. If that body may exceed ACCESS_BODY_MAX, the request is refused without a barrier.
+// Writes are checked again when they are executed.
 #pragma once
 
 #include "api/request.h"
@@ -29,14 +30,14 @@ bool access_is_in_doubt(const struct request *request, enum error error);
 enum error access_renew(struct request *request, struct view *view, struct problem *problem);
 // Returns the request's user, or NULL if it has not been identified or the credential is wrong.
 const struct principal *access_principal(const struct request *request);
-// Returns whether the request may keep its session alive. A session credential is useless to
-// another user, and to a user whose token is no longer valid.
+// Returns whether the request may keep its session alive: its user must be valid, and the session
+// must belong to that user (session_belongs).
 bool access_may_keep_alive(struct request *request);
 
 // Returns the user's level of access to `path`. For handlers.
 enum level access_level(const struct request *request, const char *path, size_t length);
-// Fills in a problem that names the level that the user has on `path` and the level needed. Returns
-// its error: NO_AUTH, or UNAUTHENTICATED if the client sent no credential. `path` is borrowed.
+// Fills in a NO_AUTH problem that names the level that the user has on `path` and the level needed.
+// An anonymous client gets UNAUTHENTICATED instead. Returns the error. `path` is borrowed.
 enum error access_refuse(const struct request *request, const char *path, size_t length,
                          enum level needed, struct problem *problem);
 // Adds the details of access_refuse to a refusal that came from executing a command. Leaves other

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The REST interface of a node: HTTP, JSON and the contract in openapi/. It reads the database
 // directly. It encodes every mutation as a command and passes it to the backend port, which the
-// server provides. Nothing here blocks: a request that has to wait is parked.
+// server provides. A request that has to wait is parked, so that it does not block its thread.
 #pragma once
 
 #include <stdint.h>
@@ -19,21 +19,21 @@ struct api_limits {
     uint32_t workers;                // HTTP threads, >= 2
     uint32_t stream_workers;         // HTTP threads for streams and long polls, >= 1
     uint32_t url_bytes;              // a longer URL gets 414
-    uint32_t header_bytes;           // a larger request head gets 431
-    uint32_t body_bytes;             // a larger body gets 413
+    uint32_t header_bytes;           // larger request headers get 431
+    uint32_t body_bytes;             // a larger body gets 413; a multi may be larger
     uint32_t json_depth;             // deeper nesting gets 400
     uint32_t multi_ops;              // more operations in a transaction get 400
     uint32_t transaction_nodes;      // znodes changed per transaction (node_work); more get 422
-    uint64_t container_retention_ms; // how long a container without children is kept
+    uint64_t container_retention_ms; // how long a container outlives its last child
     uint32_t list_items;             // largest page; a greater ?limit= is 400
     uint32_t page_bytes;             // a page ends after the item that exceeds this size
-    uint64_t request_timeout_ms; // from the first byte of a request to its last; then 408 or close
-    uint64_t idle_timeout_ms;    // closes a connection that sends no request for this long
-    uint64_t wait_default_ms;    // timeout of a request without Prefer: wait
-    uint64_t wait_max_ms;        // upper limit for Prefer: wait
-    uint64_t key_retention_ms;   // how long Idempotency-Key outcomes are stored
-    uint32_t key_capacity;       // how many such outcomes are stored
-    uint64_t slow_request_ms;    // slower requests are logged; 0: none are
+    uint64_t request_timeout_ms;     // for receiving a request; body bytes extend it; then 408
+    uint64_t idle_timeout_ms;        // closes a connection that sends no request for this long
+    uint64_t wait_default_ms;        // timeout of a request without Prefer: wait
+    uint64_t wait_max_ms;            // upper limit for Prefer: wait
+    uint64_t key_retention_ms;       // how long Idempotency-Key outcomes are stored
+    uint32_t key_capacity;           // how many such outcomes are stored
+    uint64_t slow_request_ms;        // slower requests are logged; 0: none are
 };
 
 // What /console/ serves to browsers.
@@ -50,7 +50,7 @@ struct api_options {
     const char *const *allowed_hosts;
     // NULL-terminated: the origins whose pages may write. Empty by default.
     const char *const *allowed_origins;
-    bool needs_tls; // requests from other machines must use TLS
+    bool needs_tls; // other machines must use TLS, except for /livez and /readyz
     enum console_mode console;
     struct api_limits limits;
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A change is any request that submitted a command, whatever its outcome, or an operator's action
-// that needs no command.
+// A change is a request that submitted a command, whatever its outcome, or an operator's action
+// that needs no command. GET and HEAD never count as changes.
 #include "api/auditing.h"
 
 #include <string.h>
@@ -53,7 +53,7 @@ static void note(const struct request *request, int status, enum error error, ui
     audit_note(&request->service->frontend->audit, &entry);
 }
 
-// Without an audit file only changes of access rules are logged, and /v1/znodes makes none.
+// Without an audit file, only changes of access rules and quotas are logged. /v1/znodes makes none.
 static bool is_logged(const struct request *request)
 {
     return request->service->frontend->audit.file != NULL ||

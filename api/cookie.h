@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A token in a browser's cookie, needed because EventSource cannot send Authorization. Scripts
-// cannot read the cookie. Pages of other origins cannot use it: it is ignored if the request's
-// headers show that it comes from another site.
+// cannot read the cookie. It is ignored if the request's headers show that it comes from a page of
+// another site.
 #pragma once
 
 #include "api/request.h"

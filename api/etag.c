@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every read needs a tag, so tags are formatted without printf.
+// Most reads need a tag, so tags are formatted without printf.
 #include "api/etag.h"
 
 #include <string.h>

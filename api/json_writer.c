@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs of bytes that need no escaping are copied whole. Only the other bytes are handled one by
-// one.
+// Runs of bytes that need no escaping are copied whole. From a byte that needs an escape, a short
+// group is handled byte by byte.
 #include "api/json_writer.h"
 
 #include <string.h>

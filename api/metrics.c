@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counts each request under the kind of its route (routes.h), and writes GET /metrics.
+// Counts each request under the kind of its route (routes.h), or as a watch if it has ?wait. Also
+// writes GET /metrics.
 #include "api/metrics.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses query parameters, whose types are defined in one table. Unknown, repeated and malformed
-// parameters are refused, so that a typo is never ignored.
+// parameters are refused, so that a typo is never ignored. Only `path` may be repeated.
 #pragma once
 
 #include <stdbool.h>
@@ -69,7 +69,7 @@ enum consistency_kind { CONSISTENCY_LINEARIZABLE, CONSISTENCY_LOCAL };
 struct query {
     uint64_t given; // QUERY_BITs
     // A flag (0 or 1), number, duration in ms or choice; 0 if not given. For `since`: the duration,
-    // or 0 if it is a position.
+    // or 0 if it is a position. For `path`: the number of paths.
     int64_t value[QUERY_COUNT];
     struct event_id since;  // value of `since`, if it is a position
     struct buffer text;     // decoded value of `cursor` or `user`, owned

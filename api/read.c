@@ -98,7 +98,7 @@ static bool check_wait_outcome(struct request *request)
 // ---- Steps that get a view ---------------------------------------------------------------------
 
 // Checks the request's session. A local read skips this, because a lagging node may not know the
-// session yet.
+// session yet. A read before a write (`revises`) leaves the check to the write.
 static enum error session_error(const struct request *request, struct view *view)
 {
     const struct credential *session = &request->session;

@@ -14,8 +14,8 @@
 
 // Waits as ?consistency and ?min_zxid require, then calls `answer` with a view, and closes the view
 // when `answer` returns. The reply gets the view's zxid. Before the call, it checks in that view
-// that the user has the rights that the route needs and, unless the read is local, that the
-// request's session is alive.
+// that the user has the rights that the route needs, and that the request's session is alive. The
+// session is not checked if the read is local or request->revises is set.
 void read_then(struct request *request, read_answer answer);
 // Like read_then, for a handler with its own access rule. `may` sets the reply if it refuses. It is
 // called before the wait, and again if the user's rights have changed in the view.

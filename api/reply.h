@@ -10,7 +10,7 @@ struct json_writer reply_json(struct request *request, int status);
 // Writes the member "stat".
 void reply_write_stat(struct json_writer *json, const struct stat_fields *stat);
 // Writes the members "data" and "encoding". The data is text if it is valid UTF-8 and `encoding`
-// does not ask for base64; otherwise it is base64.
+// does not ask for base64; otherwise it is base64. A null value is written as null.
 void reply_write_data(struct json_writer *json, const struct znode *node,
                       enum encoding_kind encoding);
 // Writes those of the members "ephemeral", "container", "ttl_ms", "next_sequence" and "acl" that

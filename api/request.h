@@ -43,7 +43,7 @@ struct service {
     atomic_uint node;        // this node's number, for X-Node; 0 until it has joined
     char request_prefix[12]; // of X-Request-Id; random, so that IDs differ after a restart
     atomic_uint_fast64_t requests;
-    atomic_int exports; // exports in progress
+    atomic_int exports; // large exports in progress, which use a file
     struct api_metrics metrics;
     struct log_pace slow; // limits the log lines about slow requests
     atomic_bool warned_of_proxy;
@@ -99,7 +99,7 @@ struct request {
     struct service *service;             // borrowed
     const struct client_address *client; // borrowed
     struct auth auth;        // belongs to the previous request until this one's head is checked
-    uint32_t access_changes; // `asker.changes` when the route's `needs` were last found to be met
+    uint32_t access_changes; // `auth.changes` when the route's `needs` were last found to be met
     bool postponed;          // the head was not enough to decide access; not admitted yet
     bool rights_asked;       // the barrier that precedes a refusal has been requested
     struct buffer
@@ -163,7 +163,7 @@ static inline const char *request_path(const struct request *request)
 // the request ends, `deinit` is called (unless NULL) and the memory is freed. Call it at most once
 // per request.
 void *request_keep(struct request *request, size_t size, void (*deinit)(void *kept));
-// Releases the last submission and its result. Call it before submitting again.
+// Releases the last submission and its result, and clears the submission's timestamps.
 void request_forget_submission(struct request *request);
 // Gives the request its id.
 void request_number(struct request *request);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each detail names what was requested and what was found, so that the client needs no second
-// request to understand the error.
+// Where possible, a detail names what was requested and what was found, so that the client needs no
+// second request to understand the error.
 #include "api/result.h"
 
 #include <inttypes.h>

@@ -33,13 +33,13 @@ enum need {
 
 // The label under which the metrics count a request.
 enum request_kind {
-    KIND_READ,   // reads of znodes
+    KIND_READ,   // reads of znodes, locks, groups, history, access lists and quotas
     KIND_WRITE,  // create and set
     KIND_DELETE, // including recursive deletes
     KIND_MULTI,
     KIND_WATCH,   // long polls; streams and backups until their first byte
     KIND_SESSION, // open, renew, show, list, close
-    KIND_SERVICE, // health, cluster, metrics, and requests without a route
+    KIND_SERVICE, // health, cluster, users, console and the like; requests without a route
     KIND_COUNT
 };
 

@@ -18,8 +18,8 @@ static void add_text(struct buffer *into, const char *text)
     buffer_u8(into, text != NULL);
 }
 
-// Query parameters up to QUERY_USER are hashed even if absent, because the first release hashes all
-// the parameters that it knows.
+// A repeated request is recognised by a hash, which every release must compute alike (`identify`).
+// The first release knows the query parameters up to QUERY_USER, and hashes them even if absent.
 enum { QUERIES_ALWAYS = QUERY_USER + 1 };
 _Static_assert((int)QUERIES_ALWAYS == 34, "new query parameters come last in enum query_name");
 
@@ -68,7 +68,7 @@ static struct hash128 identify(const struct request *request)
 }
 
 // Gives each user its own key space, so that no user can occupy another's keys or learn which ones
-// are in use.
+// are in use. Anonymous clients share one.
 static void scope_key_to_user(struct request *request, struct command *command)
 {
     uint64_t owner = principal_owner(&request->auth.principal);

@@ -9,9 +9,9 @@
 // the Idempotency-Key with its identity and retention. Errors: BAD_HEADER.
 enum error submit_prepare(struct request *request, struct command *command,
                           struct problem *problem);
-// Submits an encoded command, clears `encoded` and parks the request. `finish` sets the reply once
-// the backend has completed the command. Set `shrinks` if the command only deletes. If the command
-// cannot be submitted, the reply is a problem.
+// Submits an encoded command, clears `encoded` and parks the request. A large command also frees
+// request->body. `finish` sets the reply once the backend has completed the command. Set `shrinks`
+// if the command only deletes. If the command cannot be submitted, the reply is a problem.
 void submit_command(struct request *request, struct buffer *encoded, bool shrinks,
                     void (*finish)(struct request *request));
 // Like submit_command, but prepares and encodes a command with the single operation `op`.

@@ -75,8 +75,9 @@ void connections_close(struct connections *connections, struct connection *conne
 // Ends the parked state when the worker gets the request back: it was resumed, or its client
 // disconnected.
 void connection_leave_park(struct connection *connection);
-// Yields to other requests if the worker's current iteration has taken too long. Returns true if
-// the request is parked; it then continues in the next iteration.
+// Yields to other requests if the worker's current iteration has taken too long, unless the request
+// is urgent (dispatch_is_urgent). Returns true if the request is parked; it then continues in a
+// later iteration.
 bool connection_yield(struct connection *connection);
 
 // Changes the phase from `from` to `to`. Returns false if the connection is in another phase, for
@@ -115,6 +116,7 @@ enum { PAUSE_MAX_S = 3600 };
 // which it gets PAUSE_MAX_S more. Thread: any.
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,
                         uint64_t idle_before_ns);
-// Checks the connections whose clients may have paused reading (client_host.h). Skips requests that
-// have set their own timeout. Thread: always the same one.
+// Calls pausing_reader_check (edge/client_host.h), with `spared`, for the connections whose clients
+// may have paused reading. Skips requests that have set their own timeout. Thread: always the same
+// one.
 void connections_check_readers(struct connections *connections, uint64_t now_ns, bool spared);

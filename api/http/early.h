@@ -6,7 +6,8 @@
 
 #include "api/request.h"
 
-// Returns whether the request needs the state, and the state is not available yet.
+// Returns whether the request must wait because it needs the state, which is not available yet.
+// Most watches need not: they wait inside their stream.
 bool early_is(const struct request *request);
 // Parks the request, and calls `keep_going` once the node serves. If the deadline comes first,
 // replies 503 `starting` with what the node is waiting for.

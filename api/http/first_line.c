@@ -34,7 +34,7 @@ static bool is_stream_of_session(const char *line, size_t length)
            memmem(line, path_length, "/stream", 7) != NULL;
 }
 
-// A request that takes a lock or joins a group stays open for as long as its entry lasts.
+// Without ?ttl, a request that takes a lock or joins a group stays open as long as its entry lasts.
 static bool is_lock_or_group(const char *bytes, size_t length)
 {
     return begins(bytes, length, "POST /v1/locks/") || begins(bytes, length, "POST /v1/groups/");

@@ -16,7 +16,7 @@ struct guard_rules {
     bool needs_tls; // guard_transport applies
     const char *const *allowed_hosts;   // NULL-terminated
     const char *const *allowed_origins; // NULL-terminated
-    size_t header_bytes;                // limit on the size of the whole head
+    size_t header_bytes;                // limit on `headers.bytes`
     size_t header_memory;               // limit on `headers.memory`; the reply needs the rest
 };
 
@@ -31,8 +31,8 @@ enum error guard_framing(const struct guard_rules *rules, const struct headers *
 // have a certificate. Errors: TLS_REQUIRED.
 enum error guard_transport(const struct client_address *client, const struct target *target,
                            struct problem *problem);
-// Checks Host, Origin and Content-Encoding, and refuses repeated headers. Errors: BAD_REQUEST,
-// BAD_HEADER, MISDIRECTED, CROSS_ORIGIN, UNSUPPORTED_ENCODING.
+// Checks Host, Origin and Content-Encoding, and refuses repeated headers that must be single.
+// Errors: BAD_REQUEST, BAD_HEADER, MISDIRECTED, CROSS_ORIGIN, UNSUPPORTED_ENCODING.
 enum error guard_request(const struct guard_rules *rules, const struct headers *headers,
                          const struct target *target, bool mutation, struct problem *problem);
 

@@ -15,6 +15,7 @@ enum error http_start(struct service *service, struct http **http, struct failur
 size_t http_head_memory(const struct api_limits *limits);
 // Returns the HTTP protocol for the door. Valid until http_stop.
 struct protocol http_protocol(struct http *http);
-// Waits until the requests in flight are answered, stops the workers and frees everything. The door
-// must be closed. The backend must keep completing parked requests until this returns.
+// Waits until the requests in flight are answered, stops the workers and frees everything. Clients
+// that are slow to send or read get only a few seconds. The door must be closed. The backend must
+// keep completing parked requests until this returns.
 void http_stop(struct http *http);

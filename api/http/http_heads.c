@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The library's message does not name the connection. A worker is nearly always receiving only one
-// head, so it must be that one. Otherwise the client gets the library's own reply.
+// The library's log message does not name the connection. If the worker is receiving only one head,
+// as it nearly always is, it must be that one. Otherwise the client gets the library's own reply.
 #include "api/http/http_heads.h"
 
 #include <string.h>

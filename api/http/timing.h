@@ -26,5 +26,5 @@ enum { TIMING_MAX = 128 };
 // wait for the backend.
 bool timing_header(const struct request *request, char into[TIMING_MAX]);
 // Logs a slow request once its reply has been sent, at `sent_ns`. Skips requests that asked to
-// wait.
+// wait. Writes at most 10 lines per second.
 void timing_log(const struct request *request, uint64_t sent_ns);

@@ -19,7 +19,6 @@
 
 enum {
     LATER_GROUP = 256,
-    // More iterations than it takes to read the largest head at 128 bytes each.
     LATE_NS =
         20000000, // Shorter than one step of the session clock (server/sessions/heard_time.h).
     IDLE_ITERATIONS_MAX = 64,
@@ -133,7 +132,9 @@ static bool drain_inbox(struct worker *worker)
 }
 
 // If the first line of a chunk does not fit into its memory, libmicrohttpd 0.9.75 makes no progress
-// but asks to be called again immediately, until the request times out. Wait IDLE_MS instead.
+// but asks to be called again immediately, until the request times out. So wait IDLE_MS after more
+// than IDLE_ITERATIONS_MAX idle iterations. Fewer are normal: the library reads the end of a head
+// that barely fits at 128 bytes per iteration.
 static int wait_ms(const struct worker *worker)
 {
     MHD_UNSIGNED_LONG_LONG timeout_ms;

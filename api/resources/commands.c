@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The commands of ZooKeeper's AdminServer that monitoring tools use. The replies have the same JSON
-// members as ZooKeeper's.
+// The commands of ZooKeeper's AdminServer that monitoring tools use. The replies have a subset of
+// ZooKeeper's JSON members.
 #include <string.h>
 
 #include "api/reply.h"

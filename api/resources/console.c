@@ -15,7 +15,7 @@ static const char policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types worker";
-// The page looks for this tag when it starts.
+// Appended to the page with --console read-only. app.js looks for this tag when it starts.
 static const char read_only_mark[] = "<meta name=\"console\" content=\"read-only\">\n";
 
 static const struct console_file *find_file(const char *name)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A cursor is a version byte and the last name, in base64url without padding (RFC 4648 section 5).
+// A cursor is a version byte, then the key at which the previous page ended, such as a name or
+// path. It is encoded as base64url without padding (RFC 4648 section 5).
 #include "api/resources/cursor.h"
 
 #include <gnutls/gnutls.h>

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-// Appends the cursor for the page after `last` (a name or a path), as base64url.
+// Appends the cursor for the page after the key `last`, such as a name or path, as base64url.
 void cursor_encode(struct buffer *into, const void *last, size_t length);
 // Decodes a cursor and appends its `last`. Returns false if `text` is not a valid cursor.
 bool cursor_decode(struct buffer *into, const char *text, size_t length);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The stream of an entry in a lock's queue or in a group. It is in one of four states:
 //
-//   WAITING  Other entries are ahead. The session has a timeout of at most LOCK_ENTRY_WAITING_MS.
-//   FIRST    No entry is ahead. The stream raises the timeout to the one the client asked for.
+//   WAITING  Other entries block it. The session has a timeout of at most LOCK_ENTRY_WAITING_MS.
+//   FIRST    No entry blocks it. The stream raises the timeout to the one the client asked for.
 //   PROVING  The session has that timeout. The stream waits until a majority confirms a renewal,
 //            because the session may have ended without this node knowing it. A raised timeout
 //            counts as such a renewal.
@@ -10,11 +10,11 @@
 //            stream is cut, before another client can get the lock.
 //
 // Each check of the queue chooses one of the first three states. A check after the confirmation
-// leads from PROVING to HOLDING, which is final. In every state, the stream ends normally if the
-// entry has ended or another stream has taken over. It is cut if the entry may still exist, so that
-// the client can reconnect.
+// leads from PROVING to HOLDING, which is final. The stream ends normally if the entry has ended,
+// if another stream has taken over, or if it gives up the entry after ?wait. Otherwise it is cut,
+// because the entry may still exist and the client can reconnect.
 //
-// The stream belongs to its connection's thread. A renewal completes on another thread, perhaps
+// The stream belongs to its connection's thread. A renewal can complete on another thread, perhaps
 // after the stream was closed. Whichever finishes last frees the memory.
 #include "api/resources/entry_stream.h"
 
@@ -166,7 +166,7 @@ static void extend(struct lock_entry *entry)
     backend->submit(backend->context, &entry->extension);
 }
 
-// Only a holder needs its renewals confirmed.
+// Renews the session at a heartbeat. Only a holder asks for a confirmation here.
 static void keep_alive(struct tether *tether)
 {
     struct lock_entry *entry = entry_of(tether);
@@ -178,8 +178,8 @@ static void keep_alive(struct tether *tether)
         renew(entry);
 }
 
-// Returns whether a renewal that began within the last third of the timeout is confirmed. No
-// renewal begins in the state WAITING.
+// Returns whether a renewal that began within the last third of the timeout is confirmed. Renewals
+// in the state WAITING do not count, because they ask for no confirmation.
 static bool has_proof(const struct lock_entry *entry, uint64_t confirmed_ns)
 {
     return confirmed_ns > 0 && clock_monotonic_ns() < confirmed_ns + timeout_ns(entry) / 3;

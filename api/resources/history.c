@@ -19,7 +19,7 @@
 enum {
     ITEMS_DEFAULT = 100,
     WINDOW_ZXIDS = 128,
-    SCANNED_MAX = 50000, // a page ends after scanning this many changes
+    SCANNED_MAX = 50000, // a page of the watch history ends after scanning this many changes
     ITEM_BYTES = 100,    // approximate size of an item, without its path
     CURSOR_MAX = 40,
     POSITION_BYTES = 12,

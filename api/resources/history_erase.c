@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // DELETE /v1/old-values/{path} and /v1/old-changes: erases a secret from the histories. The handler
-// repeats one bounded command until nothing is left, so other writes run between the steps.
+// repeats one bounded command until nothing is left or the deadline passes, so other writes run
+// between the steps.
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/revision.h"
@@ -8,7 +9,7 @@
 #include "api/submit.h"
 #include "base/clock.h"
 
-enum { STEP_ROWS = 10000 }; // about as much work as the largest transaction
+enum { STEP_ROWS = 10000 }; // the default of --max-transaction-nodes, so about as much work
 
 static void reply_erased(struct request *request)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merges all histories of a subtree into one list. Each change occurs once, with access to the
-// values before and after it. The list contains only paths that the client may see.
+// values before and after it. The list omits paths that grants hide. It can contain other changes
+// that the client may not see, so check each one with fold_matters.
 //
 // The histories are read newest first, until they end or the list reaches one of the limits below.
 #pragma once
@@ -35,7 +36,7 @@ struct fold_change {
     bool hidden;    // by an access list
     bool for_lock;  // it created an ancestor of a lock entry or container
     bool is_lock;   // it created the parent of a lock entry
-    bool is_latest; // the znode's latest change, so the tree has its value
+    bool is_latest; // the znode's newest change in the list; the tree may have its value
     uint32_t order; // the order in which it was read
     uint32_t index; // in a kept history
     uint32_t user;  // offset into fold.bytes: u8 length, name
@@ -80,8 +81,9 @@ struct fold {
 enum error fold_read(struct fold *fold, const struct request *request, struct view *view);
 void fold_deinit(struct fold *fold);
 
-// Returns whether a change is worth showing: the client may see it, its znode does not expire, and
-// it is not known to have rewritten the same value.
+// Returns whether a change is worth showing. It is not if the client may not see it, or its znode
+// is known to expire. Nor is it if it is known to have rewritten the same value, or to have created
+// an empty ancestor of a lock entry or container.
 bool fold_matters(const struct fold *fold, const struct fold_change *change);
 // Returns the name of the user who made the change, not NUL-terminated. `*length` is 0 if there is
 // none.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Undo: restores everything at and below a znode to an earlier state. The plan is derived from the
-// trail (history_trail.h), and written as one multi that succeeds only if no znode has changed
-// since it was read.
+// trail (history_trail.h), and written as one multi. That succeeds only if none of the znodes that
+// it writes has changed since it was read.
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,9 +173,9 @@ static enum error encode_restore(struct plan *plan, const struct trail_step *ste
     return ERROR_OK;
 }
 
-// With ?seen, a znode that has changed after that zxid is never touched. If it is one that expires,
-// it is skipped, because leases and locks change all the time. Any other fails the request. A znode
-// that an earlier part of the same undo has restored needs no operation, so it passes.
+// With ?seen, a znode that has changed after that zxid is never touched. If it expires and is below
+// the requested path, it is skipped, because leases and locks change all the time. Any other fails
+// the request, unless it needs no operation, as when an earlier part of the undo has restored it.
 static enum error encode_step(struct plan *plan, const struct trail_step *step,
                               struct problem *problem)
 {

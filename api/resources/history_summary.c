@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/history/{path}?summary: the changes of a period in one reply. Znodes and parents that
 // change often get only a few items, so that they cannot crowd out the others. Each change in the
-// period is either listed, or counted in one of `earlier`, `others` and `left_out`.
+// period that fold_matters accepts is listed, or counted in `earlier`, `others` or `left_out`.
 #include <stdlib.h>
 
 #include "api/read.h"

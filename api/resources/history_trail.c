@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tries three histories in order: the recorded history of the subtree, the default history, and
-// with ?inexact the watch history. The last one also exists in format 18. In it, the old value of a
+// Tries three histories in order: the recorded history of the subtree, the default history (from
+// format 19 on), and with ?inexact the watch history. In the watch history, the old value of a
 // change is the value that the znode's previous change wrote.
 #include "api/resources/history_trail.h"
 
@@ -89,7 +89,8 @@ static bool take_watched(void *context, const struct change *change)
         .time_ms = change->time_ms,
         .index = (uint32_t)(trail->storage.length / sizeof step),
         .kind = change->kind,
-        // The cleanup of an unused lock matches this pattern.
+        // A guess: an empty znode that is deleted some time after its last child was probably the
+        // container of an unused lock.
         .expires = change->kind == CHANGE_DELETED && stat->data_length == 0 &&
                    stat->cversion != 0 && stat->pzxid != change->zxid,
         .hidden = change->hidden,

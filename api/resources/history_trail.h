@@ -15,7 +15,7 @@ struct trail_step {
     uint64_t time_ms;
     uint32_t index;
     uint8_t kind; // enum change_kind
-    bool expires; // the znode has a TTL, or is a container
+    bool expires; // the znode has a TTL, or is a container; a guess with the watch history
     bool hidden;
     size_t acl;
     size_t acl_length;
@@ -53,7 +53,8 @@ const char *trail_path(const struct trail *trail, const struct trail_step *step)
 // Errors: HISTORY_GONE (the value is erased or not kept), NO_AUTH, CORRUPT.
 enum error trail_before(const struct trail *trail, const struct trail_step *step,
                         struct znode *before);
-// Returns whether the step's znode is known to have a TTL or to be a container.
+// Returns whether the step's znode has a TTL or is a container, as far as the step and the tree
+// show.
 bool trail_expires(const struct trail *trail, const struct trail_step *step);
 // Returns whether two znodes have the same value. Both must have been read with their data.
 bool trail_same_value(const struct znode *now, const struct znode *then);

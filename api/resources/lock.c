@@ -327,8 +327,9 @@ static void finish_release(struct request *request)
         read_again(request, put_entry);
 }
 
-// Returns whether a closed connection could end the entry before the time that this renewal
-// promises.
+// Returns whether the grace period after a closed connection could end the entry before the timeout
+// that this renewal promises. Without a grace period, the entry is meant to end with its
+// connection.
 static bool may_end_early(struct view *view, uint64_t token, struct session_info *session)
 {
     return view_session(view, token, session) == ERROR_OK && session->grace_ms > 0 &&
@@ -336,7 +337,7 @@ static bool may_end_early(struct view *view, uint64_t token, struct session_info
 }
 
 // Detaches the session from its connection by binding it to counter 0; the counters of streams
-// start at 1. This happens only once, because later renewals find the session detached.
+// start at 1. It also raises the grace period to the timeout, so that may_end_early is then false.
 static void release(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;

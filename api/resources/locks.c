@@ -55,7 +55,7 @@ static bool is_held(struct listing *listing, const struct lock_entry_info *entry
 
     if (queue->is_hidden)
         return false;
-    // Two entries can share the highest number.
+    // In format 18, two entries can share LOCK_ENTRY_NUMBER_MAX.
     if (!queue->is_long && own->number != LOCK_ENTRY_NUMBER_MAX)
         return own->number <= queue->count.last;
     listing->error = view_lock_entry_ahead(listing->view, entry->path, entry->path_length,

@@ -263,7 +263,7 @@ static void finish_delete(struct request *request)
 }
 
 // If the member is gone or already leaving, this may be a retry of the request that removed it. So
-// the command is still submitted, and execution finds the Idempotency-Key.
+// a request with an Idempotency-Key is still submitted, and execution finds the stored outcome.
 static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_MEMBER_GONE, .member.address = ""};

@@ -18,7 +18,7 @@ enum { SHOWN_MAX = 1000 }; // for holders, and again for waiters
 struct queue_item {
     struct lock_entry_name entry;
     uint64_t czxid;
-    size_t name; // offset into line.names
+    size_t name; // offset into queue.names
     size_t name_length;
     bool holds;
 };
@@ -51,7 +51,7 @@ static int by_number(const void *a, const void *b)
 {
     const struct queue_item *left = a, *right = b;
 
-    if (left->entry.number == right->entry.number) // format 18 repeats the last number
+    if (left->entry.number == right->entry.number) // format 18 repeats the highest number
         return (left->czxid > right->czxid) - (left->czxid < right->czxid);
     return (left->entry.number > right->entry.number) - (left->entry.number < right->entry.number);
 }

@@ -13,7 +13,7 @@ static inline uint64_t queue_token(const struct request *request)
 {
     return (uint64_t)request->query.value[QUERY_TOKEN];
 }
-// Finds the entry with this token in the queue at the request's path. Errors: LOCK_LOST.
+// Finds the entry with this token in the queue at the request's path. Errors: LOCK_LOST, CORRUPT.
 enum error queue_find(const struct request *request, struct view *view, uint64_t token,
                       struct lock_entry_info *info, struct problem *problem);
 // Finds the entry that ?token names. If it does not exist or the user may not read it, replies with
@@ -26,7 +26,7 @@ void queue_show(struct request *request, struct view *view);
 void queue_get(struct request *request, read_answer list);
 // The length of a queue and its holders, which are the entries up to sequence number `last`.
 // queue_count fills it in.
-// Errors: TOO_MANY_NODES, CORRUPT.
+// Errors: TOO_MANY_NODES, NO_AUTH (an access list hides the queue), CORRUPT.
 struct queue_count {
     uint32_t entries;
     uint32_t waiting;
@@ -34,6 +34,6 @@ struct queue_count {
 };
 enum error queue_count(struct view *view, const char *path, size_t length,
                        struct queue_count *count);
-// Writes an entry as an object: ahead (unless it is 0), token, value, ctime, path.
+// Writes an entry as an object: ahead (unless it is 0), token (if it has one), value, ctime, path.
 void queue_write_entry(struct json_writer *json, const struct znode *entry, const char *path,
                        size_t length, uint32_t ahead);

@@ -35,7 +35,7 @@ static enum error readiness(const struct request *request, const struct node_sta
     if (status->draining || atomic_load(&request->service->frontend->draining))
         return ERROR_DRAINING;
     if (status->starting || !atomic_load(&request->service->open))
-        return ERROR_STARTING; // even if the node serves, but would still hold back requests
+        return ERROR_STARTING; // until `open` is set, even a serving node holds requests back
     if (status->serving)
         return ERROR_OK;
     return status->leader == 0 || status->lacks_quorum ? ERROR_NO_LEADER : ERROR_STARTING;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/sessions. Opening and closing a session are writes. A renewal is a read that first notifies
-// the leader. A request with a credential comes from the session's holder, and read.h checks the
-// secret. A request without one comes from an operator.
+// the leader. A request with a credential comes from the session's holder; its secret is checked by
+// api/read.h, or when the write is executed. Without a credential, reading or ending a session
+// needs the rights that is_operator checks.
 #include "api/resources/session.h"
 
 #include <string.h>

@@ -8,7 +8,8 @@
 // Returns whether the request's credential names the session in the path. If not, replies with a
 // problem. The secret is verified later, when it is used.
 bool session_is_holder(struct request *request);
-// Reads a session from this node's newest state, without a barrier. Errors: SESSION_EXPIRED.
+// Reads a session from this node's newest state, without a barrier.
+// Errors: SESSION_EXPIRED, CORRUPT.
 enum error session_find(const struct request *request, uint64_t id, struct session_info *session);
 
 // A page of a list that is sorted by id: sessions, lock tokens, or the znodes of a session.

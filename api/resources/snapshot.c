@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/snapshot: a backup. After a read barrier, it sends a checkpoint that includes everything
 // up to that barrier. So on any node, the backup contains every write that was acknowledged before
-// the request.
+// the request. With ?consistency=local, or when a download is resumed, it can be older.
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>

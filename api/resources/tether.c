@@ -2,11 +2,11 @@
 // The state records which stream a session is bound to. So an old connection that closes after
 // another stream has taken over does not end the session.
 //
-// A session ends early only if its client leaves: the client closes or resets the connection, or
-// its kernel does when the process dies. If the node ends the stream, or the network is silent, the
-// session is left to its timeout. The session is renewed while the client's host acknowledges the
-// data sent to it. If the program never reads, the node sends only as much as the host accepts, and
-// from then on the kernel probes the host.
+// A tether ends its session early only if the client leaves: the client closes or resets the
+// connection, or its kernel does when the process dies. If the node ends the stream, or the network
+// is silent, the session is left to its timeout. The session is renewed while the client's host
+// acknowledges the data sent to it. If the program never reads, the node sends only as much as the
+// host accepts, and from then on the kernel probes the host.
 #include "api/resources/tether.h"
 
 #include <string.h>
@@ -150,7 +150,8 @@ enum error tether_check(struct tether *tether, struct view *view, struct problem
     return ERROR_OK;
 }
 
-// If a reset is noticed only through a failed write, the stream ends without this call.
+// With a grace period, renews the session once more, because its timeout keeps running during that
+// period.
 void tether_gone(struct tether *tether, bool left, bool departs)
 {
     struct service *service = tether->request->service;

@@ -19,7 +19,7 @@ struct tether {
     unsigned heartbeats;    // minimum number of heartbeats per timeout
     bool text;              // the reply is plain text instead of events
     uint64_t zxid;          // initially that of the binding; tether_check updates it
-    // Called at each heartbeat while the client's host answers. Thread: the hub's.
+    // Called at each heartbeat while the client's host answers. Thread: the notifier.
     void (*renew)(struct tether *tether);
 
     // Results of tether_check:
@@ -50,8 +50,8 @@ bool tether_resume(struct tether *tether, struct buffer *into);
 enum error tether_check(struct tether *tether, struct view *view, struct problem *problem);
 // Renews the session without waiting for a confirmation, if its proof is known. Thread: any.
 void tether_touch(struct tether *tether);
-// Call this from the source's `gone`. If the client has left and `departs` is set, the session ends
-// after the grace period. Otherwise it is left to its timeout.
+// Call this from the source's `gone`. If the client has left, `departs` is set and the node is not
+// stopping, the session ends after the grace period. Otherwise it is left to its timeout.
 void tether_gone(struct tether *tether, bool left, bool departs);
 // Call this from the source's `close`. Afterwards `renew` is not called again.
 void tether_close(struct tether *tether);

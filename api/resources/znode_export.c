@@ -171,7 +171,7 @@ static bool may_continue(struct spool *spool)
 static enum stream_step fill(void *context, struct buffer *into)
 {
     struct spool *spool = context;
-    // Must be read before `written`.
+    // Read before `written`, or the stream could end without the thread's last piece.
     enum stream_step end = (enum stream_step)atomic_load(&spool->end);
     uint64_t left = atomic_load(&spool->written) - spool->sent;
     size_t length = left < STREAM_PIECE_BYTES ? (size_t)left : STREAM_PIECE_BYTES;

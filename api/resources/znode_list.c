@@ -129,8 +129,8 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
     json_close(&page->nodes, '}');
 }
 
-// Ends the page before `next`, and returns false. If the last name is very long, it is shortened to
-// a cursor that still sorts between the two.
+// Ends the page before `next`, and returns false. If the cursor's name or path (list.last) is very
+// long, it may be replaced by a shorter text that still sorts between it and `next`.
 static bool end_before(struct page *page, const struct znode *next)
 {
     struct buffer *last = &page->list.last;
@@ -155,8 +155,8 @@ static bool effort_spent(const struct page *page)
     return page->glob.effort > EFFORT_MAX && page->list.last.length > 0;
 }
 
-// Adds the znode, or ends the page if it is full. A page thus has "next" only if there are more
-// items.
+// Adds the znode, or ends the page if it is full. A full page thus has "next" only if more znodes
+// follow.
 static bool take(struct page *page, const struct znode *node, bool denied)
 {
     if (page_full(page))

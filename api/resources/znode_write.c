@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// PUT, POST and DELETE of a znode. Each is one command with one operation. Errors that do not
-// depend on the state are reported here. The state machine reports all others, in the same order as
-// ZooKeeper.
+// PUT, POST and DELETE of a znode. Each is one command with one operation. The handlers check the
+// query and the headers. The state machine checks the rest, including the names in the path, and
+// reports errors in the same order as ZooKeeper.
 #include "api/resources/znode_write.h"
 
 #include <inttypes.h>
@@ -39,7 +39,8 @@ void znode_explain(struct request *request, struct problem *problem)
     access_explain(request, problem);
 }
 
-// The reply's headers have space for any name of format 18, percent-encoded.
+// The reply's headers have space for any name of format 18, percent-encoded. A longer Location is
+// omitted.
 enum { LOCATION_MAX = sizeof "znodes/" + 3 * ZNODE_NAME_MAX };
 
 // The location is relative to the request's URL, so that it also works behind a proxy that adds a

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Long polls: a GET with ?wait is answered once the znode differs from its state at ?since.
+// Long polls: a GET with ?wait is answered once the znode differs from its state at ?since, or when
+// the wait is over.
 #pragma once
 
 #include "api/read.h"

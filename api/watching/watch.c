@@ -27,8 +27,8 @@ enum {
     FREE_BYTES = 4 << 10,  // paths that need at most this much memory are not charged to the budget
 };
 
-// A bookmark is sent at least every 5 s or, if none can be, a heartbeat at least every 15 s. A
-// stream with ?sample reports its skipped events every second.
+// A stream that has caught up gets a bookmark about every 5 s or, if none can be sent, a heartbeat
+// after 10 to 15 s of silence. With ?sample the period is 1 s, to report the skipped events.
 static const uint64_t period_ns = 5000000000;
 static const uint64_t sample_period_ns = 1000000000;
 static const uint64_t silence_ns = 10000000000;
