@@ -6,5 +6,5 @@
 
 // Records a submitted change, after its result has arrived or was lost.
 void zk_audit_change(const struct zk_client *client, const struct zk_pending *pending);
-// Records a request that was refused with NO_AUTH before it was submitted or answered.
+// Records a request that was refused with NO_AUTH without being submitted, such as a read.
 void zk_audit_refusal(const struct zk_client *client, const struct zk_call *call);

@@ -24,7 +24,7 @@ struct zk_call {
 enum zk_error zk_call_read(const uint8_t *frame, size_t length, struct zk_call *call);
 
 // Reads the next operation of a MULTI or MULTI_READ from `rest`. Returns false at the end. Also
-// returns false, and sets *error, if the operation is malformed.
+// returns false, and sets *error, if the operation is malformed or its type is not allowed there.
 bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum zk_error *error);
 
 #define ZK_QUOTAS "/zookeeper/quota" // see quotas.h

@@ -51,7 +51,7 @@ struct zk_ports {
     struct zk_watches *watches;
     struct zk_long_read *long_read;
     const struct busy_timer *timer;
-    uint64_t piece_ns; // time per iteration for a request that takes several
+    uint64_t piece_ns; // time per turn for a request that takes several
     // Queues a submission for the backend, after the earlier ones.
     void (*submit)(void *context, struct submission *submission);
     // Hands a completed submission back to the worker, which calls zk_queue_settle. Thread: any.

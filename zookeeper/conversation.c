@@ -17,7 +17,7 @@
 #include "zookeeper/four_letter.h"
 
 enum {
-    REQUESTS_PER_ITERATION = 64, // per connection; then other connections are served
+    REQUESTS_PER_ITERATION = 64, // per turn of a connection; then others are served
     UNREAD_ENOUGH = 256 << 10,   // above this many unread bytes, its requests wait
     CONNECT_FRAME_MAX = 1024,    // bytes of the first frame
     INPUT_MAX = 64 << 10,        // unhandled bytes, unless a single frame has more
@@ -346,8 +346,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
 
     if (zk_queue_is_full(client))
         return ZK_WAITS;
-    if (zk_identity_is_anonymous(
-            &client->identity)) // never replicate an anonymous client's request
+    if (zk_identity_is_anonymous(&client->identity)) // never replicate an anonymous client's change
         return refuse_change(client, call);
     if (call->type == ZK_SET_ACL)
         writer.format = live_format(atomic_load(&client->ports->service->live));

@@ -8,8 +8,9 @@
 
 #include "zookeeper/client.h"
 
-// Handles received requests as far as possible without waiting. `view` may be NULL; a request that
-// needs one then returns ZK_NEEDS_VIEW.
+// Gives the client one turn: handles received requests until one must wait, or until a limit on
+// their number or time is reached. `view` may be NULL; a request that needs one then returns
+// ZK_NEEDS_VIEW.
 enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view);
 // Handles the completion of the client's read barrier.
 void zk_conversation_pass(struct zk_client *client);

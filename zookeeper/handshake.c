@@ -102,7 +102,7 @@ static void take_session(struct zk_client *client, const struct zk_hello *hello,
     command_encode_op(into, &op);
 }
 
-// A session's password and a token must not cross the network unencrypted.
+// With `needs_tls`, a session's password and a token must not cross the network unencrypted.
 static bool is_transport_allowed(const struct zk_client *client)
 {
     const struct zookeeper_settings *settings = &client->ports->service->settings;

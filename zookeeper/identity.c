@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token is looked up by its hash, which an attacker cannot control.
+// A token is looked up by its hash, so the duration of the lookup does not help to guess its text.
 #include "zookeeper/identity.h"
 
 #include <gnutls/crypto.h>
@@ -46,7 +46,8 @@ enum error zk_identity_begin(struct zk_identity *identity, struct view *view)
 }
 
 // Writes a credential's id as it appears in ZooKeeper's access lists: the name, a colon, and the
-// base64 SHA-1 of the whole credential. Errors: ACCESS_FULL if it cannot be part of a list.
+// base64 SHA-1 of the whole credential. Errors: ACCESS_FULL if it cannot be part of a list;
+// INTERNAL.
 static enum error write_digest(struct buffer *into, const char *credential, size_t length)
 {
     const char *colon = length > 0 ? memchr(credential, ':', length) : NULL;

@@ -20,9 +20,10 @@ struct zk_identity {
 void zk_identity_deinit(struct zk_identity *identity);
 // Sets the identity of a client that has presented no token. Errors: CORRUPT, IO.
 enum error zk_identity_begin(struct zk_identity *identity, struct view *view);
-// Handles a credential "NAME:TOKEN". The name for a root token is `root` or `super`. A credential
-// that is not a token of this cluster is a password for access lists, and its digest is added to
-// the identity. Errors: ACCESS_FULL if there are too many digests; CORRUPT, IO.
+// Handles a credential "NAME:TOKEN". The name for a root token is `root` or `super`. A token with
+// the wrong name is ignored. A credential that is not a token of this cluster is a password for
+// access lists, and its digest is added to the identity. Errors: ACCESS_FULL if there are too many
+// digests, or the name is too long or contains a NUL; INTERNAL, CORRUPT, IO.
 enum error zk_identity_authenticate(struct zk_identity *identity, const struct zk_service *service,
                                     struct view *view, const char *credential, size_t length);
 // Reloads the identity after users or tokens have changed. Errors: UNAUTHENTICATED if the client's

@@ -9,7 +9,7 @@
 #include "zookeeper/auditing.h"
 #include "zookeeper/handshake.h"
 
-// A connection whose queue has reached one of these limits is not read.
+// Once a connection's queue has reached one of these limits, its further requests wait.
 enum { QUEUE_MAX = 1000, QUEUE_BYTES_MAX = 4 << 20 };
 
 struct zk_pending *zk_queue_new(struct zk_client *client, int32_t xid, int32_t type)
@@ -64,7 +64,8 @@ static void write_reply(struct zk_client *client, struct zk_pending *pending)
     zk_client_count_reply(client, pending->heard_ns);
 }
 
-// Returns whether the request has no result, or the session no longer belongs to this connection.
+// Returns whether the request has no result, or the session no longer belongs to this connection. A
+// refusal for a full disk counts as a result.
 static bool is_lost(const struct zk_pending *pending)
 {
     bool refused =

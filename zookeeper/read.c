@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// As in ZooKeeper, an invalid path is treated as a znode that does not exist.
+// As in ZooKeeper, an invalid path is treated as a znode that does not exist. Only EXISTS refuses a
+// path that contains a NUL.
 #include "zookeeper/read.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A watch that is restored after a lost connection is compared with the current state, not with the
-// history. That costs one lookup per path, however much has changed, which matters when thousands
-// of clients reconnect together.
+// A one-time watch that is restored after a lost connection is compared with the current state, not
+// with the history. That costs one lookup per path, however much has changed, which matters when
+// thousands of clients reconnect together. A persistent watch gets no missed events.
 #include "zookeeper/watching.h"
 
 #include "base/clock.h"

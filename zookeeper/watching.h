@@ -8,7 +8,8 @@
 // Checks that the client may set the watches that the request asks for, and that there is memory
 // for them. Errors: NO_AUTH, OPERATION_TIMEOUT.
 enum zk_error zk_watching_admit(struct zk_client *client, const struct zk_call *call);
-// Sets a watch on the path that was read, if the request asks for one.
+// Sets a watch on the path that was read, if the request asks for one. `error` is the result of the
+// read. After an error, only an EXISTS of a missing znode sets a watch.
 void zk_watching_begin(struct zk_client *client, const struct zk_call *call, enum zk_error error);
 // Answers ADD_WATCH, CHECK_WATCHES and REMOVE_WATCHES.
 enum zk_error zk_watching_change(struct zk_client *client, const struct zk_call *call);

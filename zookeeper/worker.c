@@ -31,7 +31,7 @@ enum {
     RECEIVED_MAX = 64 << 10,   // bytes per read from one connection
     RECEIVED_ENOUGH = 4 << 20, // bytes per iteration; the rest stays in the sockets
     KEPT_BYTES = 1024,         // capacity that an empty output buffer may keep
-    PIECE_NS = 10000000,       // per iteration, for a request that takes several
+    PIECE_NS = 10000000,       // per turn, for a request that takes several
     TICK_MS = 500,
     CONNECT_MS = 10000,           // for the first frame, and then to authenticate
     CLOSING_MS = 1000,            // for a closing client to read its output
@@ -663,7 +663,7 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             zk_identity_is_outdated(&client->identity, worker->service))
             lose(worker, client);
     }
-    worker->checks = !LIST_EMPTY(&worker->clients); // pings must not outlive a token
+    worker->checks = !LIST_EMPTY(&worker->clients); // notice the revoked token of an idle client
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;
 }
 

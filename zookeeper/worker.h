@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A worker thread serves a share of the connections, with their sockets and watches. Each of its
-// iterations uses one view of the state.
+// iterations opens at most one view of the state. A long read (long_read.h) keeps its view open
+// beside those of later iterations.
 #pragma once
 
 #include "zookeeper/service.h"
@@ -15,6 +16,7 @@ void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_addre
 void zk_worker_session_changed(struct zk_worker *worker, uint64_t session);
 // Reports that `service->answered` has advanced.
 void zk_worker_applied(struct zk_worker *worker);
-// Answers the requests in flight, closes all connections and ends the thread.
+// Gives the requests in flight up to three seconds to be answered, and closes all connections. The
+// thread ends once the backend has completed their submissions and barriers.
 void zk_worker_stop(struct zk_worker *worker);
 void zk_worker_free(struct zk_worker *worker);

@@ -103,7 +103,7 @@ static enum zk_error take_acl(const struct zk_call *call, const struct zk_writer
 
     buffer_clear(list);
     size_t left = zk_acl_begin(&rest);
-    if (left > ACL_BYTES_MAX) // even if all entries are the same
+    if (left > ACL_BYTES_MAX) // too many entries, even if most are duplicates
         return ZK_INVALID_ACL;
     for (; left > 0 && error == ERROR_OK; left--) {
         zk_acl_next(&rest, &entry);

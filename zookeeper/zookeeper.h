@@ -29,8 +29,8 @@ void zookeeper_applied(struct zookeeper *zookeeper, uint64_t zxid);
 void zookeeper_metrics(const struct zookeeper *zookeeper, struct buffer *text);
 // Fills in the figures of the state and of the clients. Thread: any.
 void zookeeper_figures(const struct zookeeper *zookeeper, struct figures *figures);
-// Answers the requests in flight, which the backend must complete, closes all connections and ends
-// the threads. Requires door_close. NULL is allowed.
+// Gives the requests in flight a few seconds to be answered, closes all connections and ends the
+// threads. The backend must complete those requests. Requires door_close. NULL is allowed.
 void zookeeper_close(struct zookeeper *zookeeper);
 // Requires zookeeper_close, and that the apply thread has ended. NULL is allowed.
 void zookeeper_free(struct zookeeper *zookeeper);
