@@ -80,8 +80,9 @@ static bool is_rootless(void)
 }
 
 // Returns whether clients on the container's host always connect from the container's own networks,
-// as they do with Docker on Linux. With the engines below, some connect from an address of the
-// engine, so the address does not show whether a client is local.
+// as they do with Docker on Linux. With Podman, a rootless engine or a desktop's virtual machine,
+// some connect from an address of the engine, so the address does not show whether a client is
+// local.
 static bool address_shows_local_clients(void)
 {
     const char *engine = getenv("container"); // set by Podman

@@ -29,8 +29,8 @@ struct access_setup {
 // whatever it resolves to. For localhost the node binds only loopback addresses (edge/listener.h).
 bool access_setup_is_local(const struct options *options, const struct peer_list *list);
 
-// Chooses the access mode, writes the root token into the live directory, and logs both. `options`
-// and `list` are borrowed. Errors: those of root_token_open.
+// Writes the root token into the live directory, then chooses the access mode and logs it.
+// `options` and `list` are borrowed. Errors: those of root_token_open.
 enum error access_setup_open(const struct options *options, const struct peer_list *list,
                              uint16_t node, struct access_setup *access_setup,
                              struct failure *failure);

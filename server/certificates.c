@@ -47,7 +47,7 @@ struct certificates *certificates_open(const struct options *options, bool has_p
                               .authority = given(options->tls_authority),
                               .voluntary = true,
                               .apart = given(options->peer_authority),
-                              .quiet = true}; // the client TLS thread logs the same changes
+                              .quiet = true}; // the door thread logs the same changes
     certificates_refresh(certificates);
     return certificates;
 }

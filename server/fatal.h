@@ -6,9 +6,9 @@
 
 enum { FATAL_EXIT_STATUS = 71 };
 
-// Logs the reason and ends the process immediately, without further messages, replies or writes.
-// After a failed write or flush, the page cache may hold data that never reached the disk. So
-// nothing is retried, and the next start reads what is really on disk.
+// Logs the reason, waits up to 500 ms for the log to be written, and ends the process without an
+// orderly shutdown. After a failed write or flush, the page cache may hold data that never reached
+// the disk. So nothing is retried, and the next start reads what is really on disk.
 _Noreturn void fatal_exit(const char *what, enum error error);
 // Like fatal_exit, for errors that a restart alone does not fix. `action`: what the operator must
 // do.

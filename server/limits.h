@@ -6,6 +6,6 @@
 
 // Raises the limit on file descriptors to its maximum, and lowers --max-connections if there are
 // still too few. Derives --max-connections and --max-bodies-bytes from the memory limit unless they
-// are set. Errors: USAGE, with a message that names the limit, if it is too low for any node.
-// Thread: main, before others start.
+// are set. Errors: USAGE, with a message, if there are too few descriptors for any node or too
+// little address space for --map-size. Thread: main, before the node starts.
 enum error limits_fit(struct options *options, struct failure *failure);

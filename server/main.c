@@ -33,8 +33,8 @@ struct signals {
     _Atomic(struct node *) node;
 };
 
-// Startup can take long, because it replays the journal. Until it is complete the node has promised
-// nothing, so it can exit immediately. The next start recovers as after a crash.
+// Startup can take long, because it replays the journal. Until it is complete the node executes no
+// client's request, so it can exit immediately. The next start recovers as after a crash.
 static void stop_on(struct signals *signals, int received)
 {
     if (atomic_load(&signals->serving)) {
@@ -63,8 +63,9 @@ static void *take_signals(void *argument)
     return NULL;
 }
 
-// Starts the thread that handles all signals. Other threads inherit the mask that blocks them.
-// `signals` must stay valid until the process exits.
+// Starts the thread that handles SIGTERM and SIGINT, and ignores the other signals in `taken`.
+// Other threads inherit the mask that blocks them. `signals` must stay valid until the process
+// exits.
 static void signals_start(struct signals *signals)
 {
     pthread_t thread;

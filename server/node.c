@@ -67,7 +67,8 @@ static struct network_settings network_of(const struct node *node)
                                      .silence_ms = node->silence_ms};
 }
 
-// A node that other nodes cannot reach creates its own cluster immediately.
+// Makes sure that the node belongs to a cluster. A new node that other nodes cannot reach creates
+// its own cluster immediately.
 static enum error found(struct node *node, struct failure *failure)
 {
     struct cluster_member self = {.node = node->identity.node};

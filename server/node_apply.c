@@ -203,8 +203,9 @@ static struct job *job_of(struct fifo_link *link)
     return CONTAINER_OF(link, struct job, link);
 }
 
-// Executes entries from the front of the queue in one transaction. Results are delivered last, so a
-// client that has its reply can read its write and finds its zxid in the node's status.
+// Executes entries from the front of the queue in one transaction. Results are delivered after the
+// commit and the update of `zxid`, so a client that has its reply can read its write and finds its
+// zxid in the node's status.
 static void execute_run(struct node *node, struct fifo *jobs)
 {
     struct state *state = live_state(node->live);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The core loop: the thread that runs the replica and the connections to its peers. It never
-// touches a file, the database or HTTP.
+// The core loop: the thread that runs the replica and the connections to its peers. It never uses
+// the data directory, the database or the HTTP API. With TLS between nodes, it checks the
+// certificate files for each new connection.
 //
 // It is a libuv loop with a wake-up descriptor, one timer and the peer sockets. Frames are passed
 // to the replica as they are read. After polling, one iteration takes the input from other threads
@@ -138,8 +139,8 @@ static void process_inbox(struct node *node, struct inbox *inbox)
     send_parcels(node, &inbox->bulk_frames);
 }
 
-// Runs session expiry only after a session event, a tick or a new ballot, and while no working
-// leader is known. Other iterations, such as those for reads and writes, skip it.
+// Runs session expiry. While a working leader is known, that happens only after a session event, a
+// tick or a new ballot, so that iterations for reads and writes skip it.
 static void run_sessions(struct node *node)
 {
     const struct paxos_status *status = replica_status(node->replica);

@@ -2,8 +2,8 @@
 // The peer connections of a running node: decides which peers are admitted, and dispatches their
 // frames. Thread: the core loop's.
 //
-// A hello is accepted only once the peer's boot_count is durable on this node. A thread of libuv's
-// pool writes it, because the core loop never waits for a disk.
+// The hello of a peer that has a cluster is accepted only once its boot_count is durable on this
+// node. A thread of libuv's pool writes it, because the core loop must not wait for a disk.
 #include <stdlib.h>
 #include <string.h>
 

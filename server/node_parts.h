@@ -41,7 +41,7 @@ struct core_thread {
     uv_loop_t uv;
     uv_poll_t wake;
     uv_timer_t timer;
-    uv_check_t after_poll; // runs an iteration after each poll
+    uv_check_t after_poll; // runs an iteration after a poll, if `due`
     pthread_t thread;
     bool started;
     bool closing;
@@ -93,7 +93,7 @@ struct node {
     struct session_expiry *session_expiry;
     struct departures *departures;
     struct reaper *reaper;
-    atomic_uint_fast64_t streams; // number of session streams named so far
+    atomic_uint_fast64_t streams; // counter that numbers the session streams of this run
     struct frontend *frontend;
     struct access_setup access_setup;
     struct certificates *certificates;
@@ -165,15 +165,16 @@ void node_loop_free(struct node *node);
 // ---- node_network.c, node_peers.c, node_upgrade.c. Thread: the core loop's ----------------------
 
 // Opens the peer connections. From then on only the network changes the identity, to record the
-// peers that it meets. Errors: those of peers_open. Ownership: call network_close, then
-// network_free.
+// members and the peers that it meets. Errors: those of peers_open. Ownership: call network_close,
+// then network_free.
 enum error network_open(struct node *node, const struct network_settings *settings,
                         struct failure *failure);
 // Finds a connected member whose announced address differs from that in its row. Returns false if
 // there is none. `moved->address` points into `address`.
 bool network_find_moved(const struct network *network, struct joiner *moved,
                         char address[HOST_PORT_MAX]);
-// Writes the current member rows to the identity file, then accepts and dials those members.
+// Starts to write the current member rows to the identity file. Once that is done, the node accepts
+// and dials those members. Does nothing if the rows lack this node.
 void network_follow(struct network *network);
 // Starts to close the connections. The loop must run again to release the handles.
 void network_close(struct network *network, uint64_t linger_ms);
@@ -189,8 +190,8 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
 // Returns the longest busy time among the peers, during which a peer may not hear its clients
 // (server/sessions/heard_time.h).
 uint64_t node_peers_iteration_ns(const struct node *node, uint64_t now_ns);
-// Sends reports, hands over leadership if a client has requested it, and sets the pace of
-// proposals.
+// Sends reports, hands over leadership if a client has requested it, sets the pace of proposals,
+// and logs a long time without a leader.
 void node_peers_tick(struct node *node);
 
 // Passes the active format to the network. If this node leads and a format switch is due, starts

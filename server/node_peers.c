@@ -14,7 +14,8 @@
 enum {
     PEER_SILENCE_NS = 1000000000,   // pacing ignores a peer that is silent for longer
     HANDOVER_RETRY_NS = 1000000000, // delay before an unaccepted handover is offered again
-    // An election takes less than a second, so a longer time without a leader is an outage.
+    // With the default heartbeat an election takes less than a second, so this long without a
+    // leader is an outage.
     OUTAGE_AFTER_S = 3,
     OUTAGE_REPEAT_S = 60,
 };

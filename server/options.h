@@ -34,7 +34,7 @@ struct options {
     const char *listen;
     uint64_t id;              // 0: the stored number, else this host's number in `peers`, else 1
     const char *peers;        // empty: a cluster of one
-    const char *peer_address; // empty: this node's entry in `peers`
+    const char *peer_address; // empty: see addresses_own
     const char *cluster_name; // NAME or NAME:COLOUR; empty: none
     struct cluster_name name; // `cluster_name`, parsed
     const char *peer_certificate;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of `adopt`, its refusals and its report. A prepared draft survives every refusal,
-// except one that occurs while the log is read.
+// The steps of `adopt`, its refusals and its report. A prepared draft survives a refusal, unless
+// reading ZooKeeper's files or complete() has failed.
 #include "server/adopt/adopt.h"
 
 #include <inttypes.h>
@@ -47,7 +47,8 @@ static const char *plural(uint64_t count)
 
 // ---- Refusals ----------------------------------------------------------------------------------
 
-// A node that starts in another directory, or with another number, would end all sessions.
+// Requires that the options settle the new node's directory and number. A node that later starts in
+// another directory, or with another number, would end all sessions.
 static enum error require_target(struct adopt *adopt)
 {
     const struct options *options = adopt->options;
@@ -100,8 +101,8 @@ struct voters {
     bool chosen_observes;
 };
 
-// If a named server is missing from the configuration, the configuration is stale, and the counts
-// are unknown.
+// If the configuration lacks a server whose directory the operator has named, the configuration is
+// stale, and the counts are unknown.
 static struct voters count_voters(const struct adopt *adopt)
 {
     struct voters voters = {0};
@@ -322,7 +323,7 @@ static enum error run(struct adopt *adopt)
     if (error == ERROR_OK && adopt->final) {
         adopt->position = *state_writing_position(adopt->cluster.state);
         error = new_cluster_write(&adopt->cluster);
-        if (error == ERROR_OK) // without it, the first start only takes longer
+        if (error == ERROR_OK) // if saving fails, the first start only takes longer
             state_save(adopt->cluster.state, FIRST_STATE);
     }
     new_cluster_close(&adopt->cluster, refused);

@@ -19,5 +19,6 @@ struct adopt_request {
     bool stopped_last; // the operator asserts that a directory has every acknowledged write
 };
 
-// Runs the subcommand and returns its exit status. A refusal leaves options->data_dir unchanged.
+// Runs the subcommand and returns its exit status. A refusal creates no cluster in
+// options->data_dir.
 int adopt_run(const struct options *options, const struct adopt_request *request);

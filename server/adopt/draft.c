@@ -231,7 +231,7 @@ enum error draft_remove(struct draft *draft, struct jute_bytes path, uint64_t zx
     return write_note(draft, &znode, NULL);
 }
 
-// The changes get the new cluster's zxid, so that the clients' watches fire.
+// A removal sets the parent's pzxid to the new cluster's zxid, so that the clients' watches fire.
 enum error draft_leave_out(struct draft *draft, const struct note *note, struct jute_bytes path,
                            uint64_t zxid)
 {

@@ -54,9 +54,9 @@ struct draft {
 enum error draft_begin(struct draft *draft);
 void draft_deinit(struct draft *draft);
 
-// These three work like those in storage/state/adopt.h, but accept any absolute path, value and
-// access list, and a negative `creates`. A removal raises the parent's pzxid even if the znode is
-// missing.
+// These three work like those in storage/state/adopt.h, but accept any value and access list, any
+// absolute path that fits into a note, and a negative `creates`. A removal raises the parent's
+// pzxid even if the znode is missing.
 enum error draft_get(struct draft *draft, struct jute_bytes path, struct adopted_fields *fields);
 enum error draft_put(struct draft *draft, struct jute_bytes path,
                      const struct adopted_fields *fields, const struct jute_bytes *value,

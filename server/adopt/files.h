@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The files of one ZooKeeper server: snapshots in dataDir/version-2, and logs in
-// dataLogDir/version-2. Each file name contains a zxid: the last one of a snapshot, or the first
-// one of a log.
+// dataLogDir/version-2. Each file name contains a zxid: the last one before a snapshot began, or
+// the first one of a log.
 #pragma once
 
 #include <stdbool.h>

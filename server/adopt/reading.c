@@ -90,7 +90,8 @@ static void compare_digest(struct reading *reading)
         progress->proven = progress->zxid;
 }
 
-// Errors: FOREIGN if the log does not continue a prepared draft.
+// Applies a record that the draft lacks. Errors: FOREIGN if the log does not continue a prepared
+// draft, CORRUPT for a gap or a damaged record, and those of the state.
 static enum error take_record(void *context, const struct txn *txn)
 {
     struct reading *reading = context;
@@ -155,7 +156,7 @@ static enum error require_due(const struct reading *reading)
                        reading->files->log_directory, progress->last_zxid, due);
 }
 
-// Errors: FOREIGN if the digest differs.
+// Errors: FOREIGN if the digest differs, unless the bug described at compare_digest explains that.
 static enum error require_proof(struct reading *reading)
 {
     const struct progress *progress = reading->progress;

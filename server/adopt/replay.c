@@ -139,7 +139,7 @@ static enum error set_acl(struct step *step)
     return draft_put(step->draft, path, &fields, NULL, &list);
 }
 
-// Applies the record types that a multi may contain.
+// Applies a record about one znode, which may be part of a multi.
 static enum error change_znode(struct step *step)
 {
     switch (step->txn.type) {

@@ -4,7 +4,7 @@
 
 enum {
     EXIT_USAGE = 64,
-    EXIT_DAMAGED = 65, // not a backup, or a truncated or damaged one
+    EXIT_DAMAGED = 65, // not a backup, truncated, damaged, or in an unknown format
     EXIT_NO_SOURCE = 66,
 };
 

@@ -152,7 +152,8 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
-// A restore is refused before any durable file is written, and then leaves the directory as it was.
+// A restore is refused before its identity, checkpoint and journal are written, and then removes
+// what it has created.
 static enum error run(struct restore *restore)
 {
     enum error error = open_source(restore);

@@ -16,6 +16,6 @@ struct restore_source {
 };
 
 // Restores a backup, or the contents of data directories (survivors.h), to options->data_dir, which
-// must be empty. Prints a summary. Writes nothing if the backup is truncated or damaged. Returns
-// the exit status.
+// must be empty or incomplete (new_cluster.h). Prints a summary. Writes nothing there if the backup
+// is truncated or damaged. Returns the exit status.
 int restore_run(const struct options *options, const struct restore_source *source);

@@ -19,8 +19,8 @@ struct survivor {
 };
 
 // Copies the directory and finds out which node it belongs to. Set `directory`, `copy` and
-// `up_to_damage` first, and zero the rest. Errors: LOCKED, CORRUPT, MISSING, IO, DISK_FULL, with a
-// message. Ownership: call survivor_close, even after an error.
+// `up_to_damage` first, and zero the rest. Errors: LOCKED, CORRUPT, FOREIGN, MISSING, IO,
+// DISK_FULL, with a message. Ownership: call survivor_close, even after an error.
 enum error survivor_open(struct survivor *survivor, struct failure *failure);
 // Removes the copy.
 void survivor_close(struct survivor *survivor);

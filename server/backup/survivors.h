@@ -16,9 +16,9 @@ struct survivors {
 
 // Loads the whole log of the chosen node into `state`, and sets `*chosen` to its directory. If an
 // identity file is missing or damaged, the journal identifies the node, and `lost` is required.
-// Errors, with a message: LOCKED, CORRUPT, IO, DISK_FULL, and USAGE for directories of two
-// clusters, two directories of one node, or a member that is neither present nor listed as lost (it
-// may have writes that these lack).
+// Errors, with a message: those of survivor_open and survivor_recover, and USAGE for directories of
+// two clusters, two directories of one node, or a member that is neither present nor listed as lost
+// (it may have writes that these lack).
 enum error survivors_load(const struct survivors *survivors, struct state *state,
                           const char **chosen, struct failure *failure);
 // Removes the copies that an interrupted restore left.

@@ -8,8 +8,8 @@
 //
 // A checkpoint that hurries copies its rows without waiting for the disk. A cancelled one is
 // retried after a second, and a backup that waits for it gets 507. If the journal cannot grow, or
-// is four times the length that makes a checkpoint due, the checkpoint is finished even if the node
-// must refuse writes until then.
+// is four times the length that makes a checkpoint due, the checkpoint continues even if the node
+// must refuse writes. It is then cancelled only if the database has used half of its reserve.
 #pragma once
 
 #include <stdbool.h>

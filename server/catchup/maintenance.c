@@ -25,14 +25,12 @@
 
 enum {
     CHECK_MS = 200,
-    // Used if a burst of writes could fill the remaining space within CHECK_MS, and while the
-    // database cannot reuse its free pages.
+    // Used while a burst could fill the space within CHECK_MS, or a checkpoint's view is open.
     CHECK_NEAR_MS = 10,
     NEAR_RESERVES = 8,       // space is "near" with fewer reserves left than this
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
     CANCELLED_PAUSE_MS = 1000,
-    // Recovery loads this many bytes of a checkpoint in the time that it takes to execute one
-    // change.
+    // Recovery loads this many bytes of a checkpoint as fast as it executes one change.
     CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
     DOWNLOAD_MAX_S = 3600,
@@ -143,7 +141,7 @@ static uint64_t superfluous_bytes(struct maintenance *maintenance)
            journal_bytes_since(maintenance->ports.journal, slot);
 }
 
-// Returns the journal size after the newest checkpoint above which the next one is always due.
+// Returns the journal growth since the newest checkpoint above which the next is normally due.
 static uint64_t journal_limit(const struct maintenance *maintenance)
 {
     return larger(maintenance->settings.checkpoint_journal_bytes,
@@ -211,8 +209,7 @@ static uint64_t missing_spares(struct maintenance *maintenance)
     return statistics.spares < JOURNAL_SPARES ? JOURNAL_SPARES - statistics.spares : 0;
 }
 
-// The database can run out of space before the disk does: if it is on another file system, or
-// reaches --map-size.
+// The database can fill up before the disk: on another file system, or at --map-size.
 static void check_live(struct maintenance *maintenance)
 {
     struct state_room room;
@@ -291,7 +288,7 @@ static void check_disk(struct maintenance *maintenance, uint64_t written)
 }
 
 // On a separate disk, the journal needs space for the segments that fill up during a checkpoint;
-// spare segments count as such space. On a shared disk this is less than the reserve.
+// spare segments count as such space. On a shared disk the default reserve covers this.
 static void check_journal(struct maintenance *maintenance)
 {
     struct disk *disk = maintenance->ports.disk;
@@ -346,8 +343,8 @@ static void make_spares(struct maintenance *maintenance)
         fatal_exit("a journal segment could not be created", error);
 }
 
-// Returns whether writes are refused until the next checkpoint, or soon will be because the journal
-// has no space to grow by another journal_limit.
+// Returns whether writes are refused, or soon may be: the journal's half of the disk's spare space
+// (growth.c) is less than another journal_limit.
 static bool is_short_of_room(const struct maintenance *maintenance)
 {
     return refuses_writes(maintenance) || maintenance->disk_spare / 2 < journal_limit(maintenance);
@@ -391,8 +388,8 @@ static bool check_growth(struct maintenance *maintenance)
     return !maintenance->cancelled;
 }
 
-// A checkpoint can take minutes while writes continue, so the space checks must continue too. A
-// checkpoint that takes space from writes is cancelled before they are refused.
+// A checkpoint can take minutes while writes continue, so the space checks must continue too.
+// Growth is checked first, so that the checkpoint can be cancelled before writes are refused.
 static bool pace_checkpoint(void *context, uint64_t bytes)
 {
     struct maintenance *maintenance = context;
@@ -583,8 +580,7 @@ static bool is_wanted(const struct download_wait *wait, const struct download *d
     return file->slot >= wait->applied || file->tag == wait->tag;
 }
 
-// Sets `*loan` to NULL if there is no checkpoint, or the newest one is too old for `wait` or
-// damaged.
+// Sets `*download` to NULL if the newest checkpoint is absent, damaged or too old for `wait`.
 static enum error open_newest(struct maintenance *maintenance, const struct download_wait *wait,
                               struct download **download)
 {

@@ -14,7 +14,7 @@ struct maintenance;
 
 struct maintenance_settings {
     uint64_t checkpoint_journal_bytes; // journal growth that makes a checkpoint due
-    uint64_t checkpoint_changes;       // fewer changes never cause an early checkpoint
+    uint64_t checkpoint_changes;       // fewer changes never make a checkpoint due early
     // Space to keep free, in addition to what is known to be needed. For the database, at most a
     // quarter of its total space.
     uint64_t disk_reserve_bytes;
@@ -55,8 +55,8 @@ void maintenance_end_install(struct maintenance *maintenance, bool accepted);
 // Reports that a received checkpoint has replaced the state, so older checkpoints and the journal
 // before it can be removed. Thread: any.
 void maintenance_installed(struct maintenance *maintenance, const struct checkpoint_info *info);
-// Sets whether another member is catching up from this node. While it is, no checkpoint is written
-// early. Thread: any.
+// Sets whether another member is catching up from this node. While it is, the number of changes
+// (`checkpoint_changes`) makes no checkpoint due. Thread: any.
 void maintenance_note_lagging(struct maintenance *maintenance, bool has_lagging);
 // Returns the slot of the newest checkpoint, or 0 if there is none. Thread: any.
 paxos_slot maintenance_newest(struct maintenance *maintenance);

@@ -25,12 +25,12 @@ struct recovery_result {
     bool unverified; // set by the caller: the state is the one that adopt left
 };
 
-// Recovers into `state`. Its existing contents are kept only if they match the checkpoint. Fails
-// rather than lose data: a damaged checkpoint is skipped only if an older one and the journal cover
-// everything, and a damaged part of the journal only if the checkpoint covers it. The first start
-// records in the identity that the journal exists.
-// Errors: CORRUPT, FOREIGN, IO, DISK_FULL, with a message that names the file. Ownership: the
-// caller closes `journal` and `paxos`.
+// Recovers into `state`. Its existing contents are kept only if they match the checkpoint. Without
+// `up_to_damage`, it fails rather than lose data: a damaged checkpoint is skipped only if an older
+// one and the journal cover everything, and a damaged part of the journal only if the checkpoint
+// covers it. The first start records in the identity that the journal exists.
+// Errors: CORRUPT, FOREIGN, IO, DISK_FULL, with a message. Ownership: the caller closes `journal`
+// and `paxos`.
 enum error recovery_run(struct disk *disk, struct identity *identity,
                         const struct recovery_settings *settings, struct state *state,
                         struct recovery_result *result, struct failure *failure);

@@ -16,7 +16,7 @@ enum {
     LEARN_BYTES = 6 << 20, // limit on the values in one LEARN; the first may exceed it
     IDLE_SECONDS = 5,      // a peer's reader and entries are freed after this
     REPEATS_MAX = 3,       // retries of a range request before the sender is abandoned
-    // Offers are ignored for this many silence_ns after a checkpoint was installed or refused.
+    // Time in silence_ns for which pause_offers ignores offers.
     PAUSE_SILENCES = 16,
     // Time in silence_ns to install a checkpoint before a later one is accepted.
     SETTLE_SILENCES = 4,

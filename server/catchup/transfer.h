@@ -54,9 +54,9 @@ struct transfer *transfer_new(const struct transfer_settings *settings,
 void transfer_free(struct transfer *transfer);
 
 // Handles the core's report that a peer needs the entries starting at `from` (struct
-// paxos_lagging). Sends one LEARN message, or an offer of the newest checkpoint. `ballot`: the one
-// in which this node leads. `executed`: its last executed slot. A read error is not fatal: the peer
-// gets the data in another form.
+// paxos_lagging). Sends one LEARN message, or offers the newest checkpoint if that helps the peer.
+// `ballot`: the one in which this node leads. `executed`: its last executed slot. A read error is
+// not fatal: the peer gets a checkpoint instead, once there is one that covers `from`.
 void transfer_lagging(struct transfer *transfer, uint16_t to, paxos_slot from, struct ballot ballot,
                       paxos_slot executed);
 // Handles a frame from a peer (FRAME_OFFER, FRAME_WANT, FRAME_RANGE). Malformed frames are dropped

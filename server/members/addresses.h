@@ -9,7 +9,8 @@
 #include "server/members/peer_list.h"
 #include "storage/state/members.h"
 
-// The sources of this node's own address. The first one that gives an address is used.
+// The sources of this node's own address, in order of precedence: `given`, its entry in `list`, the
+// address in `identity`, and `host`. With an empty list, only `given` counts.
 struct own_address {
     struct host_port given; // from --peer-address; port 0: not given
     uint16_t id;            // from --id, to find the entry in `list`; 0: not given
@@ -48,6 +49,7 @@ bool addresses_note_announced(struct addresses_known *known, struct identity *id
 // Returns the address that the member announced, with port 0 if there is none.
 struct host_port addresses_announced(const struct addresses_known *known, uint16_t node);
 // Selects the next address to try for an unreachable member, rotating through the announced one,
-// its row's and the list's. Returns whether the address changed.
+// its row's and the list's. Skips those that another member has. Returns whether the address
+// changed.
 bool addresses_try_next(const struct addresses_known *known, struct identity *identity,
                         uint16_t node);

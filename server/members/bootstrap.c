@@ -260,9 +260,9 @@ static void take_number(struct bootstrap *bootstrap, const struct hello *hello)
     peers_set(bootstrap->peers, members, bootstrap->other_count);
 }
 
-// Handles a hello from an unknown peer. A member of a cluster is looking for this data directory,
-// or for the one that was here before. A new node with the same list that is not in it waits for
-// the cluster, and gets no reply until one exists.
+// Handles a hello from an unknown peer. If the peer has a cluster, it is looking for this data
+// directory, or for the one that was here before. If it is new, it wants to join, and gets no reply
+// because this node has no cluster yet.
 static void on_unknown_peer(void *context, uint64_t token, const struct hello *hello)
 {
     struct bootstrap *bootstrap = context;

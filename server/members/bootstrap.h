@@ -17,7 +17,7 @@ struct bootstrap_settings {
     struct start_status *start; // receives the text that says what the node waits for
 };
 
-// Returns once the identity durably belongs to a cluster. Errors: IO (cannot listen on the peer
-// address, or a disk error), with a message.
+// Returns once the identity durably belongs to a cluster. Errors: those of peers_open and
+// identity_join, with a message.
 enum error bootstrap_run(const struct bootstrap_settings *settings, struct identity *identity,
                          struct failure *failure);

@@ -49,8 +49,8 @@ struct hello bootstrap_hello(const struct identity *identity, const struct peer_
 // ---- Checking a peer's hello --------------------------------------------------------------------
 
 // Returns whether the node is a member that has not received its bootstrap record yet. A node that
-// has connected as a member did receive it, so this hello comes from an older copy of its
-// directory.
+// has connected as a member did receive it. If its hello names no cluster, it runs from an older
+// copy of its directory.
 static bool awaits_record(const struct identity *identity, const struct hello *hello)
 {
     const struct cluster_member *member = identity_member(identity, hello->node);

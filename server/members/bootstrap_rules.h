@@ -49,7 +49,7 @@ void bootstrap_record_make(const struct hello *own, const struct hello *others, 
                            struct bootstrap_record *record);
 void bootstrap_record_of(const struct identity *identity, struct bootstrap_record *record);
 // Sets `departures` for `receiver`. Returns false if the member rows are too old or too new to
-// contain that node.
+// contain that node, unless it is an initial member.
 bool bootstrap_set_departures(struct bootstrap_record *record, const struct identity *identity,
                               const struct members *rows, uint16_t receiver);
 void bootstrap_record_encode(const struct bootstrap_record *record, struct buffer *into);

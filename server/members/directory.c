@@ -82,7 +82,7 @@ enum error directory_open(const struct directory_owner *owner, struct disk **dis
         error = identity_boot(*disk, owner->id, identity, failure);
     if (error == ERROR_MISSING)
         error = format(owner, *disk, identity, failure);
-    // It was waiting to join, perhaps another cluster.
+    // The directory has no number yet: it was waiting to join, perhaps another cluster.
     else if (error == ERROR_OK && identity->node == 0)
         error = choose_id(owner, &identity->node, failure);
     return error == ERROR_OK ? check_host(owner, identity, failure) : error;

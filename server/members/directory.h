@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Opens a node's data directory and checks that it belongs to this node. An empty directory gets
-// this node's number; any other must have it already.
+// its number from --id or the host name; the stored number of any other must agree with them.
 #pragma once
 
 #include "server/members/peer_list.h"
@@ -9,7 +9,7 @@
 
 struct directory_owner {
     const char *path;
-    uint16_t id; // from --id; 0: derive it from the host name, or 1 without a list
+    uint16_t id; // from --id; 0: the stored number, else by host name, or 1 without a list
     // Empty for a cluster of one. A node that is not in the list gets its number when it joins.
     const struct peer_list *list;
 };

@@ -62,7 +62,8 @@ static bool is_awaited(const struct joining_view *view, size_t index)
            view->silent_ms[index] < AWAITED_MS;
 }
 
-// Refuses a node that has the address or the data directory of a connected member.
+// Refuses a node that has the address or the data directory of a connected member, but not both.
+// Also refuses one at the address of an awaited member.
 static enum error require_address(const struct joining_view *view, const struct hello *hello,
                                   const char *address, struct failure *failure)
 {
@@ -91,8 +92,8 @@ static enum error require_address(const struct joining_view *view, const struct 
     return ERROR_OK;
 }
 
-// Refuses if a majority of the voters is lost, because admission needs a quorum. Voters that are
-// only briefly away count as present: the proposal itself shows whether they answer.
+// Refuses unless a majority of the voters is left, because admission needs a quorum. Voters that
+// are only briefly away count as present: the proposal itself shows whether they answer.
 static enum error require_quorum(const struct joining_view *view, struct failure *failure)
 {
     size_t voters = 0, left = 0;
@@ -110,8 +111,8 @@ static enum error require_quorum(const struct joining_view *view, struct failure
                        left, voters, left == 1 ? "is" : "are");
 }
 
-// Format 18 frees no numbers. Its last ones need an invitation, so that a node that always starts
-// empty leaves some for format 19 to work with.
+// Refuses if no member number is available. Format 18 frees no numbers, so its last ones need an
+// invitation. Otherwise a node that always starts empty could use up those that format 19 needs.
 static enum error require_number(const struct joining_view *view, const char *address,
                                  struct failure *failure)
 {
@@ -119,7 +120,7 @@ static enum error require_number(const struct joining_view *view, const char *ad
     const struct paxos_members initial_members = identity_initial_members(view->identity);
     unsigned above = MEMBER_NUMBER_MAX - members->last;
     unsigned below = initial_members.count > 0 ? initial_members.node[initial_members.count - 1]
-                                               : 0; // an upper bound
+                                               : 0; // at most this many lower numbers are unused
 
     if (above == 0 && members_unused(members, &initial_members) == 0 && members->freed == 0)
         return failure_set(failure, ERROR_FOREIGN,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A reason is a sentence for the operator that says what is missing, and how much.
+// A node that is not ready has a reason: a sentence that tells the operator what is missing, and
+// how much. A node that is ready has an empty reason.
 #include "config.h"
 
 #include "server/members/node_status.h"
@@ -70,8 +71,8 @@ static struct quorum count_quorum(const struct node_facts *facts,
     return quorum;
 }
 
-// Returns a peer that reports that it leads, although this node does not follow it yet. NULL if
-// there is none.
+// Returns a peer that was heard lately and reports that it leads and serves, or NULL if there is
+// none. This node may not follow it yet.
 static const struct core_loop_peer *other_leader(const struct node_facts *facts,
                                                  const struct core_loop_status *loop)
 {
@@ -126,7 +127,7 @@ static bool leads_without_quorum(const struct node_facts *facts,
     return loop->paxos.role == PAXOS_LEADER && quorum.reachable < quorum.needed;
 }
 
-// A follower serves as long as it hears from its leader and the leader serves.
+// A follower serves only while it hears from its leader and the leader serves.
 static bool follows_well(const struct node_facts *facts, const struct core_loop_status *loop)
 {
     const struct core_loop_peer *leader = peer_of(loop, loop->paxos.leader);

@@ -11,7 +11,7 @@ struct node_facts {
     const struct identity *identity;
     struct members members;
     uint64_t zxid;         // the last one applied on this node
-    uint64_t age_us;       // maximum age of the state; UINT64_MAX: unknown. Meaningless on a leader
+    uint64_t age_us;       // maximum age of the state; UINT64_MAX: unknown. Ignored on a leader
     uint64_t heartbeat_us; // --heartbeat
     bool draining;
     bool alone; // no node can join

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The status report that nodes send each other a few times a second, for monitoring and for the
-// staleness of local reads. It affects consensus only in the choice of a leader's successor and the
-// time of a format switch.
+// staleness of local reads. Consensus does not depend on it. The leader uses it to choose its
+// successor and the voters, to time a format switch, and to slow the session clock for a busy node.
 #pragma once
 
 #include "edge/status.h"
@@ -13,7 +13,7 @@
 struct report {
     enum paxos_role role;
     struct ballot ballot; // the ballot that the sender follows or leads
-    bool serving;         // in quorum and caught up
+    bool serving;         // the sender leads and serves; see struct paxos_status
     bool disk_full;
     bool draining;
     bool closed; // clients need a token on the sender
@@ -55,7 +55,8 @@ enum error report_decode(const void *data, size_t length, struct report *report)
 
 // Tracks how stale this node's state may be. The state holds every write that was acknowledged up
 // to some moment. That moment advances when a leader's report arrives and the node has executed the
-// slot in it. Times are in microseconds of this node's monotonic clock.
+// slot in it. The report's time in transit is not counted, so the moment is too late by that much.
+// Times are in microseconds of this node's monotonic clock.
 struct freshness {
     uint64_t fresh_us;   // all writes acknowledged by then are applied; 0: unknown
     uint64_t waiting_us; // the next `fresh_us`, once `waiting_for` is executed; 0: none

@@ -21,7 +21,7 @@
 enum {
     PAUSE_MS = 200,
     RETRY_MS = 1,          // time for entries in flight to be executed
-    TIMEOUT_MIN_MS = 50,   // longest delay of writes; doubled after each failed attempt
+    TIMEOUT_MIN_MS = 50,   // how long the first attempt may delay writes; doubled after a failure
     TIMEOUT_MAX_MS = 6400, // two flushes of a very slow disk
     REST_TIMES = 20,       // after a failed attempt, writes run for this many times the delay
     LAG_SLOTS = 1000,      // a member that lags more is not caught up

@@ -4,10 +4,10 @@
 //
 // 1. A member starts to vote only when it is caught up: reachable, with little lag and able to
 //    work, continuously for CAUGHT_UP_NS.
-// 2. Spares are added automatically only so that the number of voters is odd. An even number would
-//    add risk and no safety.
-// 3. A voter leaves and its replacement starts to vote in one step. Three voters never become two
-//    or four on the way, so the step waits for a spare that is about to be caught up.
+// 2. Spares are added one or two at a time, so that the number of voters is odd. An even number
+//    would add risk and no safety. Only a spare with MEMBER_ALWAYS_VOTES is added regardless.
+// 3. A voter leaves and its replacement starts to vote in one step, so that three voters do not
+//    become two or four on the way. The step waits for a spare that is about to be caught up.
 // 4. A voter that has not been caught up for a long time swaps roles with a spare that is.
 // 5. A new node at the address of a member replaces that member as soon as it is caught up, because
 //    the old member cannot be there too. The old member is then removed. If it returns before that,
@@ -27,7 +27,7 @@ struct voter_rules_observation {
     bool caught_up; // caught up at this moment
 };
 
-// The observations so far. A long gap between observations is not counted for any member, because
+// The observations so far. They start again from zero after a long gap between two of them, because
 // the leader itself may have stalled.
 struct voter_rules_watch {
     uint64_t seen_ns; // time of the last observation; 0: none yet

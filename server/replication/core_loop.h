@@ -40,7 +40,8 @@ void core_loop_stop(struct core_loop *loop);
 
 // ---- Status. Thread: any ------------------------------------------------------------------------
 
-// The loop's knowledge of this node and its peers, as of the end of its last iteration.
+// The loop's knowledge of this node and its peers. It publishes its own status after each
+// iteration, and that of the peers at each tick.
 struct core_loop_peer {
     uint16_t node;
     size_t index; // index below PAXOS_NODES_MAX; fixed while the peer is a member

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Frames between replicas: a message of the core, or commands that a node forwards to the leader.
+// The kinds of frames between nodes, and the frame in which a node forwards commands to the leader.
 #pragma once
 
 #include "paxos/message.h"

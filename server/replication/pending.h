@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// This node's submissions that have a sequence and are not executed yet. The core loop adds them,
-// and the apply thread removes them as their results arrive. The thread that removes a submission
-// answers it, so each is answered exactly once.
+// This node's submissions that have a sequence and are not executed yet. The core loop adds them.
+// The apply thread removes one when its result arrives, or the core loop when it times out. The
+// thread that removes a submission answers it, so each is answered exactly once.
 //
 // A command stays until it is executed, even if its submission has timed out. It may have to be
 // resent, because execution allows no gaps in a node's sequences.
@@ -20,8 +20,8 @@ void pending_free(struct pending *pending);
 uint64_t pending_next(struct pending *pending);
 // Returns the lowest sequence that is not executed, or pending_next if all are.
 uint64_t pending_oldest(struct pending *pending);
-// Returns whether `count` more submissions fit. Only the core loop adds any, so true stays true for
-// it.
+// Returns whether `count` more submissions fit. Only the core loop adds submissions, so no other
+// thread can use up the room.
 bool pending_has_room(struct pending *pending, size_t count);
 // Adds the submission under the next sequence. Requires pending_has_room.
 void pending_put(struct pending *pending, struct submission *submission);

@@ -66,7 +66,7 @@ struct replica {
     struct fitness fitness;
 
     atomic_uint format;   // the active one, as far as this node has executed
-    uint32_t next_format; // LEADER: the next batch names it; 0: the active one
+    uint32_t next_format; // set during replica_switch_format; otherwise 0
 
     uint64_t bytes_per_ms;      // limit on proposals; 0: none
     uint64_t paced_ns;          // when the bytes proposed so far are within that limit
@@ -364,7 +364,8 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     size_t room = paxos_room(replica->paxos);
     size_t waiting = count_waiting(replica);
     bool switches = replica->next_format > atomic_load(&replica->format);
-    // A format switch must not wait: it is offered rarely, and a busy leader is always waiting.
+    // A format switch must not wait for the round: it is not queued, and a busy leader is nearly
+    // always in a round.
     bool is_urgent = fills_a_batch(replica) || (switches && waiting > 0);
 
     if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||

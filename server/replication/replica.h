@@ -28,7 +28,7 @@ struct replica_ports {
     // Send these bytes to a peer's replica_receive. They may be lost, repeated or overtaken.
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     // Like `send`, but must not queue behind its data: a late heartbeat causes an election, and a
-    // late read or renewal times out.
+    // late read times out.
     void (*send_heartbeat)(void *context, uint16_t to, const void *data, size_t length);
     // Send the peer the decided entries from this slot on, which the core no longer holds: as LEARN
     // messages from the journal, or as a checkpoint (server/catchup/transfer.h). May be called
@@ -48,7 +48,7 @@ struct replica_settings {
     uint64_t heartbeat_us; // the same as in the core
     uint64_t seed;         // for the random numbers that the core gets
     uint64_t round_us;     // the timeout of server/replication/round.h
-    uint64_t flush_us;     // expected duration of a flush, measured at startup; 0: unknown
+    uint64_t flush_us;     // first estimate of a flush: the time of a few at startup; 0: unknown
 };
 
 // Takes ownership of the recovered core.
@@ -60,15 +60,16 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
 void replica_free(struct replica *replica);
 
 void replica_start(struct replica *replica, struct replica_time now);
-// Queues a submission; replica_run proposes or forwards it. Answers immediately with OVERLOADED if
-// the queue is full and the submission is not `ordered`, or with UPGRADE_UNFINISHED if the command
-// needs a later format than the active one.
+// Queues a submission; replica_run proposes or forwards it. Answers immediately with:
+// - UPGRADE_UNFINISHED if the command needs a later format than the active one;
+// - OVERLOADED if the queue is full and the submission is not `ordered`;
+// - DISK_FULL: see replica_set_disk_full.
 void replica_submit(struct replica *replica, struct submission *submission);
 // Proposes or forwards as many waiting submissions as there is room for, and asks the leader about
 // waiting reads. A batch that is not full may wait for more: see server/replication/round.h.
 void replica_run(struct replica *replica, struct replica_time now);
-// Returns how many new submissions make replica_run necessary. With fewer, their batch waits
-// anyway.
+// Returns how many new submissions make replica_run necessary. Fewer can wait for another event, or
+// until replica_round_end_ns.
 size_t replica_awaited(const struct replica *replica);
 // Returns when replica_run is due for a waiting batch even without an event, or UINT64_MAX if no
 // batch waits.
@@ -90,8 +91,9 @@ void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time
 // replica_tick; otherwise the same data is resent when the answer is slow.
 void replica_peer_busy(struct replica *replica, uint16_t node, struct replica_time now);
 // Reports that a checkpoint from another node is complete, verified and durable here. Returns false
-// if it is not needed; the file may then be removed. Otherwise the `install` port is called once
-// the core's record of the installation is durable.
+// if the core does not need it or cannot take it now (`refused` in paxos/paxos.h); the file may
+// then be removed. Otherwise the `install` port is called once the core's record of the
+// installation is durable.
 bool replica_install(struct replica *replica, const struct paxos_install *install,
                      struct replica_time now);
 // Reports that the state was replaced. In the new state, this node's sequences below `next` are
@@ -115,14 +117,15 @@ void replica_set_disk_full(struct replica *replica, bool full);
 // of the current voters has stored the change. They must be derived from the state at change->slot:
 // compute them from a view, and pass its position. replica_status shows the current voters.
 //
-// Returns false if this node does not lead, or if something else was proposed after that slot. In
-// the second case nothing is proposed for 50 ms, so that a retry from a new view finds the log
-// unchanged.
+// Returns false if this node cannot propose now, or if that slot is not both the last proposed and
+// the last executed one. Nothing is then proposed for 50 ms, so that a retry from a new view finds
+// the log unchanged.
 bool replica_change_members(struct replica *replica, const struct paxos_change *change,
                             struct replica_time now);
 // Hands leadership to the voter `node`, which is asked to campaign as soon as it has caught up.
 // Nothing is proposed until then, for at most one heartbeat. Returns false if this node does not
-// lead, or if the voter lacks more than the entries in flight.
+// lead, if another handover is in progress, or if `node` is not a voter that has been sent all
+// entries.
 bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_time now);
 // Proposes a batch that names this format, which switches the cluster (storage/state/format.h).
 // Does nothing if this node does not lead or cannot propose now. The caller must retry, because its
@@ -133,8 +136,9 @@ void replica_switch_format(struct replica *replica, uint32_t format, struct repl
 void replica_note_format(struct replica *replica, uint32_t format);
 // Thread: any.
 uint32_t replica_format(const struct replica *replica);
-// Starts the shutdown. If this node leads, hands leadership to the follower that lacks the least.
-// From `deadline_ns` on, answers all remaining requests with DRAINING or OUTCOME_UNKNOWN.
+// Starts the shutdown. If this node leads and there are other voters, it stops proposing, and hands
+// leadership to the first one that has caught up. From `deadline_ns` on, each tick answers all
+// remaining requests with DRAINING or OUTCOME_UNKNOWN.
 void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica_time now);
 
 // Queues a linearizable read. replica_run asks the leader once for all waiting reads. `complete` is
@@ -143,8 +147,9 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
 void replica_read(struct replica *replica, struct read_wait *read);
 
 // Reports the result of an executed command, and answers its submission if it is from this node.
-// `result` is NULL if the command was skipped. `committed_ns` is when the `apply` port got the
-// entry, or 0 if unknown. Thread: apply; only after the results are visible to readers.
+// Does nothing if `result` is NULL, which means that the command was skipped. `committed_ns` is
+// when the `apply` port got the entry, or 0 if unknown. Thread: apply; only after the results are
+// visible to readers.
 void replica_result(struct replica *replica, const struct origin *origin, struct blob *result,
                     uint64_t committed_ns);
 
@@ -160,7 +165,7 @@ const struct fitness *replica_fitness(const struct replica *replica);
 // Returns whether the replica is waiting for more slots to be executed.
 bool replica_blocked(const struct replica *replica);
 // Returns whether reads await an answer from the leader. New reads are sent only after that answer,
-// or after a tick.
+// or once it counts as lost.
 bool replica_is_asking(const struct replica *replica);
 // Returns the number of submissions that wait for a slot or for their result.
 size_t replica_outstanding(const struct replica *replica);

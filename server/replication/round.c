@@ -68,8 +68,8 @@ static size_t leader_awaits(struct round *round, const struct paxos_status *stat
 }
 
 // A follower's round ends when the log changes. But the leader may be gathering, so the follower
-// does not hold back its usual share of the commands. It rounds that share up, so that all shares
-// together reach the leader's goal.
+// waits only until it has its share: seven eighths of what it forwarded in the previous round. The
+// share is rounded up, so that all shares together reach the leader's goal.
 static size_t follower_awaits(const struct round *round, const struct paxos_status *status,
                               uint64_t now_ns)
 {

@@ -37,7 +37,8 @@ struct round {
     size_t commands;          // proposed or forwarded since the log last grew
     size_t commands_before;   // the same for the previous round
     unsigned near_rounds;     // rounds for which the nodes still count as near
-    // Large rounds without gathering; grows when that fails, shrinks when it succeeds.
+    // Length of a pause in gathering, in large rounds. It grows when gathering fails, and shrinks
+    // when gathering succeeds.
     unsigned pause;
     unsigned pause_left;
 };
@@ -47,7 +48,8 @@ struct round {
 void round_begin(struct round *round, const struct paxos_status *status, size_t commands,
                  uint64_t now_ns);
 // Returns how many more commands the next batch needs besides the `waiting` ones. 0: it may be
-// sent. SIZE_MAX: it waits for the end of the round.
+// sent. SIZE_MAX: it waits for the end of the round. On a follower the result only delays waking
+// the loop: replica_run forwards whenever it runs.
 size_t round_awaits(struct round *round, const struct paxos_status *status, size_t waiting,
                     uint64_t now_ns);
 // Returns when the wait reported by round_awaits times out, or UINT64_MAX if there is none.

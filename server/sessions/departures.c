@@ -54,7 +54,8 @@ struct departures *departures_new(const struct departures_ports *ports,
     return departures;
 }
 
-// Adds one step to a grace period, because part of the current step has already passed.
+// Adds one step of the session clock to a grace period, because part of the current step has
+// already passed.
 static uint64_t grace_ns(uint32_t grace_ms)
 {
     return grace_ms > 0 ? grace_ms * ns_per_ms + SESSION_STEP_NS : 0;

@@ -6,20 +6,23 @@
 // - The core loop may be late. So each heard_time_advance counts for at most one step
 //   (SESSION_STEP_NS).
 // - A thread that reads from clients (edge/busy.h), on any node, can be busy with one iteration
-//   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it does
-//   not count.
+//   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it
+//   does not count.
 //
 // Spared time is limited, or else a dead client would keep its locks for as long as others keep a
-// node busy. At most about eight iterations pass between reading two requests of a client. Two are
-// the one in progress when it sends, and the one that reads the request. The reply, which the
-// client may wait for, takes two more, and the TLS thread doubles these four. A busy HTTP worker
-// leaves some requests for later iterations, so the limit is twice that: 16 times the longest
-// iteration since the client was last heard from. All other time counts as the client's own
-// silence. Other nodes report only whether they are busy, so up to four times as much is spared for
-// their iterations (busy_flag_iteration_ns).
+// node busy. The limit is 16 times the longest iteration since the client was last heard from,
+// because about 16 iterations can pass between reading two of its requests:
 //
-// An iteration of a minute or more is not spared: that thread hangs, and the locks of dead clients
-// must still be freed.
+// - 2 for the reply to the first request, which the client may wait for;
+// - 2 for the second request: the one in progress when it arrives, and the one that reads it;
+// - 4 more with TLS, because both also pass through the door thread;
+// - 8 more as a margin, because a busy HTTP worker leaves some requests for later iterations.
+//
+// All other time counts as the client's own silence. Other nodes report only whether they are busy,
+// so up to four times as much is spared for their iterations (busy_flag_iteration_ns).
+//
+// Once an iteration has lasted a minute, no more of it is spared: that thread hangs, and the locks
+// of dead clients must still be freed.
 #pragma once
 
 #include <stdatomic.h>

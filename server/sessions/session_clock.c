@@ -223,12 +223,12 @@ static void give_full_time(const struct session_clock *clock, struct timed_sessi
     session->heard = clock->restarted_heard;
 }
 
-// Checks the sessions in the bucket of the current step. One that is due later moves to the bucket
-// of that step, which may be this one again. An expired one is reported and gets another timeout,
-// because the proposal to end it may fail.
+// Checks the sessions in the bucket of the current step. A session that is not due yet moves to the
+// bucket of the step in which it is due. If that is whole revolutions away, it is the same bucket.
+// An expired session is reported and gets another timeout, because the proposal to end it may fail.
 //
 // If the clock has never run, all sessions with the same timeout are in one bucket. A new leader
-// then needs several steps to check them.
+// may then need several steps to check them.
 static void check_bucket(struct session_clock *clock, session_expired expired, void *context)
 {
     struct ring *passed = &clock->passed;

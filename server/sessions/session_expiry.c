@@ -345,8 +345,8 @@ static void propose_endings(struct session_expiry *expiry, struct ballot ballot,
 
     while (expiry->proposed < SESSION_ENDS_MAX && (link = fifo_pop(&expiry->due)) != NULL) {
         struct ending *ending = CONTAINER_OF(link, struct ending, link);
-        // A session that expired under an earlier ballot may have been renewed by another leader
-        // since.
+        // follow_role has dropped the endings of earlier ballots, because another leader may have
+        // renewed their sessions since.
         ASSERT(ballot_compare(ending->ballot, ballot) == 0);
         ending->submission = (struct submission){.command = encode_ending(ending, ballot),
                                                  .deadline_ns = UINT64_MAX,

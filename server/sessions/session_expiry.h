@@ -41,7 +41,8 @@ enum { SESSION_ENDS_MAX = 256 }; // most proposals in flight, so that other comm
 
 struct session_expiry *session_expiry_new(const struct session_expiry_settings *settings,
                                           const struct session_expiry_ports *ports);
-// Requires that no renewals or submissions are in flight. NULL is allowed.
+// Requires that no submission or read barrier is in flight. Renewals that still wait for the leader
+// get DRAINING. NULL is allowed.
 void session_expiry_free(struct session_expiry *expiry);
 
 // ---- State changes. Thread: apply, or any before the loop runs ----------------------------------
