@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. Each iteration is a long poll that lasts until the next update is due. So an
-// update always uses a value that the cluster has just confirmed, and no two commands overlap.
+// See the header. Each iteration reads the value, or waits for a change in a long poll that ends
+// when the next update is due, or sooner. So an update uses a value that the cluster has just
+// confirmed, and no two commands overlap.
 #include "cli/agent.h"
 
 #include <inttypes.h>
@@ -24,7 +25,7 @@ enum {
     RUN_PAUSE_MS = 1000, // pause between two runs of the command
     FIRST_RETRY_MS = 5000,
     LAST_RETRY_MS = 300000,
-    SETTLE_TIMES = 5,       // a change waits at most this multiple of --settle
+    SETTLE_TIMES = 5,       // settling takes at most this multiple of --settle
     DOUBT_MS = 15000,       // time for the members of a group to return after an outage
     RESTORE_JUMP = 1 << 19, // detects a restore, which sets the zxid to Unix time * 2^20
 };
@@ -145,8 +146,8 @@ static bool run_command(struct agent *agent, const struct buffer *text)
     return status == 0;
 }
 
-// Writes the text and runs the command. If the command fails, restores the old text. `owed` then
-// stays set, because the command may have loaded the new text.
+// Writes the text and runs the command. If the command fails, restores the old text, if there was
+// one. `owed` then stays set, because the command may have loaded the new text.
 static bool update_open_file(struct agent *agent, const struct kept_file *file,
                              const struct buffer *text)
 {
@@ -165,7 +166,8 @@ static bool update_open_file(struct agent *agent, const struct kept_file *file,
 
 enum result { DONE, FAILED, POSTPONED };
 
-// If `text` is NULL, leaves the file unchanged, but still runs the command if it is `owed`.
+// If `text` is NULL, leaves the file unchanged. If the file exists, a command that is `owed` still
+// runs.
 static enum result update_file(struct agent *agent, const struct buffer *text)
 {
     struct kept_file file;
@@ -385,8 +387,9 @@ static bool ask(struct agent *agent, bool once, struct reply *reply)
     return is_answer(reply);
 }
 
-// Makes a single attempt first, because client_send hides short outages, and those can empty a
-// group too. That attempt also gets the 412 of a cluster that has not reached our zxid.
+// For a long poll or a group, makes a single attempt first, because client_send hides short
+// outages, and those can empty a group too. That attempt also gets the 412 of a cluster that has
+// not reached our zxid.
 static bool poll_value(struct agent *agent, struct reply *reply)
 {
     if (!agent->troubled && (agent->options.group || agent->zxid[0] != '\0')) {

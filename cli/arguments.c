@@ -162,8 +162,8 @@ static const struct argument *find_row(const struct table *table, int found)
     return NULL;
 }
 
-// Returns whether options end at the first operand. They do if the subcommand takes a command and
-// there is no `--`, because later options then belong to that command.
+// Returns whether options end at the first operand. They do for `lock`, `elect` and `join` if there
+// is no `--`, because later options may belong to the command.
 static bool ends_with_operands(char **arguments, int least, int most)
 {
     for (; *arguments != NULL; arguments++) {
@@ -228,8 +228,8 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     return true;
 }
 
-// Returns whether only the value is missing from the operands. `api` takes a value only if it
-// writes a znode.
+// Returns whether only the value is missing from the operands. For `api`, only the body of a write
+// to a znode counts as a value.
 static bool lacks_value(const struct subcommand *subcommand, char *const *operands, int count)
 {
     if (strcmp(subcommand->name, "put") == 0)

@@ -61,9 +61,10 @@ enum argument_end {
     ARGUMENTS_WRONG,  // an error message was printed
 };
 
-// Parses the arguments. Options may appear anywhere before `--`. The number of operands must be
-// from `least` to `most` (-1: no limit). If `put` or `api` lacks only its value, the last argument
-// is the value, even if it looks like an option.
+// Parses the arguments. The number of operands must be from `least` to `most` (-1: no limit).
+// Options may appear anywhere before `--`. Without `--`, those of `lock`, `elect` and `join` end at
+// the first operand. If `put` or `api` lacks only its value, the last argument is the value, even
+// if it looks like an option (but see is_never_a_value).
 enum argument_end arguments_take(const struct subcommand *subcommand, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);

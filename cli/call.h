@@ -35,7 +35,8 @@ bool call_parse(struct call *call, const struct argument *rows, int least, int m
 bool call_prepare(struct call *call);
 void call_end(struct call *call);
 // Returns how much longer an agent (watch, elect, join) may wait for its token and its first reply.
-// Without --wait there is no limit, but if standard error is a terminal, it does not wait.
+// --wait and start_most_ms limit that time. Without --wait, an agent does not wait at all if
+// standard error is a terminal.
 int64_t call_start_left_ms(const struct call *call);
 
 // Sends the request. If it fails, reports the reason and returns a status other than STATUS_DONE.

@@ -53,8 +53,9 @@ bool request_changes(const struct request *request)
     return strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0;
 }
 
-// Returns whether the request gets an Idempotency-Key. Requests whose replies can contain a secret
-// get none, because the service would have to store the secret. They are simply repeated.
+// Returns whether the request gets an Idempotency-Key. Changes of sessions, users and tokens, and
+// logins, get none: some of their replies contain a secret, which the service would have to store.
+// They are simply repeated.
 static bool takes_key(const struct request *request)
 {
     static const char *const keyless[] = {"/v1/sessions", "/v1/users", "/v1/tokens", "/v1/login"};
@@ -206,8 +207,9 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 
 // ---- Until the outcome is known -----------------------------------------------------------------
 
-// Returns whether the service stores outcomes with this status. Only those settle a change whose
-// earlier attempt is in doubt.
+// Returns whether this status settles a change whose earlier attempt is in doubt. The service
+// stores 2xx and most 404, 409 and 412 under the Idempotency-Key. It does not store 400, 413 and
+// 422, which refuse the request itself.
 static bool is_stored_outcome(long status)
 {
     return status < 300 || status == 400 || status == 404 || status == 409 || status == 412 ||
@@ -311,6 +313,7 @@ static bool send_until_known(struct client *client, const struct request *reques
     show(client, request, client->at);
     while ((round = ask_round(client, request, until_ns, reply)) != ROUND_SETTLED) {
         // A second 401 is final, because a token command may print a new, invalid token each time.
+        // Only a change in doubt keeps trying.
         bool renews = round == ROUND_NO_TOKEN && (!renewed || client->in_doubt) &&
                       renew_token(client, request, until_ns);
         if ((!renews || renewed) && !wait_for_round(client, round, reply, began_ns))

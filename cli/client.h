@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends requests to the cluster. The client tries the nodes in order, repeatedly, until one reports
-// the outcome or the timeout expires. A change carries a random Idempotency-Key, so it is applied
-// only once however often it is sent. After a 401 the client rereads the token, and after a 429 it
-// pauses. Then it repeats the request.
+// the outcome or the timeout expires. Most changes carry a random Idempotency-Key (see takes_key),
+// so they are applied only once however often they are sent. After a 401 the client rereads the
+// token, and after a 429 it pauses. Then it repeats the request.
 #pragma once
 
 #include <stdbool.h>
@@ -32,7 +32,7 @@ struct client {
     char key[KEY_MAX]; // Idempotency-Key of the last request; "": none
     enum fence fence;
     bool in_doubt;                // the last change may have been applied, but no node confirmed it
-    atomic_bool in_outage;        // the caller handles retries, so try each node only once
+    atomic_bool in_outage;        // the caller retries: one round over the nodes, unless `in_doubt`
     char token[SECRET_MAX_BYTES]; // sent with each request; "": none
 };
 

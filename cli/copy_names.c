@@ -77,7 +77,7 @@ static char *decode(const char *parent, const char *name, bool exported)
     buffer_u8(&decoded, '/');
     for (const char *at = name; *at != '\0'; at += is_escape(at) ? 3 : 1) {
         uint8_t byte = is_escape(at) ? (uint8_t)strtoul((char[]){at[1], at[2], 0}, NULL, 16) : 0;
-        // %00 becomes \1, which is invalid.
+        // %00 would end the string, so it becomes \1, which is also invalid in a path.
         buffer_u8(&decoded, byte != 0 ? byte : is_escape(at) ? 1 : (uint8_t)*at);
     }
     char *again = name_encode(target_text(&decoded));

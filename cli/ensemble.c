@@ -217,8 +217,8 @@ static void try_server(struct ensemble *ensemble, const struct host_port *server
         freeaddrinfo(addresses);
 }
 
-// Tries the next server only if a server does not answer. Credentials that one refuses, all would
-// refuse.
+// Tries the servers in order until one accepts a session. Stops if one refuses the credentials,
+// because all would refuse them.
 enum status ensemble_open(struct ensemble *ensemble, const char *url)
 {
     const char *at = url + strlen(SCHEME), *end = ensemble_path(url);

@@ -63,7 +63,7 @@ void exchange_free(struct exchange *exchange);
 // Runs the request and fills in `reply`, which must be zeroed or used before.
 void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply);
-// Returns the socket of the newest connection, or -1 if none is open. It is close-on-exec.
+// Returns the socket of the newest connection, or -1 if that is closed. It is close-on-exec.
 int exchange_socket(const struct exchange *exchange);
 // Returns the name of the environment variable that sets a proxy for this URL, or NULL. Does not
 // check no_proxy.

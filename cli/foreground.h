@@ -29,8 +29,9 @@ void foreground_take_back(struct foreground *foreground);
 // Handles a stop of the command by signal `number`. Returns whether the command needs the terminal;
 // if so, it continues once it has the terminal.
 bool foreground_handle_stop(struct foreground *foreground, int number);
-// Returns the terminal to the shell by stopping the whole job. The job continues in the background
-// as soon as the shell has taken the terminal, or after `timeout_ns`.
+// Handles Ctrl-Z: stops this program, and the rest of the job if the command had the terminal. The
+// job continues in the background as soon as the shell has taken the terminal, or after
+// `timeout_ns`. A job that is not in the foreground is not stopped.
 void foreground_to_background(struct foreground *foreground, uint64_t timeout_ns);
 // Returns whether the job is in the foreground. Call foreground_take_back first.
 bool foreground_is_front(const struct foreground *foreground);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The command has its own process group, and inherits the connection that the lock
-// entry is tied to. So if this program is killed, the lock stays taken while one of the command's
-// processes lives.
+// See the header. The command has its own process group. Without -o and --keep, it inherits the
+// connection that the lock entry is tied to, so that the connection stays open if this program is
+// killed.
 //
 // This process is the first guard. The second guard is a separate process in its own session. It
 // kills the command when the last proof of the lock (see cli/lock_entry.h) is too old, even if this
@@ -333,8 +333,8 @@ static void end_rest(struct run *run)
     descendants_signal(&run->descendants, SIGCONT);
 }
 
-// Ends the command if the lock is lost or its last proof is too old. Sends SIGTERM after three
-// quarters of the timeout, and SIGKILL before the service can give the lock to another client.
+// Ends the command if the lock is lost or its last proof is too old. For an old proof, sends
+// SIGTERM after three quarters of the timeout, and SIGKILL before the entry can expire.
 static void guard(struct run *run)
 {
     uint64_t age = lock_entry_proof_age_ns(run->entry);

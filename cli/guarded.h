@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a command only while a lock is held. The command is ended before another client can get the
-// lock.
+// Runs a command only while a lock is held. The command is killed before the lock can expire. If
+// another client removes the entry, as `curlew unlock` does, the command ends only after that.
 #pragma once
 
 #include "cli/lock_entry.h"

@@ -29,8 +29,8 @@ enum kept_file_state {
 // Creates and locks the mark, and reads the file. Call kept_file_close only after KEPT_FILE_OPEN.
 enum kept_file_state kept_file_open(struct kept_file *file, const char *name);
 // Flushes the mark, then writes and flushes the text. The file keeps its owner, mode and extended
-// attributes. It is replaced atomically if possible, and otherwise written in place. Returns false
-// after reporting an error.
+// attributes, as far as permissions allow. It is replaced atomically if possible, and otherwise
+// written in place. Returns false after reporting an error.
 bool kept_file_write(const struct kept_file *file, const struct buffer *text);
 // Unlocks the mark. Also removes it, unless the command still has to run (`owed`).
 void kept_file_close(struct kept_file *file, bool owed);

@@ -22,9 +22,9 @@
 #include "cli/target.h"
 
 enum {
-    SILENCE_MS = 12000, // the stream sends a line every 5 s while waiting, then every second
+    SILENCE_MS = 12000, // the stream sends a line about every 5 s while waiting, then more often
     HEARTBEAT_WINDOW_MS =
-        10000, // a member gets six heartbeats in this time, or in a shorter timeout
+        10000, // a member gets at least six heartbeats in this time, or in a shorter timeout
     PAUSE_MS = 100,
     REFUSED_MS = 30000,    // a member's pause after a permanent refusal
     WAIT_MAX_MS = 3600000, // the longest wait that the service accepts

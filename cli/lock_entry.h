@@ -42,7 +42,7 @@ enum lock_entry_state {
     LOCK_ENTRY_WAITS,
     LOCK_ENTRY_HELD,
     LOCK_ENTRY_TAKEN,  // other clients hold the lock, and this one does not wait, or no longer
-    LOCK_ENTRY_LOST,   // the entry was held and has ended
+    LOCK_ENTRY_LOST,   // the entry had the lock, but has ended or its first proof has failed
     LOCK_ENTRY_FAILED, // the reason was reported on standard error
 };
 
@@ -67,6 +67,6 @@ uint64_t lock_entry_proof_age_ns(const struct lock_entry *entry);
 // Returns the socket that the entry is tied to, or -1 if there is none.
 int lock_entry_socket(const struct lock_entry *entry);
 // Ends the threads and frees `entry`. `reached` says that the cluster is reachable, so the lock can
-// be released immediately; otherwise it expires after its timeout. With keep_ms, this can block for
-// up to the timeout.
+// be released immediately; otherwise it expires after its timeout. A kept lock stays until keep_ms
+// has passed. If it was renewed, this function waits for that, for up to about one timeout.
 void lock_entry_leave(struct lock_entry *entry, bool reached);

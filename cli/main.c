@@ -106,8 +106,8 @@ static void subcommand_first(char **arguments)
     arguments[0] = subcommand;
 }
 
-// Fills closed standard descriptors with /dev/null, opened so that using them still fails.
-// Otherwise a socket could get such a number and receive the output.
+// Fills closed standard descriptors with /dev/null. Otherwise a socket could get such a number and
+// receive the output. Reading standard input and writing standard output still fail.
 static void reserve_standard_descriptors(void)
 {
     static const int useless[] = {O_WRONLY, O_RDONLY, O_WRONLY}; // stdin, stdout, stderr

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. All failures that can be predicted are detected before the first change.
+// See the header. Checks and trials find most predictable failures before the first change.
 #include "cli/merge.h"
 
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 
 enum {
     TRIALS_MAX = 300,     // access lists to test; further ones fail only when they are sent
-    LARGE_VALUE = 900000, // bytes; every target accepts smaller values
+    LARGE_VALUE = 900000, // bytes; with default limits, both targets accept smaller values
     BODY_MAX = 1000000,   // bytes; the largest value that a node imports by default
     COUNT_MAX = 10000000, // limit for count_up, which takes minutes to reach it
 };
@@ -143,8 +143,8 @@ static bool is_same_trial(const struct step *a, const struct step *b)
            acl_same(a->wanted->acl, b->wanted->acl);
 }
 
-// Runs a trial for each access list, because it may lock this client out, and for the largest
-// value.
+// Runs a trial for each access list, because it may lock this client out, and for the largest value
+// if that exceeds LARGE_VALUE.
 static enum status try_plan(struct merge *merge)
 {
     const struct step *tried[TRIALS_MAX], *largest = &(struct step){.wanted = &empty_item};

@@ -106,5 +106,5 @@ static enum status send_pending(struct merge *merge)
     return status;
 }
 
-// The size is a node's default limit for one transaction.
+// The size is a node's default for --max-body-bytes. Its limit for a transaction is a third higher.
 const struct merge_target merge_cluster = {1000000, true, load, encode, send_pending};

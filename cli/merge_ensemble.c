@@ -15,7 +15,7 @@ enum {
     OP_CHECK = 13,
     OP_MULTI = 14,
     OP_ERROR = -1,       // type of an operation in the reply to a failed transaction
-    HEADERS_BYTES = 100, // upper bound for an operation without its path and value
+    HEADERS_BYTES = 100, // allowance for a request, apart from its path and value
 };
 
 static enum status load(struct merge *merge, struct copy *copy)

@@ -5,10 +5,11 @@
 enum status {
     STATUS_DONE = 0,
     STATUS_NO = 1,       // not found, different, or unhealthy
-    STATUS_CONFLICT = 2, // conflict with another client; nothing was changed
+    STATUS_CONFLICT = 2, // conflict with another client; the refused request changed nothing
     STATUS_USAGE = 64,
-    STATUS_UNAVAILABLE = 69, // no node could answer; nothing was changed
-    STATUS_OUTPUT = 74,      // a file or the output cannot be read or written
+    // No node could serve a request; earlier requests may have made changes.
+    STATUS_UNAVAILABLE = 69,
+    STATUS_OUTPUT = 74, // a file or the output cannot be read or written
     STATUS_UNKNOWN = 75,
     STATUS_DENIED = 77,
 };

@@ -6,7 +6,7 @@
 
 // Starts zeroed.
 struct outage {
-    bool answered;         // the agent has had a successful reply since its start
+    bool answered;         // the agent has had a successful reply, or must retry as if it had
     unsigned pause_ms;     // upper limit of the last pause; 0: there is no outage
     unsigned reported;     // the causes that were reported, one bit each
     struct client *client; // its `in_outage` is set until the outage ends

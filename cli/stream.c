@@ -9,7 +9,7 @@
 #include "cli/outage.h"
 
 enum {
-    SILENCE_MS = 12000, // the service sends a line at least every 5 s
+    SILENCE_MS = 12000, // a node in contact with a quorum sends a line at least every 5 s
     PAUSE_MS = 200,
     LINE_MAX_BYTES = 16 << 20, // far above the size of a value in JSON
     POSITION_MAX = 128,

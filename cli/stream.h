@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Follows /v1/watch event by event. If a node fails, it resumes on another one without losing an
-// event.
+// Follows /v1/watch event by event. If a node fails, it resumes on another one after the last event
+// id.
 #pragma once
 
 #include "cli/call.h"

@@ -18,8 +18,9 @@ void token_source_free(struct token_source *source);
 // Reads the token for the first time. A command may prompt for a password, and has no time limit.
 // Errors: UNAUTHENTICATED if a later read may succeed, otherwise USAGE.
 enum error token_source_read(struct token_source *source, struct failure *failure);
-// Reads the token again, unless a read has ended after `since_ns`. Never blocks: call it repeatedly
-// until it returns true. Reads are at least a second apart, and a failed one keeps the old token.
+// Reads the token again, unless a renewal has ended after `since_ns`. Never blocks: call it
+// repeatedly until it returns true. Renewals are at least a second apart, and a failed one keeps
+// the old token.
 bool token_source_renew(struct token_source *source, uint64_t since_ns);
 // Copies the newest token; "" if there is none yet.
 void token_source_copy(struct token_source *source, char into[SECRET_MAX_BYTES]);

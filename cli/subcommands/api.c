@@ -9,7 +9,7 @@
 
 #define SNAPSHOT "/v1/snapshot"
 
-enum { SILENCE_MS = 12000 }; // streams, such as a lock's, send a line at least every 5 s
+enum { SILENCE_MS = 12000 }; // for changes; a lock's stream sends a line about every 5 s
 
 static enum status ask(struct call *call, struct request *request)
 {

@@ -67,7 +67,8 @@ static void print_columns(int64_t version, int64_t size, const char *user)
     output_text(user[0] != '\0' ? user : "-", user[0] != '\0' ? strlen(user) : 1);
 }
 
-// Prints " = VALUE", truncated at the end of the line. Returns the number of columns left.
+// Prints " = VALUE", truncated at the end of the line. Returns the number of columns left. For an
+// empty or binary value, prints nothing and returns INT_MAX.
 static int print_value(struct json_object *change, int used)
 {
     const char *value = json_text(change, "data");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew edit: opens a value in the user's editor, and stores it only if no other client has
-// changed it in the meantime. Edits are never lost: if they are not stored, the temporary file
+// curlew edit: opens a value in the user's editor, and stores the result. If another client has
+// changed the value in the meantime, the user decides. If edits are not stored, the temporary file
 // stays and its name is printed.
 #include <errno.h>
 #include <signal.h>
@@ -251,8 +251,8 @@ static bool ends_line(const struct buffer *value)
     return value->length > 0 && value->data[value->length - 1] == '\n';
 }
 
-// Reads the edited file. Drops the final newline, which editors add, if the original value had
-// none.
+// Reads the edited file. Drops the final newline, which editors add, if the original value had none
+// and was not empty.
 static bool read_back(const struct edit *edit, struct buffer *value)
 {
     buffer_clear(value);

@@ -157,8 +157,8 @@ static bool is_overdue(const struct lock *lock)
     return clock_monotonic_ns() >= lock->until_ns + lock->call->client.options.wait_ms * MS_NS;
 }
 
-// Waits until the lock is held, the attempt has failed, or a signal ends the wait. Nothing may
-// block between the return and the start of the command.
+// Waits until the lock is held, the attempt has failed, the reply is overdue, or a signal ends the
+// wait. Nothing may block between the return and the start of the command.
 static enum lock_entry_state wait_for_lock(struct lock *lock, struct lock_entry *entry)
 {
     while (lock_entry_state(entry) == LOCK_ENTRY_WAITS && lock->ending == 0 && !is_overdue(lock))

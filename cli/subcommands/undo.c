@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew undo: restores an earlier state of a subtree. A dry run finds the zxid and the plan. The
-// changes are then made on condition that the subtree has not changed since that run.
+// changes are then made on condition that their znodes have not changed since that run.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -182,8 +182,8 @@ static void report_removed(const struct call *call, struct json_object *old,
     }
 }
 
-// Creates or changes the user. Skips a write that would change nothing, because each write ends the
-// user's access to the earlier history.
+// Creates or changes the user. Skips a write that would change nothing, unless it was confirmed at
+// a prompt, because each write ends the user's access to the earlier history.
 static enum status change(struct call *call, const char *target, const char *token_file)
 {
     const char *name = call->operands.at[0];
