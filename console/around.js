@@ -104,8 +104,8 @@ export function drawSilence(tide, state) {
 // `ends` says what happens at the timeout.
 export const keptBy = ({bound, node, timeout_ms: timeout}, ends) => ['Kept by', bound ? `its connection to n${node}; ${ends} ${span(timeout)} after that is lost` : `its renewals; ${ends} ${span(timeout)} after the last one`];
 
-// The value is {"host","pid","user","command"} from `curlew lock`, or any text. Return no objects, because make() would
-// take them for attributes.
+// The value is {"host","pid","user","command"} from `curlew lock`, or any text. Fields that go to make() must not be
+// objects, which it takes for attributes.
 export function holderOf(place) {
 	try {
 		const {host, pid, user, command} = JSON.parse(place.value);

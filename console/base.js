@@ -199,7 +199,7 @@ export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants
 const passes = new Set(['silent', 'starting', 'draining', 'no-leader', 'overloaded', 'behind', 'outcome-unknown']);
 const PATIENCE_MS = 60000;
 
-// Retries a write with the same key until its outcome is known, so it is applied only once.
+// Retries a write for up to PATIENCE_MS. The key stays the same, so it is applied only once.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options @param {(problem: Problem) => void} waits */
 export async function change(method, target, {headers, body} = {}, waits = () => {}) {
 	const begun = Date.now();

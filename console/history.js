@@ -82,7 +82,7 @@ export function undo(item, shell, done) {
 
 // ---- The section of a znode ----
 
-let format = null; // resolves to true from format 19 on, where every znode has old values
+let format = null; // resolves to true from format 19 on, which keeps old values by default
 const hasOldValues = () => format ??= read('v1/cluster/format').then((upgrade) => upgrade.format >= 19, () => format = null);
 
 // Sets `pieces` on each change. `known` maps zxids to {before, after}; it is filled only once, because a summary is
@@ -116,7 +116,7 @@ export async function lookBack({path, at, node, before, known = new Map()}, shel
 	await addPieces(own, {path, node, before, known}, now);
 	if (kept && !next && changes.at(-1)?.zxid > from && own.at(-1)?.event !== 'created') changes.push({path, event: 'before', zxid: changes.at(-1).zxid - 1});
 
-	// Entries of locks and groups, and ephemeral znodes, have no old values.
+	// For lasts(): ephemeral znodes and the entries of locks and groups have no old values.
 	const recorded = (each) => kept && each.zxid >= from;
 	const lasts = (each) => recorded(each) || !(node?.stat.ephemeralOwner || /\d{10}$/.test(each.path));
 	const addressOf = (each) => linkTo(each.path) + ((recorded(each) || linked) && lasts(each) ? `?at=${each.event === 'deleted' ? each.zxid - 1 : each.zxid}` : '');

@@ -21,7 +21,7 @@ function cells({path, held, waits, waiting = []}) {
 		next.length ? make('td', next) : make('td.soft', waits ? `${waits} wait` : 'none')];
 }
 
-// Each lock entry has its own session, whose id is the token.
+// A lock entry without a TTL has its own session, whose id is the token.
 async function keeperOf({token}) {
 	const session = token && await read(`v1/sessions/0x${token.toString(16)}`).catch(() => null);
 	return session && keptBy(session, 'free');

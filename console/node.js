@@ -147,7 +147,7 @@ export function openNode(shell) {
 		}, AGAIN_MS);
 	}
 
-	// Runs only one read at a time.
+	// Runs only one read of a URL at a time.
 	async function follow() {
 		const asked = place();
 		again = looking === asked;
@@ -189,7 +189,7 @@ export function openNode(shell) {
 		article, show, follow, onEvent, busy: () => Boolean(editing),
 		onFeed: (recent) => !editing && recent.some((event) => event.path && event.zxid > reply?.zxid && isWithin(event.path, path)) && followSoon(), // for the history
 		mayLeave: () => editing?.mayLeave() ?? true,
-		paths: () => node || reply?.status === 404 ? {[path]: reply.zxid} : {}, // a refused path would end the stream for all tabs
+		paths: () => node || reply?.status === 404 ? {[path]: reply.zxid} : {}, // a refused path would end the watch stream that all tabs share
 		keys: {c: copyRequest, y: () => copy(path, 'the path'), e: edit, n: create},
 	};
 }

@@ -2,14 +2,14 @@
 // Line-based text: JSON formatting, diffs and merges.
 import {make, plural} from './base.js';
 
-const SET_OUT_MAX = 300000; // characters; longer text is not formatted
-const COLOURED_MAX = 2000; // characters per line; each coloured token is an element
+const SET_OUT_MAX = 300000; // characters; linesOf() does not format longer text
+const COLOURED_MAX = 2000; // characters; a longer line is not coloured, because each token is an element
 const DEPTH_MAX = 40; // of indentation
 const WIDTH = 72; // of an array kept on one line
 const STEPS_MAX = 2000000; // of a diff; above that, all differences become one piece
 const DRAWN = 300; // lines, and characters of a long line
 
-// Only white space changes, so numbers keep their digits.
+// Formatting changes only white space, so numbers keep their digits.
 const tokensOf = (text) => text.match(/\s+|"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+|"/g) ?? [];
 
 // Returns the end index of an empty object, or of an array that fits on one line; otherwise 0.
@@ -110,8 +110,8 @@ function mergeLines(base, mine, theirs) {
 const countTokens = (text) => tokensOf(text).filter((token) => token.trim()).length;
 export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(text)));
 
-// A clash is a line that both sides changed differently, or a JSON member that both added. After a clash, JSON is
-// formatted and merged again.
+// Two different changes clash if they overlap, or one is an insertion next to the other. So does a JSON member that
+// both sides added. If lines clash, JSON is formatted and merged again.
 export function merge(...texts) {
 	let merged = mergeLines(...texts.map((text) => text.split('\n')));
 	if (merged.clash && texts.every(isJson)) merged = mergeLines(...texts.map(linesOf));
