@@ -377,11 +377,11 @@ static enum error postpone(struct request *request, struct problem *problem)
 // The rate limit must not make a client lose a session or lock, or keep it from releasing one.
 static bool is_rate_limited(const struct route *route)
 {
-    bool access_mode = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
-                       strncmp(route->pattern, "/v1/groups/", 11) == 0;
+    bool is_lock = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
+                   strncmp(route->pattern, "/v1/groups/", 11) == 0;
 
     return strncmp(route->pattern, "/v1/sessions/", 13) != 0 &&
-           !(access_mode && (route->method == METHOD_PUT || route->method == METHOD_DELETE));
+           !(is_lock && (route->method == METHOD_PUT || route->method == METHOD_DELETE));
 }
 
 static bool is_within_rate(const struct request *request)

@@ -223,12 +223,12 @@ static void explain_no_leader(const struct request *request, struct problem *pro
 static bool is_read_by_shell(const struct request *request)
 {
     const struct target *parts = &request->parts;
-    static const char *const entries[] = {"/v1/locks/", "/v1/groups/"};
+    static const char *const prefixes[] = {"/v1/locks/", "/v1/groups/"};
 
-    for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
-        size_t length = strlen(entries[i]);
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        size_t length = strlen(prefixes[i]);
         if (request->method == METHOD_POST && parts->path_length >= length &&
-            memcmp(parts->path, entries[i], length) == 0)
+            memcmp(parts->path, prefixes[i], length) == 0)
             return true;
     }
     return false;

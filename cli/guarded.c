@@ -344,8 +344,8 @@ static void guard(struct run *run)
         terminate_command(run, lost);
     if (run->warned_ns == 0)
         return;
-    bool retry_connect = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
-    if (age >= kill_age_ns(run) || (!retry_connect && (lost || run->ended_ns != 0)))
+    bool within_delay = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
+    if (age >= kill_age_ns(run) || (!within_delay && (lost || run->ended_ns != 0)))
         descendants_signal(&run->descendants, SIGKILL);
 }
 

@@ -243,12 +243,12 @@ void connections_expire(struct connections *connections, uint64_t reading_before
 static bool may_have_unread_output(struct connection *connection)
 {
     int lately = OUTPUT_RECENT;
-    bool output = atomic_load(&connection->output) != OUTPUT_NONE;
-    bool may = output || connection->had_output || connection->reader.since_ns != 0;
+    bool has_output = atomic_load(&connection->output) != OUTPUT_NONE;
+    bool may = has_output || connection->had_output || connection->reader.since_ns != 0;
 
-    if (output)
+    if (has_output)
         atomic_compare_exchange_strong(&connection->output, &lately, OUTPUT_NONE);
-    connection->had_output = output;
+    connection->had_output = has_output;
     return may;
 }
 

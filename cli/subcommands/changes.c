@@ -83,7 +83,7 @@ static int print_value(struct json_object *change, int used)
 }
 
 // Prints version, size and user for a terminal, or nothing if they need more than `room` columns.
-static void print_subcommands(int64_t version, int64_t size, const char *user, int room)
+static void print_details(int64_t version, int64_t size, const char *user, int room)
 {
     struct buffer words = {0};
 
@@ -117,8 +117,8 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
     used += printf(terminal ? "  %s  " : "\t%s\t", mark) + output_width(path, strlen(path));
     output_text(path, strlen(path));
     if (terminal) // `log` sets with_zxid. Its `data` is the old value, so do not show that.
-        print_subcommands(version, size, json_text(change, "user"),
-                          with_zxid ? INT_MAX : print_value(change, used));
+        print_details(version, size, json_text(change, "user"),
+                      with_zxid ? INT_MAX : print_value(change, used));
     else
         print_columns(version, size, json_text(change, "user"));
     if (with_zxid)

@@ -288,11 +288,11 @@ static enum error execute_command(struct state *state, const struct entry *entry
                             .zxid = state->position.zxid,
                             .failed_op = UINT32_MAX,
                             .op_count = command.op_count};
-    enum error requester = identify(state, &command.requester);
-    if (requester == ERROR_UNAUTHENTICATED)
-        *blob = refuse(state, &result, requester);
-    if (requester != ERROR_OK)
-        return requester == ERROR_UNAUTHENTICATED ? ERROR_OK : requester;
+    enum error identified = identify(state, &command.requester);
+    if (identified == ERROR_UNAUTHENTICATED)
+        *blob = refuse(state, &result, identified);
+    if (identified != ERROR_OK)
+        return identified == ERROR_UNAUTHENTICATED ? ERROR_OK : identified;
     enum error actor = check_actor(state, &command);
     if (operation_error_is_fatal(actor))
         return actor;
