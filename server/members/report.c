@@ -159,9 +159,13 @@ uint64_t report_round_trip_us(const struct report *report, uint64_t now_us)
 // lags a little would never become fresh.
 void freshness_note(struct freshness *freshness, const struct report *leader, uint64_t now_us)
 {
-    if (!leader->confirmed || leader->confirmed_age_us >= now_us || freshness->waiting_us != 0)
+    // The report may have been under way for a whole round trip, for example while this process
+    // was paused.
+    uint64_t sent_us = now_us - report_round_trip_us(leader, now_us);
+
+    if (!leader->confirmed || leader->confirmed_age_us >= sent_us || freshness->waiting_us != 0)
         return;
-    freshness->waiting_us = now_us - leader->confirmed_age_us;
+    freshness->waiting_us = sent_us - leader->confirmed_age_us;
     freshness->waiting_for = leader->confirmed_decided;
 }
 

@@ -55,8 +55,8 @@ enum error report_decode(const void *data, size_t length, struct report *report)
 
 // Tracks how stale this node's state may be. The state holds every write that was acknowledged up
 // to some moment. That moment advances when a leader's report arrives and the node has executed the
-// slot in it. The report's time in transit is not counted, so the moment is too late by that much.
-// Times are in microseconds of this node's monotonic clock.
+// slot in it. The report's time in transit counts once the leader has received a report of this
+// node. Times are in microseconds of this node's monotonic clock.
 struct freshness {
     uint64_t fresh_us;   // all writes acknowledged by then are applied; 0: unknown
     uint64_t waiting_us; // the next `fresh_us`, once `waiting_for` is executed; 0: none

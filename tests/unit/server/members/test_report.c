@@ -19,6 +19,18 @@ static void age_is_unknown_before_a_leader_was_heard_and_caught_up_with(void **s
     assert_int_equal(freshness_age_us(freshness.fresh_us, 1000), 200);
 }
 
+static void age_includes_the_time_for_which_a_report_was_not_read(void **state)
+{
+    struct freshness freshness = {0};
+    struct report report = {
+        .confirmed = true, .confirmed_age_us = 200, .echo_us = 900, .held_us = 100};
+
+    (void)state;
+    freshness_note(&freshness, &report, 10001000);
+    freshness_executed(&freshness, 0);
+    assert_int_equal(freshness_age_us(freshness.fresh_us, 10001000), 10000200);
+}
+
 static void age_grows_with_time(void **state)
 {
     (void)state;
@@ -146,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(age_is_unknown_before_a_leader_was_heard_and_caught_up_with),
+        cmocka_unit_test(age_includes_the_time_for_which_a_report_was_not_read),
         cmocka_unit_test(age_grows_with_time),
         cmocka_unit_test(a_round_trip_leaves_out_how_long_the_peer_held_it),
         cmocka_unit_test(an_impossible_echo_is_no_round_trip),
