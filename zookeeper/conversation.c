@@ -332,6 +332,16 @@ static enum zk_progress refuse_change(struct zk_client *client, const struct zk_
     return answer(client, call, ZK_NO_AUTH, false);
 }
 
+// Returns whether the change needs no space, so that a node with a full disk accepts it.
+static bool only_deletes(const struct zk_written *written, int32_t type)
+{
+    for (size_t i = 0; type == ZK_MULTI && i < written->ops.length; i++) {
+        if (written->ops.data[i] != ZK_DELETE && written->ops.data[i] != ZK_CHECK)
+            return false;
+    }
+    return type == ZK_DELETE || type == ZK_MULTI;
+}
+
 // `view` is needed only for a change of a quota.
 static enum zk_progress change(struct zk_client *client, struct zk_call *call, struct view *view)
 {
@@ -360,7 +370,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
     if (pending->error != ZK_OK || command.length == 0) // an empty multi, or see quotas.h
         zk_queue_add_done(client, pending);
     else
-        zk_queue_submit(client, pending, &command, call->type == ZK_DELETE);
+        zk_queue_submit(client, pending, &command, only_deletes(&pending->written, call->type));
     buffer_deinit(&command);
     return ZK_CONTINUES;
 }

@@ -12,6 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from kazoo.client import KazooClient
 
 from client import Client, expect, wait_until
 from daemon import binary, environment
@@ -93,6 +94,23 @@ def test_a_full_disk_refuses_writes_and_clears_by_itself(node, disk):
     node.stop()
     assert re.search('the disk is nearly full.*action="free space on the file system of --data-dir', node.log())
     assert node.log().count('is nearly full') == node.log().count('has room again')
+
+
+def test_a_zookeeper_transaction_of_deletes_works_on_a_full_disk(node, disk):
+    api = Client(node.port)
+    for name in 'ab':
+        expect(api.put(f'/{name}', 'x'), 201)
+    zk = KazooClient(f'127.0.0.1:{node.port}')
+    zk.start()
+    fill(disk, 4 * MIB)
+    wait_until(lambda: is_full(api), what='507')
+    transaction = zk.transaction()
+    transaction.check('/a', 0)
+    transaction.delete('/a')
+    transaction.delete('/b')
+    assert transaction.commit() == [True, True, True]
+    zk.stop()
+    zk.close()
 
 
 def test_a_full_database_names_the_option_that_limits_it(make):
