@@ -126,8 +126,9 @@ static enum status send_pending(struct merge *merge)
     if (multi)
         put_header(&ensemble->out, -1, true);
     ensemble_end(ensemble);
-    status = ensemble_reply(ensemble, &error, &body);
-    return status == STATUS_DONE ? check_reply(merge, error, &body, multi) : status;
+    if (ensemble_reply(ensemble, &error, &body) != STATUS_DONE)
+        return complain(STATUS_UNKNOWN, "the last transaction may have been applied");
+    return check_reply(merge, error, &body, multi);
 }
 
 const struct merge_target merge_ensemble = {900000, false, load, encode, send_pending};

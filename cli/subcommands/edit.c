@@ -350,6 +350,8 @@ static enum status edit_in_file(struct edit *edit)
             "the editor returned immediately. If it has a window of its own, make it wait, as in "
             "EDITOR='code --wait'. What you save there stays in %s",
             edit->file);
+    else if (status == STATUS_OUTPUT && !edit->stored)
+        notify("%s is kept, because it may hold your changes", edit->file);
     else if (edit->stored || value.length == 0 || buffer_equal(&value, &edit->base))
         unlink(edit->file);
     else

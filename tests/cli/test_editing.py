@@ -53,6 +53,13 @@ def test_nothing_is_stored_by_mistake(curlew, editor, api, top, line, status, sa
     assert api.stat(top)['version'] == 0
 
 
+def test_a_file_that_cannot_be_read_back_is_not_deleted(curlew, editor, top, tmp_path):
+    curlew('put', top, '{}')
+    editor(f'echo "$1" >{tmp_path}/name; rm "$1"; ln -s "$1" "$1"')
+    assert curlew.run('edit', top).returncode == 74
+    pathlib.Path((tmp_path / 'name').read_text().strip()).unlink()  # raises if curlew has deleted it
+
+
 def test_a_conflict_keeps_the_other_value_and_saves_the_edit_in_a_file(curlew, editor, api, top):
     curlew('put', top, 'one\ntwo\nthree\n')
     editor(f"curl -sS -X PUT -d theirs 'http://127.0.0.1:{api.port}/v1/znodes{top}' >/dev/null", 'echo mine >"$1"')

@@ -12,7 +12,7 @@ import pytest
 
 from daemon import binary, environment
 from pace import patience
-from raw import CLOSE, GET, OPEN_ACL, SYNC, text, texts
+from raw import CLOSE, GET, MULTI, OPEN_ACL, SYNC, text, texts
 
 GET_ACL, CHILDREN_AND_STAT = 6, 12
 NO_NODE = -101
@@ -93,3 +93,18 @@ def test_znode_deleted_before_its_access_list_is_read_is_not_imported(run, lie, 
     ended = run('import', lie('a', 'secret', gone=['/top/secret']), f'{top}/y')
     assert ended.returncode == 0 and ended.stdout == '2 znodes are the same on both sides\n', ended
     assert zk.get_children(f'{top}/y') == ['a']
+
+
+def test_an_export_whose_transaction_gets_no_reply_has_an_unknown_outcome(run, zk, top):
+    class Dying(Liar):
+        def _answer(self, kind, rest):
+            if kind == MULTI:
+                raise ConnectionAbortedError
+            return super()._answer(kind, rest)
+
+    server = Dying()
+    zk.ensure_path(top)
+    zk.set(top, b'new')
+    ended = run('export', '--yes', top, server.url)
+    server.listener.close()
+    assert ended.returncode == 75 and 'may have been applied' in ended.stderr, ended
