@@ -59,7 +59,7 @@ enum error precondition_refuse(const struct headers *headers, struct problem *pr
         return ERROR_OK;
     return problem_set(
         problem, ERROR_BAD_HEADER,
-        "If-Match and If-None-Match apply to a single znode; in a multi, use check operations");
+        "this request takes no If-Match or If-None-Match; a multi has check operations instead");
 }
 
 enum error precondition_read(const struct headers *headers, const struct stat_fields *stat,
