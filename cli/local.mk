@@ -1,4 +1,5 @@
-# cli/: the `curlew` command, a client of the HTTP API. Shares only base/ and the rules for paths with the daemon.
+# cli/: the `curlew` command, a client of the HTTP API. Of the daemon's code, it links only base/ and the rules for
+# paths.
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/acl.c cli/acl.h \

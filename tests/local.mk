@@ -1,4 +1,4 @@
-# tests/: unit/ mirrors the source tree, with one cmocka program per module.
+# tests/: unit/ has cmocka programs, in folders that mirror the source tree.
 BASE_LIBS = base/libbase.a
 PAXOS_LIBS = paxos/libpaxos.a $(BASE_LIBS)
 PEERS_LIBS = paxos/net/libpeers.a $(PAXOS_LIBS) $(NGHTTP2_LIBS) $(GNUTLS_LIBS) $(UV_LIBS)
@@ -24,9 +24,8 @@ include $(srcdir)/tests/fuzz/local.mk
 include $(srcdir)/tests/sim/marks.mk
 include $(srcdir)/tests/mutants/local.mk
 include $(srcdir)/tests/upgrades/local.mk
-# ./dev test runs each of these sets in the build where it finds most: the replays of the fuzz corpora, which do not
-# depend on time; the unit tests; and the unit tests that start threads. Add every new test that starts threads to
-# THREADED_TESTS.
+# ./dev test runs REPLAYS (of the fuzz corpora, which do not depend on time) and UNIT_TESTS with ASan and UBSan, and
+# THREADED_TESTS with TSan. Add every new test that starts threads to THREADED_TESTS.
 REPLAYS = $(filter tests/fuzz/%,$(check_PROGRAMS))
 UNIT_TESTS = $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \

@@ -12,7 +12,7 @@ trap 'rm -f "$source"' EXIT
 missing() { printf '%s: there is no %s "%s"\n' "$1" "$2" "$3"; violations=1; }
 
 folders=$(sed -n 's/.*(`\(base < [a-z <|]*\)`).*/\1/p' docs/architecture.md | tr -d '<|')
-# All words in the source, except those in comment lines.
+# All words in the source, except those in lines that begin with // or #.
 find $folders tests -name '*.[ch]' -o -name '*.py' | xargs cat |
     grep -v '^ *\(//\|#\)' | grep -oE '[A-Za-z_][A-Za-z0-9_]*' | sort -u >"$source"
 

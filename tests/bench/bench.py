@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the performance table: each figure next to that of a bare libmicrohttpd server, all measured in one run on
-one machine. Machines differ, so the figures are ratios. Machines are noisy, so both sides run alternately and their
-medians are compared. There is no pass or fail."""
+"""Prints a table of performance figures, all measured in one run on one machine. Machines differ, so most targets
+are ratios to a baseline, such as a bare libmicrohttpd server. Machines are noisy, so both sides run alternately and
+their medians are compared. There is no pass or fail."""
 import argparse
 import http.client
 import json

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every latency is stored, so that percentiles are exact.
+// Latencies are stored one by one, so that percentiles are exact. Replies beyond SAMPLES_MAX are
+// not counted.
 #include "tests/bench/figures.h"
 
 #include <arpa/inet.h>

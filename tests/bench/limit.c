@@ -5,7 +5,8 @@
 //
 // A round takes all waiting writes. It costs one message to each follower, one write and flush on
 // each node, and one acknowledgement from each follower. The first acknowledgement decides the
-// round. A follower gets a separate message about the decision only if it has clients to notify.
+// round. A follower gets a separate message about the decision only if the round has one of its
+// writes, or changes the watched znode.
 //
 // Usage: limit JOURNAL NODE SOCKET...
 //

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Benchmarks of a cluster. The nodes, the load and the baseline share one machine, so the figures show the cost of
-replication, not what a cluster on separate machines can do. The baseline is the bare server or, for local reads, a
-single node."""
+replication, not what a cluster on separate machines can do. Writes are compared with the bare server, local reads
+with a single node, and linearizable reads with local ones."""
 import json
 import os
 import socket

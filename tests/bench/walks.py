@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures how much code one request runs on the node that receives it: functions, files and calls, excluding base/
-and libraries. Timers add calls to some requests, so each figure is the minimum of many runs. Run it after `./dev
-build`."""
+and libraries. Timers add calls to some requests, so the figures are those of the repetition that entered the fewest
+functions. Run it after `./dev build`."""
 import argparse
 import http.client
 import mmap

@@ -133,7 +133,7 @@ def test_a_file_follows_a_value(curlew, top, watch, tmp_path):
 
 
 def test_terminated_agent_restores_the_old_text_if_its_command_fails(curlew, top, watch, tmp_path):
-    """Otherwise the next agent would find the new text in the file, and would not run the command."""
+    """SIGTERM takes effect only after the update, so the file does not keep a text that the service has refused."""
     file, begun, over = (tmp_path / name for name in ('app.conf', 'begun', 'over'))
     file.write_text('old', encoding='utf-8')
     curlew('put', top, 'new')

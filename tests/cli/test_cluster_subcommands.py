@@ -73,7 +73,7 @@ def test_sessions_lists_sessions_and_their_znodes(curlew, api, top):
 
 def test_status_reports_a_healthy_cluster(cluster, curlew):
     curlew.environ['CURLEW_URL'] = ','.join(f'{node.host}:{node.port}' for node in cluster)
-    # The other nodes learn that a node is ready only with its next heartbeat.
+    # The other nodes learn that a node is ready only from its next status report.
     wait_until(lambda: curlew.run('status').returncode == 0, what='a cluster that is well')
     told = curlew('status').splitlines()
     assert told[0].startswith('All is well: node ') and told[0].endswith('1 of 3 may fail.') and len(told) == 4

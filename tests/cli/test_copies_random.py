@@ -98,8 +98,8 @@ def test_lines_without_counts_delete_nothing_after_their_end(curlew, api, top, c
 
 
 def interfere(api, top, tree, chance):
-    """Makes one random change, as another client would. Returns the path and its new value, or None if the znode was
-    deleted."""
+    """Makes one random change, as another client would. Returns (path, new value). The value is None if the znode
+    was deleted."""
     path = chance.choice(sorted(tree))
     leaf = path and not any(other.startswith(path + '/') for other in tree)
     deed = chance.choice(['set', 'add'] + ['delete', 'again', 'again'] * bool(leaf))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The man page of `curlew` contains what `curlew help SUBCOMMAND` prints, and all documented examples work. Run this file as
-a program to regenerate those parts of the man page: python3 tests/cli/test_documents.py"""
+"""The man page of `curlew` contains what `curlew help SUBCOMMAND` prints. Its EXAMPLES section and the examples in
+docs/command-line.md work. To regenerate the help texts in the man page, run this file as a program:
+python3 tests/cli/test_documents.py"""
 import functools
 import os
 import pathlib

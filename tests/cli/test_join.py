@@ -120,7 +120,7 @@ def test_the_command_runs_before_the_service_and_through_its_restart_and_restore
     before = wait_until(lambda: members(curlew, '/web'))
     node.kill()
     node.start()
-    # The poll returns as soon as the list changes.
+    # The poll returns an empty reply only if the list of members does not change while it waits.
     assert curlew('api', f'/v1/groups/web?wait={timeout_s * 1500:.0f}ms&since={max(before)}') == ''
     assert members(curlew, '/web') == before
     curlew('backup', tmp_path / 'backup')

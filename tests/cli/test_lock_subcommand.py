@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew lock, elect and who: only one command runs at a time in the whole cluster, and no command outlives its
-lock."""
+"""curlew lock, elect and who: commands under an exclusive lock do not overlap, and a command is ended if its lock is
+lost."""
 import os
 import pathlib
 import shutil
@@ -190,7 +190,8 @@ def test_command_of_a_suspended_curlew_is_killed_in_time(curlew, top, runner):
 
 
 def test_suspended_curlew_loses_its_lock(curlew, top):
-    """The kernel keeps its TCP connection alive, so the service cannot see that curlew is stopped."""
+    """The kernel keeps the TCP connection of a stopped curlew alive, so the service cannot free the lock. The second
+    guard (cli/guarded.c) therefore resumes curlew after it has killed the command."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
     assert process.stdout.readline() == b'in\n'
     process.send_signal(signal.SIGSTOP)

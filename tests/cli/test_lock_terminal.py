@@ -12,7 +12,7 @@ from terminal import Shell
 from test_lock_subcommand import holder, is_free
 
 # Uses the terminal in two ways that a background job may not: it changes the settings, as an editor does, and reads a
-# line. The "" splits each word, so that the terminal's echo of the typed command does not match the expected output.
+# line. The "" splits "asking" and "got", so that the terminal's echo of the typed command does not match them.
 ASKS = 'stty -echo; echo as""king; read line; stty echo; echo go""t $line'
 
 

@@ -58,8 +58,9 @@ class Bound:
         cluster.wait(lambda: self.lives(node) is False, 'the session ends', deadline_s)
 
     def check_last_renewal(self, node_went):
-        """Checks that the node renewed the ended session until `node_went`. The last renewal is normally at most a
-        third of the timeout before that, but may be earlier on a busy machine."""
+        """Raises HeldUp if the session has ended within half of its timeout after `node_went`, the time when its
+        node failed. The last renewal is normally at most a third of the timeout before that, but may be earlier on a
+        busy machine."""
         if time.monotonic() - node_went < 0.5 * self.timeout_s:
             raise HeldUp('the last renewal was late, or the session has ended early')
 

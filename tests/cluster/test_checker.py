@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the checkers: they accept the histories that a linearizable service can produce, and reject all others.
+"""Tests of the checkers: they accept the histories that a linearizable service can produce, and reject faulty ones.
 The tests use histories with one fault each, and compare random histories with a brute-force search."""
 import itertools
 import random

@@ -56,7 +56,7 @@ def test_reads_and_renewals_are_answered_during_large_writes(make_cluster):
     askers = [Asker(f'{node} reads', lambda node=node: node.ask('GET', '/v1/znodes/small', timeout_s=PATIENCE_S))
               for node in cluster]
     askers += [Asker(f'{node} renews', lambda node=node: sessions[node].renew(node)) for node in cluster]
-    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}  # the links need 3 s; with other tests running, the disk can add more
+    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}  # a write waits 3 s for the links, and longer if other tests use the disk
     with ThreadPoolExecutor(12) as pool:
         written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * 1000000, 5, patient)
                    for i in range(12)]

@@ -16,7 +16,7 @@ from pace import leisure, patience
 
 ROUNDS = int(os.environ.get('CURLEW_ROUNDS') or (1000 if os.environ.get('CURLEW_LONG') else 20))
 WORKERS = 5
-ENDLESS = 0.2  # share of the commands that run until a guard ends them
+ENDLESS = 0.2  # share of the commands that never end by themselves; the worker kills their `curlew`
 IMPATIENT = 0.1  # share of the `curlew` processes that may get SIGTERM while they wait for the lock
 
 
@@ -105,8 +105,9 @@ def send(pid, number):
 
 
 def hurt_a_process(workers, chance, over):
-    """Kills or stops `curlew`, its second guard or the command. At most one of them is hit in a round, because each
-    guards the others. A `curlew` that still waits for the lock may get SIGTERM instead."""
+    """Kills or stops `curlew`, its second guard (a process; see cli/guarded.c) or the command. At most one of them
+    is hit in a round, because the others must then protect the lock. A `curlew` that still waits for the lock may
+    get SIGTERM instead."""
     over.wait(chance.uniform(0, 0.3 * workers[0].timeout_s))
     worker = chance.choice(workers)
     family = children(worker.process.pid) if worker.process else []

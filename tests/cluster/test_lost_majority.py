@@ -23,7 +23,7 @@ def test_the_last_directory_becomes_a_new_cluster(make_cluster, tmp_path):
     leader = cluster.leader()
     for number in range(100):
         assert leader.ask('PUT', f'/v1/znodes/n{number}', str(number).encode()).status == 201
-    # The followers never learn that the last writes were decided, and the leader may not have recorded it.
+    # The followers may not know yet that the last writes were decided, and the leader may not have recorded it.
     for node in cluster:
         node.kill()
     target = tmp_path / 'target'

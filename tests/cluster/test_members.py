@@ -140,7 +140,7 @@ def test_only_one_of_two_copies_of_a_new_directory_joins(make_cluster):
         node.spawn()
 
     def outcome():
-        told = [why(node) for node in copies]  # "not invited": one copy was admitted, and the other replaced it before it joined
+        told = [why(node) for node in copies]  # the refused copy says "is not invited" if it was admitted first, which used up its invitation
         return [node.is_ready() for node in copies].count(True) == 1 and \
             any(re.search('has a copy of the data directory|removed from the cluster|is not invited', each) for each in told)
 
@@ -162,7 +162,7 @@ def await_voters(cluster, node, expected):
 def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_cluster):
     cluster = make_cluster(6, '--replace-after', '3s', initial=3)
     initial = start_founders(cluster)
-    for number in (4, 5, 6):  # an invitation takes time to reach all nodes
+    for number in (4, 5, 6):  # they may be refused at first, because an invitation takes time to reach all nodes
         cluster[number].expected_faults = 'this node is not accepted by another one'
     writer = Writer(initial[0])
     writer.start()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The voters change repeatedly while clients use the cluster. No client may notice."""
+"""The voters change repeatedly while clients use the cluster. Without a fault, clients of the nodes that stay must
+not notice."""
 import json
 import os
 import random

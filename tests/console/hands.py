@@ -2,7 +2,7 @@
 """Helpers that act on a page as a person would: find something, click it, type, and move between controls."""
 import json
 
-CONTROLS = 200  # the most controls that a page has
+CONTROLS = 200  # how often `reach` presses Tab before it fails
 
 
 def shows(text):

@@ -156,7 +156,7 @@ def test_read_only_mode_offers_no_changes(api, top, look):
     tab.wait(shows('New child'))
     tab.run('localStorage.changes = "off"; location.reload()')
     tab.wait(shows('Version 0') + ' && !' + shows('New child'))
-    for key in ('e', 'Tab'):  # Tab ends the wait for another letter
+    for key in ('e', 'Tab'):  # a shortcut key waits for a second letter; Tab ends that wait
         tab.press(key)
     tab.run('import("./edit.js").then(() => new Promise((done) => setTimeout(done)))')
     assert not tab.run(shows('Delete')) and not tab.run(f'Boolean({has("textarea.field")})')

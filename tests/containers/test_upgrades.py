@@ -75,7 +75,7 @@ class Queue(threading.Thread):
             except (OSError, http.client.HTTPException) as error:
                 if isinstance(error, http.client.IncompleteRead):
                     self.problems.append(f'half a reply: {self.open}')
-                return  # no reply at all: the node did not receive the request
+                return  # the request stays in `open`, and the test retries it at another node
             if reply.status == 503 and reply.slug == 'draining':
                 return
             if reply.status != 201:

@@ -2,7 +2,8 @@
 // Fuzz target: the bytes of one ZooKeeper client, split into arbitrary pieces. In between, its
 // commands are executed, lost or refused, other clients change znodes that it watches, and read
 // barriers pass late. Work that can be spread over several iterations takes as many as possible.
-// Each request must get one reply, in request order, and the zxid must never decrease.
+// Replies must come in request order, at most one for each request, and the zxid must never
+// decrease.
 //
 // If the first byte is not 0, the client starts with a session. After it, a byte below SAYS_MAX
 // gives the number of client bytes that follow. Any other byte selects an `enum happening`.

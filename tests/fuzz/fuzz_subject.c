@@ -61,7 +61,8 @@ static void put_whole(struct buffer *into, uint8_t tag, struct buffer *content)
 #define PUT_TEXT(into, text) buffer_append(into, text, sizeof(text) - 1)
 #define ECDSA                "\x30\x0a\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x02"
 
-// The certificate has no valid signature: the TLS handshake checks that before the subject is read.
+// The certificate needs no valid signature, because tls_subject_of leaves that check to the TLS
+// handshake.
 static void put_certificate(struct buffer *into, const struct buffer *subject)
 {
     struct buffer body = {0}, whole = {0};

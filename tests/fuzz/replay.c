@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs a fuzz target over its corpus without libFuzzer: every file of tests/fuzz/corpus/<target>,
-// and every truncation and some bit flips of each.
+// and up to TRUNCATIONS_MAX truncations and FLIPS_MAX bit flips of each.
 #include <dirent.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -20,7 +20,7 @@ uint64_t fake_inode_size(const struct fake_inode *inode);
 void fake_inode_read(const struct fake_inode *inode, uint64_t offset, void *into, size_t length);
 // Grows the file as needed.
 void fake_inode_write(struct fake_inode *inode, uint64_t offset, const void *data, size_t length);
-// Makes the page that contains `offset` unreadable until all of it is overwritten. A file has at
+// Makes the page that contains `offset` unreadable until one write covers all of it. A file has at
 // most one such page.
 void fake_inode_spoil(struct fake_inode *inode, uint64_t offset);
 bool fake_inode_readable(const struct fake_inode *inode, uint64_t offset, size_t length);

@@ -80,7 +80,8 @@ def again_if_held_up(test):
 
 def in_time(seconds, act):
     """Returns act(seconds), where `seconds` is the time that `act` may take. If `act` fails after that time has
-    passed, the machine has stalled it, so it is repeated with twice the time."""
+    passed, the machine may have stalled it. It is then repeated with twice the time, unless it already had more than
+    LONGEST_S."""
     while True:
         began = time.monotonic()
         try:

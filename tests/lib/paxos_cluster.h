@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A few Paxos cores connected in memory, for scenario tests of the protocol. Messages wait in one
-// queue until the test delivers or drops them. The test also controls the clock and decides when
-// flushes finish. Every message is encoded and decoded.
+// A few Paxos cores connected in memory, for scenario tests of the protocol. Messages from the
+// cores are encoded, and wait in one queue until the test delivers or drops them. The test also
+// controls the clock and decides when flushes finish.
 #pragma once
 
 #include "paxos/paxos.h"
@@ -51,7 +51,7 @@ struct cluster {
     size_t queue_first;
     size_t queue_count;
     bool cut[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: messages are dropped
-    uint16_t mute;         // only this node's heartbeats arrive; 0: no such node
+    uint16_t mute;         // of this node's messages, only heartbeats arrive; 0: no such node
     uint32_t rate;         // link speed in bytes per us, except for heartbeats; 0: no limit
     uint64_t taught_bytes; // total bytes of the LEARN messages sent
     uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: when the link is idle again
@@ -89,8 +89,8 @@ paxos_slot cluster_propose(struct cluster *cluster, uint16_t node, const char *v
 void cluster_install(struct cluster *cluster, uint16_t node, uint16_t from);
 // Returns the newest entry for `slot` on the node's disk, or NULL if there is none.
 const struct entry *cluster_written(const struct cluster *cluster, uint16_t node, paxos_slot slot);
-// Sends up to `most` executed entries from the disk of `node` to its `lagging` peer, as the driver
-// does.
+// Gives up to `most` executed entries from the disk of `node` to its `lagging` peer, as the
+// catch-up thread does. The message bypasses the queue and cut links.
 void cluster_teach(struct cluster *cluster, uint16_t node, size_t most);
 // Stops a node, which loses its unflushed records. Its peers see a connection reset.
 void cluster_kill(struct cluster *cluster, uint16_t node);

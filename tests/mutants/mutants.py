@@ -26,7 +26,8 @@ E, S = 'expression', 'statement'
 TIMEOUT_S = 600  # for one mutant; far more than any needs
 SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev test --long`
 
-# (name, file, kind, original text, replacement). The original must occur exactly once in the file.
+# (name, file, kind, original text, replacement). The original must occur exactly once in the file. If the replacement
+# is None, both texts come from WHOLE.
 MUTANTS = [
     ('promise_before_it_is_durable', 'paxos/acceptor.c', S,
      'note->promise = promise_to(paxos, message);',

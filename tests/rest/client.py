@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A small HTTP client for tests. It checks every reply against the API contract before a test sees it."""
+"""A small HTTP client for tests. By default, it checks each reply against the API contract before a test sees it."""
 import http.client
 import json
 import socket
@@ -9,7 +9,7 @@ import urllib.parse
 import contract
 from pace import patience
 
-TIMEOUT_S = 20  # for an idle machine, like all timeouts that callers pass
+TIMEOUT_S = 20  # for an idle machine; patience() scales it, like the timeouts that callers pass
 
 
 class Headers:
@@ -83,7 +83,8 @@ def connection_to(host, port, timeout_s, tls=None, source=''):
 
 
 class Client:
-    """One keep-alive connection, which is reopened if the server has closed it. Not thread-safe."""
+    """One keep-alive connection. If the server has closed it unannounced, a GET, HEAD or OPTIONS is repeated on a
+    new one, and other methods raise the error. Not thread-safe."""
 
     def __init__(self, port, host='127.0.0.1', check=True, timeout_s=TIMEOUT_S, tls=None, token=None, source=''):
         self.port, self.host, self.check, self.timeout_s = port, host, check, patience(timeout_s)

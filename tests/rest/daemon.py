@@ -19,7 +19,7 @@ ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
 STOP_DEADLINE_S = patience(20)
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
-# Output that the daemon must never print.
+# Output that fails a test. Only level=error can be allowed, with `expected_errors`.
 FAULTS = re.compile(
     r'AddressSanitizer|LeakSanitizer|ThreadSanitizer|UndefinedBehaviorSanitizer|runtime error:|'
     r'[Aa]ssertion|ASSERT|Segmentation fault|level=error|"level":"error"'

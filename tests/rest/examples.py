@@ -3,7 +3,8 @@
 
 A fenced block marked `sh` is executed as if it were pasted into a shell. A block without a language directly after
 it is the expected output. There, `...` matches any text within a line, and a line with only `...` matches any number
-of lines. Blocks marked `bash` need whole machines; tests/containers/test_machines.py executes them in the same way.
+of lines. Blocks marked `bash` need whole machines; tests/containers/test_machines.py executes most of them in the
+same way.
 
 All blocks of one run go to one shell, in its own directory. The documents use 127.0.0.1. An example with fixed ports
 runs on another loopback address, so that it does not collide with other programs."""

@@ -46,8 +46,8 @@ def watch_url(*paths, **query):
 
 
 class Stream:
-    """A stream on its own connection: the changes of `paths`, or the stream at `url`. Every event is checked against
-    the API contract."""
+    """A stream on its own connection: the changes of `paths`, or the stream at `url`. next() checks each event
+    against the API contract."""
 
     def __init__(self, port, *paths, url=None, schema='Event', lines=False, headers=None,
                  receive_buffer=None, host='127.0.0.1', tls=None, **query):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No route shows a user values from a time when that user had no access."""
+"""Streams, histories and restores do not show a user values from a time when that user had no access. A user with
+admin on / sees the whole past."""
 import itertools
 
 import pytest

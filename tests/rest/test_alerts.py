@@ -18,8 +18,8 @@ PROMTOOL = shutil.which('promtool') or shutil.which(SOURCE / 'build' / 'promtool
 DAY = 86400
 NODES = ('n1', 'n2', 'n3')
 GONE = None  # instead of a value: the series does not exist
-# Ways in which target labels distinguish the clusters `live` and `staging`. The tests use the labels of the first
-# layout.
+# Ways in which target labels distinguish the clusters `live` and `staging`. The tests are written with the labels of
+# the first layout, and relabel() converts them to the others.
 LAYOUTS = {'a job each, no cluster label': lambda name: {'job': name},
            'one job': lambda name: {'job': 'nodes', 'cluster': name},
            'a job each, the same cluster label': lambda name: {'job': name, 'cluster': 'eu'}}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The audit log has a line for each change and each refusal, and none for reads. Also tests a log file that is
-moved, on a full disk, or a pipe that is not read."""
+"""The audit log has lines for changes and refusals, and none for permitted reads. Refusals above a limit per second
+are only counted. Also tests a log file that is moved, on a full disk, or a pipe that is not read."""
 import calendar
 import json
 import os

@@ -366,7 +366,7 @@ def test_directory_on_another_file_system_can_be_restored(tmp_path, start):
     server = start()
     names = fill(server)
     server.stop()
-    shutil.rmtree(server.directory / 'live')  # Docker gives a container 64 MB there
+    shutil.rmtree(server.directory / 'live')  # Docker gives a container only 64 MB in /dev/shm
     with tempfile.TemporaryDirectory(dir='/dev/shm') as other:
         done = curlewd('restore', shutil.copytree(server.directory, f'{other}/data'), '--data-dir', tmp_path / 'target')
     assert done.returncode == 0, done.stderr

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Web pages of other origins cannot change anything. Tests the rules for Origin and Host, directly and with a real
-browser."""
+"""Web pages of other origins cannot change anything, unless --cors-origin allows them. Tests the rules for Origin
+and Host, directly and with a real browser."""
 import contextlib
 import http.server
 import json

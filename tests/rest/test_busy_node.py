@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A session does not expire while its client renews in time, however busy the node is. Each load can keep threads of
-the daemon busy for longer than the session timeout, unless the daemon limits that work."""
+"""A busy node does not end a session whose client renews in time. Each load can keep threads of the daemon busy for
+longer than the session timeout, unless the daemon limits that work."""
 import concurrent.futures
 import contextlib
 import socket

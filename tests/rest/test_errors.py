@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Problem replies: their format, and that base/errors.h, openapi.yaml and the server agree. The test client checks
-every problem of every test against the schema; this file covers those that other tests do not provoke."""
+"""Problem replies: their format, and that base/errors.h, openapi.yaml and the server agree. The test client also
+checks the problems of other tests against the schema; this file covers those that they do not provoke."""
 import json
 import re
 

@@ -48,7 +48,7 @@ def test_pages_of_every_size_make_the_same_history(api, top, limit):
         zxid = expect(api.multi(*({'op': 'create', 'path': f'{top}/{i}.{j}'} for j in range(5))), 200).zxid
         expected += [('created', f'{top}/{i}.{j}', zxid) for j in range(5)]
         for _ in range(40 if limit == 7 else 0):
-            api.put(top + 'beside')  # so that one page spans several search windows
+            api.put(top + 'beside')  # so that the history is longer than one search window of 128 zxids
     got = list(pages(api, top, limit=limit))
     assert all(len(page['changes']) <= limit for page in got)
     assert told(got)[:-1] == expected[::-1]
@@ -71,7 +71,8 @@ def test_a_trimmed_history_is_marked_incomplete(start):
 
 
 def test_long_paths_make_short_pages(start):
-    """Each change in a deep tree is listed with its full path, so ten thousand of them would take gigabytes."""
+    """Each change in a deep tree is listed with its full path, so ten thousand of them could take hundreds of
+    megabytes."""
     api = Client(start('--max-page-bytes', '65536').port)
     levels = 1000
     expect(api.put('/abc' * levels, parents=True), 201)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Limits. Each has an option, each refusal names its limit, and the server keeps serving afterwards."""
+"""Limits on requests and connections. A refusal for a size names the limit, and the server keeps serving afterwards."""
 import base64
 import concurrent.futures
 import json
@@ -112,7 +112,7 @@ def test_a_large_body_is_413_by_its_length(client):
 
 def test_a_large_body_is_413_before_it_is_sent(small):
     head = b'PUT /v1/znodes/announced HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n'
-    for length in (1 << 40, 10 ** 18, 10 ** 30):  # a small excess may be read first
+    for length in (1 << 40, 10 ** 18, 10 ** 30):  # the node would first read and discard a body of up to 64 MiB
         with Wire(small.port, head % length, timeout_s=5) as wire:
             assert wire.response().status in (400, 413), length
     assert Client(small.port).stat('/announced') is None

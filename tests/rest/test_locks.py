@@ -214,8 +214,8 @@ def test_jobs_do_not_overlap_even_if_they_close_their_input(shell, tmp_path):
     for each, line in zip(jobs, (*LOCKED, LOCKED[1])):
         errors = each.communicate(timeout=patience(60))[1].decode()
         assert each.returncode == 3
-        # Cron mails all output, so there must be none. Rarely (once in thousands of runs), a line arrives just after
-        # the job has ended, and curl reports a write error.
+        # Cron mails all output, so the short recipe must print nothing. The long one shows curl's errors: rarely (once
+        # in thousands of runs), a line arrives just after the job has ended, and curl reports a write error.
         assert errors == '' if line == JOB else errors.count('curl') == errors.count('curl: (23)'), errors
     assert (tmp_path / 'log').read_text().splitlines() == ['done'] * 3
 

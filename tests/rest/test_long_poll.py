@@ -223,7 +223,7 @@ def test_draining_ends_polls_immediately(start):
 
 @pytest.mark.parametrize('reset', [True, False])
 def test_a_client_that_goes_away_frees_its_connection(start, reset):
-    """The number of connections is limited, so new clients get in only if the old connections were freed."""
+    """After the clients of waiting polls disconnect, the node no longer counts their connections."""
     daemon = start('--max-connections', '8')
     Client(daemon.port).put('/a')
     request = b'GET /v1/znodes/a?wait=60s HTTP/1.1\r\nHost: localhost\r\n\r\n'

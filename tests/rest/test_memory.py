@@ -139,7 +139,7 @@ def test_watchers_that_read_nothing_stop_no_small_write(start):
 
 
 def test_memory_for_the_reply_is_reserved_before_a_write(start):
-    """Each reply is eight times as long as its request, and the request cannot be refused once it is applied."""
+    """Each reply is several times as long as its request, and the request cannot be refused once it is applied."""
     api = Client(start('--max-bodies-bytes', 4 * MIB).port)
     expect(api.put('/a'), 201)
     body = json.dumps({'ops': [{'op': 'set', 'path': '/a', 'data': ''}] * 1000}, separators=(',', ':'))

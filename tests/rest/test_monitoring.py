@@ -15,7 +15,7 @@ FOLDER = SOURCE / 'docs' / 'monitoring'
 # A selector: a metric name and the text in its braces.
 SELECTOR = re.compile(r'\b((?:curlew|process)_[a-z_]+)(?:\{([^}]*)\})?')
 GROUPED = re.compile(r'\bby \(([^)]*)\)')
-# Labels that Prometheus adds itself.
+# Labels that Prometheus adds to the samples of a target; `cluster` only if it is configured.
 TARGET_LABELS = {'instance', 'job', 'cluster'}
 # Metric families that have no samples in a single-node cluster, with their labels.
 OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'}, 'curlew_peer_state_differs': {'peer'},

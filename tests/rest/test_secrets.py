@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Uses every kind of secret, both correctly and in the wrong places. No secret may appear in the log, the audit log,
-the metrics, the process list, the disk, or any reply except the one that issues it."""
+the metrics or the process list. A reply may contain one only where it issues the secret or sets a cookie. The last
+test checks the disk."""
 import json
 import pathlib
 import sys

@@ -52,7 +52,7 @@ def test_a_browser_gets_a_static_page_with_a_strict_policy(start):
 
 @pytest.mark.parametrize('host', ['<script>alert(1)</script>', 'a"b', "a'b", 'a$(id)', 'a;id', 'a`id`', 'a&b'])
 def test_a_malicious_host_header_is_not_echoed_in_the_root(start, host):
-    node = start('--console', 'off', '--access', 'closed')  # any name is accepted
+    node = start('--console', 'off', '--access', 'closed')  # a closed node accepts any host name
     for headers in ({}, BROWSER):
         reply = Client(node.port).request('GET', '/', headers={**headers, 'Host': host})
         assert reply.status == 400 or b'http://HOST/v1' in reply.body and host.encode() not in reply.body

@@ -368,7 +368,7 @@ def test_a_conflict_with_an_ephemeral_names_its_owner(api, top, session):
 # ---- Time ----------------------------------------------------------------------------------------
 
 def test_a_silent_session_expires_soon_after_its_timeout(api, top):
-    """As in ZooKeeper (rule N11): not before the timeout, and not much later."""
+    """As in ZooKeeper: not before the timeout, and not much later."""
     def begin(session):
         expect(session.ephemeral(top + '/a'), 201)
         expect(session.ephemeral(top + '/b'), 201)
@@ -414,7 +414,7 @@ RENEWALS = {
 
 @pytest.mark.parametrize('kind', RENEWALS)
 def test_any_request_with_the_credential_renews(api, top, kind):
-    """ZooKeeper does the same (rule N12)."""
+    """ZooKeeper does the same."""
     def outlast(session):
         expect(session.ephemeral(top + '/e'), 201)
         until = time.monotonic() + 3 * session.timeout_s
@@ -463,7 +463,7 @@ def test_a_suspended_server_ends_no_session_early(start):
 
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
 def test_a_restart_gives_sessions_their_full_timeout_again(start, end):
-    """ZooKeeper does the same (rule N14)."""
+    """ZooKeeper does the same."""
     server = start()
     api = Client(server.port)
     session = Session(api, 4000)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Silent connections: how long they last, and what they cost. A client that has sent data does not count as silent."""
+"""Connections whose clients send or read nothing: how long they last, and what they cost. A client does not count as
+silent while its data waits for a stopped node."""
 import http.client
 import os
 import signal

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that use TLS, on the same port as unencrypted clients. Everything that works without TLS also works with
-it."""
+"""Clients that use TLS, on the same port as unencrypted clients."""
 import concurrent.futures
 import contextlib
 import json

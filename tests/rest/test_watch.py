@@ -117,8 +117,8 @@ def test_head_works_and_invalid_requests_are_refused(api, top):
 def test_a_watch_of_one_node_sees_the_node_and_its_list_of_children(api, watch, top):
     stream = watch(top)
     api.put(top + '/a', 'x')       # a child is created
-    api.put(top + '/a', 'y')       # no event (ZooKeeper's rule W7)
-    api.put(top + '/a/b')          # no event (ZooKeeper's rule W7)
+    api.put(top + '/a', 'y')       # no event for the value of a child, as in ZooKeeper
+    api.put(top + '/a/b')          # no event for a grandchild, as in ZooKeeper
     api.delete(top + '/a/b')
     api.delete(top + '/a')
     api.put(top, 'z')
@@ -231,7 +231,7 @@ def test_a_large_value_is_not_replaced_by_another_of_its_transaction(api, watch,
 
 
 def test_large_values_for_many_slow_readers_are_left_out(start):
-    """The memory budget holds three of these values. It is freed again when they have been read."""
+    """The memory budget holds only a few of these values. It is freed again when they have been read."""
     daemon = start('--max-bodies-bytes', 6 << 20)
     api = Client(daemon.port)
     expect(api.put('/large', 'small'), 201)
@@ -335,8 +335,8 @@ def test_a_change_after_a_snapshot_is_sent_immediately(api, watch, top):
 
 
 def test_a_long_snapshot_with_concurrent_writes_gives_an_exact_copy(daemon, api, watch, top):
-    """2,000 znodes of 1 KB take about 50 pages. After the snapshot and the later events, the client's copy must
-    equal the tree."""
+    """2,000 znodes of 1 KB make a snapshot that the node sends in dozens of pieces. After the snapshot and the later
+    events, the client's copy must equal the tree."""
     chance = random.Random(1)
     for start in range(0, 2000, 500):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/n{i:04}', 'data': 'x' * 1000}
@@ -542,8 +542,8 @@ def test_a_slow_reader_gets_a_reset_and_costs_no_memory(start):
 
 
 def read_to(daemon, stream, zxid):
-    """Returns the events up to the one that shows the znode at `zxid`. The node cuts off a reader that has paused
-    for half a minute; the function then resumes at the last event id."""
+    """Returns the events up to the one that shows the znode at `zxid`. When its memory budget is short, the node
+    cuts off a reader that has paused for half a minute. The function then resumes at the last event id."""
     events = []
     while not events or events[-1].zxid != zxid or events[-1].kind not in ('snapshot', 'changed'):
         try:

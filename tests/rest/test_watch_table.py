@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which change wakes which watch, for long polls and streams. Covers every cell of ZooKeeper's table (rules W5 to
-W10) whose watch and change exist in the HTTP API."""
+"""Which change wakes which watch, for long polls and streams. Covers those of ZooKeeper's watches and changes that
+exist in the HTTP API."""
 import concurrent.futures
 import urllib.parse
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One test for each of ZooKeeper's rules: paths, names and sequence numbers, stat, operations, special znodes. The
-rules of multi are in test_multi.py."""
+"""ZooKeeper's rules for paths, names and sequence numbers, stat, operations and special znodes. The rules of multi
+are in test_multi.py."""
 import pytest
 
 from client import expect, target
@@ -36,7 +36,8 @@ def test_put_refuses_an_illegal_path(api, top, rule):
     assert api.children(top + '/a') == []
 
 
-# The parents of these paths are illegal too, so they do not exist. That error takes precedence.
+# The parents of these paths are illegal too, so they do not exist. For a create by POST or multi, the missing parent
+# takes precedence over the illegal path.
 ILLEGAL_PARENT = {'empty-component', 'dot', 'dot-dot'}
 
 

@@ -29,7 +29,7 @@ struct outcomes {
     size_t count;
     size_t capacity;
     uint64_t hash;  // hash of the results of the current entry
-    size_t skipped; // number of duplicate commands
+    size_t skipped; // number of skipped commands, such as duplicates
 };
 
 static void run_later(struct node *node, uint64_t delay_ns)

@@ -105,8 +105,8 @@ void bulk_force_catch_up(struct node *node)
     catchup_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
 }
 
-// Makes a peer send decided entries that this node did not request. It prefers a node whose log
-// contradicts the decided log, or whose promise is lower than another node's.
+// Sometimes makes a peer send decided entries that this node did not request. That is more likely
+// if the node's log contradicts the decided log, or its promise is lower than another node's.
 static void maybe_force_catch_up(struct node *node)
 {
     enum { SELDOM = 20 };

@@ -34,5 +34,5 @@ void epochs_on_change(struct world *world, struct event *event);
 // Makes the node propose new voters, computed from a state of `epoch`. Returns whether the driver
 // accepted the proposal.
 bool epochs_end(struct node *node, uint64_t epoch, const struct paxos_change *change);
-// Makes all nodes known to every running node again.
+// Gives the full list of spares back to each node that is up and not paused.
 void epochs_heal(struct world *world);

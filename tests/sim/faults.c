@@ -167,8 +167,8 @@ static void spoil(struct world *world, struct node *node, const char *name)
 }
 
 // Damages a file or replaces the disk, but only if the other nodes can continue without this one.
-// In half of the cases the node keeps running, and notices the damage only if it sends the file to
-// a peer.
+// In half of the cases the node keeps running, and notices the damage only when it reads the file
+// again.
 static void damage(struct world *world, struct node *node)
 {
     struct pick pick = {.world = world,
@@ -221,11 +221,11 @@ static bool linked(uint32_t shape, uint16_t a, uint16_t b, uint16_t special, uin
         return a_in == b_in;
     case 2: // bridge: two sides, and one node reaches both
         return a_in == b_in || a == special || b == special;
-    case 3: // chain
+    case 3: // chain; with three or more nodes, the first is isolated
         return distance == 1 || (distance == count - 1 && a != 0 && b != 0);
     case 4: // star: one node reaches all, the others only that one
         return a == special || b == special;
-    default: // ring of majorities: each node reaches its neighbours on both sides
+    default: // ring of majorities: each node reaches its neighbours; up to five nodes reach all
         return distance <= count / 4 + 1 || distance >= count - count / 4 - 1;
     }
 }
@@ -506,8 +506,8 @@ static void break_permanently(struct world *world, struct node *node)
         mute(world, node, world->healed_nodes, choose(&world->choices, 3));
 }
 
-// Repairs the links among the healed nodes. With partial healing, their links to the other nodes
-// stay as they are (for example half-open), are chosen again at random, or are all cut.
+// Repairs all links, or with partial healing those among the healed nodes. Their links to the other
+// nodes then stay as they are (for example half-open), are chosen again at random, or are all cut.
 static void heal_links(struct world *world)
 {
     bool alone = world->partial_healing && world->must_converge;

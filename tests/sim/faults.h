@@ -36,7 +36,8 @@ enum fault_kind {
 // Chooses the seed's limits and its mix of faults (swarm.c).
 void swarm_draw(struct world *world, size_t nodes);
 void faults_start(struct world *world);
-// Ends the fault phase and heals all nodes, or with `partial_healing` only a random quorum.
+// Ends the fault phase and heals the nodes. With `partial_healing`, it heals a random subset that
+// is enough to continue. A node with a damaged disk is never healed.
 void faults_end(struct world *world, bool partial_healing);
 // Each of these injects one fault.
 void faults_kill(struct node *node);
@@ -45,8 +46,8 @@ void faults_transfer(struct node *node);
 // Simulates wiping the disk of a node that has left: the node never starts again. Does nothing
 // while the other nodes still need it.
 void faults_wipe(struct node *node);
-// Returns a node that believes it leads in three cases of four, if there is one; otherwise a random
-// node.
+// In three cases of four, returns a node that believes it leads, if there is one. Otherwise returns
+// a random node.
 struct node *faults_leader(struct world *world);
 // Schedules the healing of all cut links.
 void faults_heal_later(struct world *world);

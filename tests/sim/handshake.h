@@ -5,8 +5,8 @@
 #include "tests/sim/node.h"
 
 // Checks the sender when the first packet of one of its runs arrives, and returns whether the
-// receiver accepts it. Fails the run if a node with a replaced disk is accepted, or any other node
-// is refused.
+// receiver accepts it. A receiver with its original disk must refuse a sender whose disk was
+// replaced, and no other sender. Otherwise the run fails.
 bool handshake_accepts(struct node *receiver, const struct node_met *peer, bool disk_replaced);
 struct node_met handshake_of(const struct node *node);
 // Sometimes copies the node's disk, to restore it later. Call it before the node starts.

@@ -17,7 +17,7 @@ enum {
     PIECE_BYTES = 4096,
     TIMEOUT_LEAST_MS = 1000,
     TIMEOUT_MOST_MS = 2000,
-    LONG_MS = LOCK_ENTRY_WAITING_MS + 1000, // a timeout that applies only once it holds the lock
+    LONG_MS = LOCK_ENTRY_WAITING_MS + 1000, // applies in full only to a holder of the lock
 };
 
 #define READ_NS   (200 * MICROSECOND_NS) // mean time between two reads

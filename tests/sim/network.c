@@ -243,7 +243,7 @@ void network_replay(struct world *world, uint16_t index)
                choose(&world->choices, TYPES), 5 * MILLISECOND_NS);
 }
 
-// Replays an older, possibly outdated message of a peer right after its PROMISE, NACK or
+// Sometimes replays an older, possibly outdated message of a peer right after its PROMISE, NACK or
 // PREPARE_REQUEST.
 static void overtake(struct world *world, const struct packet *packet)
 {

@@ -45,6 +45,7 @@ void network_reset(struct world *world, uint16_t a, uint16_t b);
 // Call when the node's process ends. With `notified`, its machine closes the connections, so the
 // peers notice.
 void network_node_down(struct world *world, uint16_t index, bool notified);
-// Delivers some packets again that this node received recently.
+// Delivers some packets again that this node received recently. Does nothing if swarm.replays is 0,
+// because no packets are stored then.
 void network_replay(struct world *world, uint16_t index);
 void network_deliver(struct world *world, struct event *event);

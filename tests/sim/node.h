@@ -45,7 +45,7 @@ struct node {
     struct shadow torn;   // its contents if the interrupted flush reached the disk
     bool has_torn;
     struct ballot sent_promise;     // highest ballot promised in a message, over all runs
-    bool damaged;                   // its disk was damaged or replaced
+    bool damaged;                   // its disk was damaged, replaced or wiped
     bool disk_replaced;             // its disk was replaced by an empty or older one
     unsigned starts_since_replaced; // starts since the replacement
     struct shadow lost;             // contents of the disk before the replacement
@@ -97,8 +97,8 @@ struct node {
 void nodes_make(struct world *world);
 void nodes_free(struct world *world);
 
-// Starts the process: recovery from the disk, then the driver. Fails the run if recovery refuses an
-// undamaged disk.
+// Starts the process: recovery from the disk, then the driver. Fails the run if recovery fails and
+// no injected fault explains that.
 void node_start(struct node *node);
 // Kills the process. The machine keeps running, so the page cache survives.
 void node_kill(struct node *node);
@@ -120,7 +120,8 @@ void node_pause(struct node *node, uint64_t until_ns);
 void node_resume(struct node *node);
 // Schedules an iteration of the core loop.
 void node_wake(struct node *node);
-// Call after every call into the driver: sets the timer, and runs the oracles on what changed.
+// Call after the driver may have stepped the core: sets the timer, and runs the oracles on what
+// changed.
 void node_stepped(struct node *node);
 // Returns a node that still acts as leader although another leads in a higher ballot, or NULL.
 struct node *node_deposed(struct world *world);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connects the API to a node as server/node.c does, as far as watches and locks need it. The
-// disconnect of a lock client is proposed only once. If that fails, its entry expires by its
+// Connects the API to a node as server/node_backend.c does, as far as watches and locks need it.
+// The disconnect of a lock client is proposed only once. If that fails, its entry expires by its
 // timeout.
 #include "tests/sim/notifier.h"
 
@@ -194,8 +194,8 @@ void notifier_on_run(struct world *world, struct event *event)
 
 // ---- Start and stop -----------------------------------------------------------------------------
 
-// The timeout of a read barrier is at least that of the clients during healing. In a slow cluster,
-// a barrier takes longer than the shortest client timeouts.
+// Returns the timeout of a read barrier: that of the clients during healing, without their extra
+// time for strain. In a slow cluster, a barrier takes longer than the shortest client timeouts.
 static uint64_t barrier_ms(const struct world *world)
 {
     uint64_t patience_ms = world->swarm.request_timeout_ns / MILLISECOND_NS;

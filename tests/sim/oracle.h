@@ -22,8 +22,8 @@ void oracle_executing(struct node *node, const struct entry *entry);
 // results of its commands.
 void oracle_executed(struct node *node, paxos_slot slot, const struct state_position *position,
                      uint64_t results);
-// Reports that `slot` contains commands that were already executed. Fails the run if the cluster
-// was quiet.
+// Reports that commands of `slot` were skipped, for example as duplicates. Fails the run if the
+// cluster was quiet when the slot was decided.
 void oracle_skipped(struct node *node, paxos_slot slot);
 // Checks the position of a state that came from recovery or from a checkpoint.
 void oracle_position(struct node *node, const struct state_position *position);
@@ -38,7 +38,7 @@ struct hash128 oracle_digest(const struct world *world, paxos_slot slot, bool *k
 
 // Checks after recovery that the disk has everything that was flushed or promised.
 void oracle_recovered(struct node *node);
-// Checks that everything an outgoing message claims is on the sender's disk.
+// Checks that the promise, vote or ballot in an outgoing message is on the sender's disk.
 void oracle_sent(struct node *node, const struct paxos_message *message);
 
 // ---- oracle_election.c: elections --------------------------------------------------------------
@@ -50,7 +50,7 @@ void oracle_stepped(struct node *node);
 
 // ---- oracle_link.c: repeated entries ------------------------------------------------------------
 
-// Checks in mode quiet that an outgoing message does not repeat large entries.
+// Fails the run if, in mode quiet, a leader has repeated more than 1 MiB of entries to one peer.
 void oracle_sent_entries(struct node *node, const struct paxos_message *message);
 
 // ---- oracle_history.c: replies to clients ------------------------------------------------------
@@ -82,6 +82,6 @@ void oracle_check_watchers(struct world *world, const struct model *model, const
 
 // ---- oracle_register.c -------------------------------------------------------------------------
 
-// Checks that the operations on each znode are linearizable. Call it after all clients have
-// finished.
+// Checks that the operations on each register (/k0, /k1, ...) are linearizable, unless the search
+// is too large. Call it after all clients have finished.
 void oracle_check_registers(struct world *world);

@@ -189,7 +189,8 @@ bool oracle_is_quiet(const struct world *world)
            epochs_settled(world);
 }
 
-// A node that joins later also applies what was decided before the cluster was quiet.
+// The time of the decision counts, not that of the execution, because a node that joins later also
+// executes slots from before the cluster was quiet.
 void oracle_skipped(struct node *node, paxos_slot slot)
 {
     if (node->world->oracle->slots[slot - 1].quiet)

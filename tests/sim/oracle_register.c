@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A second check of linearizability that does not rely on zxids. Each znode is a register with
+// A second check of linearizability that does not rely on zxids. Each znode /kN is a register with
 // unique values, and the algorithm of Wing and Gong searches for an order of its operations that
 // agrees with real time. A write with an unknown outcome may take effect at any time after it was
 // sent, or never.

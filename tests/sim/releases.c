@@ -12,8 +12,9 @@
 #include "tests/sim/network.h"
 
 enum {
-    // Scenario 0: all nodes are new; 1 to 3: all are upgraded after so many quarters of the fault
-    // phase; 4: some never are.
+    // Scenario 0: all nodes start with the new release; 1 to 3: all are upgraded after so many
+    // quarters of the fault phase; 4: some never are. In every scenario, a node that restarts in
+    // the first format may be downgraded briefly.
     SCENARIOS = 5,
     NEVER = 4,
     WAY_BACK_MS = 100,

@@ -122,8 +122,8 @@ static void add_fault(struct swarm *swarm, enum fault_kind kind, uint32_t times)
         swarm->fault_weights[kind] = times * fault_table[kind].weight;
 }
 
-// Conditions that make a run slow, or leave room for little else. One seed in `seeds` has each;
-// with --strain, every seed has one of the two.
+// Conditions that make a run slow, or leave room for little else. Where one is possible, one seed
+// in `seeds` has it. With --strain, the seed's number selects one of the two instead.
 enum strain { STRAIN_DISKS, STRAIN_LINKS, STRAINS };
 
 static bool strained(struct world *world, enum strain strain, uint32_t seeds)
@@ -224,8 +224,8 @@ static void draw_floods(struct world *world)
         swarm->window = PAXOS_WINDOW;
 }
 
-// Four voters need a quorum of three, in which the best promise can be neither the first nor the
-// last.
+// Raises the number of voters to four. Their quorum has three promises, so the best one can arrive
+// between the other two.
 static void add_voters(struct swarm *swarm)
 {
     swarm->nodes += 4 - swarm->voters;

@@ -255,7 +255,7 @@ static struct op make_lock_entry(struct world *world, struct text *text)
     return op;
 }
 
-// In one step, because the oracles expect that a command with a key is executed once.
+// Erases in one step, because the oracles expect that a command with a key is executed once.
 static struct op make_erase(struct world *world, struct text *text)
 {
     struct op op = on_subtree(world, OP_HISTORY_ERASE, text);

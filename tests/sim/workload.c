@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests of ordinary clients. Each command has a unique number in its data, so the log shows
-// which commands were decided, how often and when.
+// The requests of ordinary clients. Each command has a unique number in its data or its key, so the
+// log shows which commands were decided, how often and when.
 #include "tests/sim/workload.h"
 
 #include <inttypes.h>
@@ -27,7 +27,7 @@ enum {
     SPARES = PAXOS_WINDOW + 200,
 };
 
-// Between the commands of a burst, so that each gets its own slot.
+// Time between the commands of a burst, so that each can get its own slot.
 #define FLOOD_NS (40 * MICROSECOND_NS)
 
 // The clients after the first swarm.clients are spares: each sends a single request on demand.

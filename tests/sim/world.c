@@ -25,7 +25,7 @@
 
 #define CONVERGE_NS  (60 * SECOND_NS)      // time limit for converging after the faults
 #define LOOK_NS      (20 * MILLISECOND_NS) // interval between checks for convergence
-#define CAUGHT_UP_NS SECOND_NS             // a node that lags no more is caught up, on idle links
+#define CAUGHT_UP_NS SECOND_NS             // lag that counts as caught up, on idle links
 
 enum {
     REGISTERS_EVERY = 8,     // check registers in one seed of so many: the search is slow
@@ -280,9 +280,9 @@ static const char *pending(const struct world *world)
     return watchers_settled(world) ? NULL : "a watcher has not received all events";
 }
 
-// A leader that reaches only some healed nodes may prevent the election of one that reaches all,
-// and the others then miss its decisions. So with partial healing the cluster must serve requests,
-// but need not converge. Afterwards everything is healed.
+// Waits until a partly healed cluster serves a request, then heals the other nodes. Until then it
+// need not converge. A leader that reaches only some healed nodes may prevent the election of one
+// that reaches all, and the others then miss its decisions.
 static void serve_partly_healed(struct world *world)
 {
     enum { TRIES = 6 }; // slow attempts until a client picks a node that reaches the leader

@@ -30,8 +30,8 @@ enum sim_exit {
 };
 
 // M(NAME, name): the modes.
-// - safety: faults, then everything is healed.
-// - liveness: faults, then a random quorum is healed and the rest stays broken.
+// - safety: faults, then everything except damaged disks is healed.
+// - liveness: faults, then a random subset of the nodes is healed and must serve without the rest.
 // - power: the whole cluster loses power repeatedly.
 // - quiet: no faults.
 #define SIM_MODES(M)                                                                               \
@@ -90,7 +90,7 @@ struct event {
     uint64_t at_ns;
     uint64_t order; // events at the same time run in the order of scheduling
     enum event_kind kind;
-    uint16_t node; // index, or NOBODY
+    uint16_t node; // index, or NODE_NONE
     uint32_t run;  // the event is dropped if this run of the node has ended; 0: never
     uint64_t a;
     uint64_t b;
@@ -169,7 +169,7 @@ struct swarm {
     size_t clients;
     size_t keys;
     uint8_t theme;         // enum sim_theme
-    uint64_t faults_ns;    // duration of the fault phase
+    uint64_t faults_ns;    // longest duration of the fault phase
     uint64_t change_ns;    // mean time between changes of the voters; 0: none
     bool uses_voter_rules; // the daemon's rules choose the voters, instead of chance
     uint64_t away_ns;      // the last node starts only after this time
@@ -178,7 +178,7 @@ struct swarm {
     uint64_t heartbeat_us;
     uint64_t retransmit_us;
     uint64_t round_us;          // see replica_run; 0: as many slots in flight as the window allows
-    uint32_t disk_replacements; // probability that damage replaces the whole disk
+    uint32_t disk_replacements; // probability of a new disk when damage stops a node
     uint64_t entries_max;       // lag at which a peer gets a checkpoint; 0: no limit
     uint32_t segment_bytes;
     uint64_t think_ns;           // mean pause between a client's requests

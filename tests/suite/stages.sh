@@ -376,8 +376,8 @@ checking_stages() {
     run_stage 'simulator' simulate 5
 }
 
-# The stages that mostly use the CPU: builds, and the simulator, whose time is virtual. The foreground stages wait for
-# the first build.
+# The stages that mostly use the CPU: builds, and the simulator, whose time is virtual. The first build keeps the normal
+# priority, because foreground stages wait for it.
 computing_stages() {
     run_stage 'ASan, UBSan: build' build_asan
     stay_behind_others

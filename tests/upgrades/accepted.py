@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Accepted differences from the first release: its tests that fail with today's programs. They still run and must
-fail, so that the list stays accurate. This file is also the pytest plugin that checks this."""
+"""Accepted differences from the first release: its tests that fail with today's programs. They still run and, except
+for TIMED, must fail, so that the list stays accurate. This file is also the pytest plugin that checks this."""
 import pathlib
 import runpy
 

@@ -185,7 +185,7 @@ def result(reply):
 
 
 class Repeater:
-    """Repeats requests at nodes other than the one that first received them."""
+    """Repeats completed requests, also at nodes other than the one that first received them."""
 
     def __init__(self, cluster):
         self.cluster = cluster

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds what a release offers and a later one does not. The schema of what clients may send may only get wider.
-Parts of it that are marked as `reply` may only get narrower, except for new members, which clients ignore."""
+"""Finds what a release offers and a later one does not, by comparing their schemas (schemas.py). What clients may
+send may only get wider. Parts that are marked as `reply` may only get narrower, except for new members, which
+clients ignore."""
 import operator
 
 import schemas

@@ -1,5 +1,5 @@
-# These programs print results that must stay the same in every release. make.py also builds them with the sources of a
-# release.
+# `replay` and `limits` print results that must stay the same in every release. make.py also builds them with the
+# sources of a release.
 noinst_PROGRAMS += tests/upgrades/replay tests/upgrades/limits
 tests_upgrades_replay_LDADD = $(SERVER_LIBS)
 noinst_PROGRAMS += tests/upgrades/next_release

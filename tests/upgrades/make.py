@@ -95,8 +95,9 @@ def count_in_steps(api):
 # ---- Requests that later releases must recognise -------------------------------------------------
 
 def keyed_requests(session, tag, place):
-    """Yields (method, target, body, headers). The requests cover each query parameter and header that is part of the
-    hash stored with an Idempotency-Key."""
+    """Yields (method, target, body, headers). The requests vary the route, query parameters and headers, because
+    these are part of the hash stored with an Idempotency-Key. `tag` is the ETag of /tagged, and `place` is the token
+    of the lock /keyed/place."""
     yield 'PUT', '/v1/znodes/keyed', 'x', {'If-None-Match': '*'}
     yield 'PUT', '/v1/znodes/keyed?version=0', 'y', {}
     yield 'PUT', '/v1/znodes/tagged', 'z', {'If-Match': tag}

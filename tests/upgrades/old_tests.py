@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Selects the REST, command and ZooKeeper tests of the first release that have changed since. `./dev test` runs them with
-today's programs. It runs the others anyway, as today's tests.
+"""Selects the REST, command and ZooKeeper tests of the first release that have changed since. `./dev test` runs them
+with today's programs. The unchanged ones run anyway, as today's tests.
 
-A test has changed if no test in today's file has its code, or if something that it uses has changed: a function, a fixture or a
-constant of the same file, a file beside it, an example in a document. The test's name, comments, docstrings and the marks `long`
-and `optimised` do not count. Nor do modules that many tests share, because they say how to ask and not what has to come back.
+A test has changed if no test in today's file has its code, or if something that it uses has changed: a function,
+fixture or constant of a test file, a data file in its folder, or an example in a document. The test's name,
+comments, docstrings and the marks `long` and `optimised` do not count. Helper modules and conftest.py do not count
+either, because they send requests and do not define the expected replies.
 
-Two kinds of tests are left out: those that are or were long, and those that start no program of Curlew, because they only compare
-old files with each other.
+Two kinds of tests are left out: those that are or were long, and those that start no program of Curlew. The latter
+only compare old files with each other.
 
-As a program it unpacks the old tests and prints the selected ones as arguments of pytest. corrections.patch corrects faults of
-the old tests themselves. reworded.txt updates the messages that they quote. accepted.py lists accepted differences between the programs."""
+Run as a program, this file unpacks the old tests and prints the selected ones as arguments of pytest.
+corrections.patch corrects faults of the old tests themselves. reworded.txt updates the messages that they quote.
+accepted.py lists accepted differences between the programs."""
 import ast
 import pathlib
 import re
@@ -34,20 +36,20 @@ PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Cu
 
 class Code(NamedTuple):
     """A function, a class or a constant."""
-    text: str  # without what does not count
-    uses: set  # (file, name); some of them do not exist
+    text: str  # its syntax tree without docstrings, test names and ignored marks, plus the files that it names
+    uses: set  # the (file, name) of each definition that it may use; some of them do not exist
     long: bool
 
 
 def content(path):
-    """What of a file can matter to a test: of a document its examples."""
+    """Returns the content of a file or directory. For a Markdown document, returns only its shell examples."""
     if path.is_dir():
         return [(entry.name, content(entry)) for entry in sorted(path.iterdir())]
     return re.findall(rb'^```sh\n.*?^```$', path.read_bytes(), re.M | re.S) if path.suffix == '.md' else path.read_bytes()
 
 
 def file_named(text, folder):
-    """The content of a document or of a file beside the test, if the text is its name."""
+    """Returns [content] if `text` names a document, or a file in the test's `folder`. Otherwise returns []."""
     path = (folder.parents[1] if text.startswith(('docs', 'README')) else folder) / text
     return [content(path)] if re.fullmatch(r'\w[\w./-]{,99}', text) and path.exists() else []
 
@@ -76,7 +78,7 @@ def names_of(statement):
 
 
 def read_suites(tests):
-    """All Code below a directory by (file, name)."""
+    """Returns the top-level definitions of the SUITES in the directory `tests`, as {(file, name): Code}."""
     found = {}
     for path in sorted(path for suite in SUITES for path in (tests / suite).glob('*.py')):
         file, tree = str(path.relative_to(tests)), ast.parse(path.read_bytes())
@@ -89,14 +91,14 @@ def read_suites(tests):
 
 
 def with_users(found, suites):
-    """These, and what uses them, directly or not."""
+    """Returns the keys in `found`, and the keys of all Code in `suites` that uses them, directly or indirectly."""
     while more := {key for key, code in suites.items() if key not in found and not found.isdisjoint(code.uses)}:
         found = found | more
     return found
 
 
 def select(old, today):
-    """The tests below the directory `old` that have changed, as FILE::FUNCTION."""
+    """Returns the selected tests of the directory `old`, as FILE::FUNCTION."""
     before = read_suites(old)
     now = {(RENAMED.get(file, file), name): code for (file, name), code in read_suites(today).items()}
     kept = {(file, code.text) for (file, _), code in now.items()}

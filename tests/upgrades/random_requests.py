@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sends random requests of all kinds to a few paths. The recorded log of a release then has odd cases that no test
-covers: wrong versions, refused transactions, repeated keys, access lists that hide a znode, and full quotas."""
+"""Sends random writes of many kinds to a few paths. The recorded log of a release then has odd combinations that no
+test covers: wrong versions, refused transactions, repeated keys, access lists that hide a znode, and full quotas."""
 import json
 import random
 

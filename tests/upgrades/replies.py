@@ -9,7 +9,8 @@ from streams import Stream
 
 TOKEN = 'a-token-that-each-release-must-accept-0123456789'
 EVENTS = 5  # how many events to read from a stream that begins with a snapshot
-# Each znode, lock and user is created before it is read. Numbers such as tokens are the same on every new node.
+# The order matters, because later requests use what earlier ones have created. Numbers such as zxids are the same on
+# every new node.
 REQUESTS = '''
 PUT /v1/znodes/a hello
 PUT /v1/znodes/a?version=0 again

@@ -41,7 +41,8 @@ def printed_by(tool, *arguments):
 
 
 def keeps(old, new):
-    """Returns whether everything in the old JSON is also in the new one, which may have more members."""
+    """Returns whether everything in the old JSON is also in the new one, which may have more members. Ignores the
+    members in NEW_EACH_TIME."""
     if isinstance(old, dict):
         return isinstance(new, dict) and all(name in NEW_EACH_TIME or (name in new and keeps(value, new[name])) for name, value in old.items())
     if isinstance(old, list):
@@ -84,8 +85,8 @@ def test_a_node_recognises_old_requests_sessions_and_tokens(release, directory):
 
 def test_a_directory_keeps_its_data_through_the_switch(directory):
     def persistent_znodes():
-        """Reads them from a backup, so that the state is also written and read as a checkpoint. Other kinds of
-        znodes are left out, because they can expire at any moment."""
+        """Reads the persistent znodes from a backup, so that the state is also written and read as a checkpoint.
+        Other kinds of znodes are left out, because they can expire at any moment."""
         backup = Client(node.port, token=root_token(node)).request('GET', '/v1/snapshot').body
         znodes = map(json.loads, run(binary(), 'export', '-', stdin=backup).splitlines())
         return {znode['path']: (znode['data'], znode.get('acl'), znode['stat']['mzxid'])

@@ -42,7 +42,8 @@ def test_a_node_of_the_first_release_is_read_but_nothing_is_replaced_there(tmp_p
         (_, new), api = commands(node, tmp_path), Client(node.port, check=False)
         plant(api, '/from', TREE)
         new('export', '/from', tmp_path / 'out')
-        ended = new.run('import', write_files(tmp_path / 'out', {'a/.value': b'new'}), '/from')  # with json-c 0.18 that node reads only ASCII
+        # Change only an ASCII name: with json-c 0.18, the old node refuses other text in JSON.
+        ended = new.run('import', write_files(tmp_path / 'out', {'a/.value': b'new'}), '/from')
         assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE
         ended = new.run('undo', '/from')
         assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE

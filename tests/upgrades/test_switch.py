@@ -306,7 +306,7 @@ def test_a_changed_rule_is_noticed_and_prevents_the_switch(start, tmp_path):
     assert status.returncode == 1 and b'node 3 has a different state than node 1, since slot' in status.stdout
     assert b'Node 3 is not well: its state differs' in status.stdout
     assert 'node 3 has a different state than node 1' in refusal(cluster[1])
-    restart(odd, new())  # as the manual says: a restart rebuilds the node's state
+    restart(odd, new())  # a restart rebuilds the node's state; see docs/troubleshooting.md
     cluster[1].switch_format()
     for node in cluster:
         has_switched(node)

@@ -28,7 +28,8 @@ tops = itertools.count(1)
 
 
 def differ(steps, theirs, ours, version=VERSIONS[-1]):
-    """Returns the first step whose answers differ without a known reason, as (number, step, theirs, ours), or None."""
+    """Returns the first step whose answers differ without a known reason, as (number, step, theirs, ours), or None.
+    Stops comparing at a known difference after which the servers' states diverge."""
     for number, (step, (_, expected), (_, answers)) in enumerate(zip(steps, theirs, ours), 1):
         if expected == answers:
             continue
@@ -75,8 +76,7 @@ class Judge:
         return steps
 
     def report(self, steps, found):
-        """Formats the shortest script found and its difference, or the original script if the difference is not
-        reproducible."""
+        """Formats a shortened script and its difference, or the original script if no step can be removed."""
         short = self.shrink(steps[:found[0]])
         return show(short, self.difference(short) or found) if len(short) < found[0] else show(steps, found)
 

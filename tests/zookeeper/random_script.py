@@ -22,7 +22,7 @@ MODES = {'createContainer': [4, 4, 4, 0], 'createTTL': [5, 6, 5, 6, 0]}
 TTLS = [3600000, 2**40 - 1, 2**40, 0, -1]  # none expires while a script runs
 HEX = ['', '00', 'ffffffff', '00000001', '000000022f61', '7fffffff2f61', '000000022f6100000000', '000000022f6101', '000000022f61010203']
 ME = 'me:' + base64.b64encode(hashlib.sha1(b'me:secret').digest()).decode()
-READ = [1, 'world', 'anyone']  # in each list, because 3.8 leaks details of unreadable znodes
+READ = [1, 'world', 'anyone']  # most lists let all clients read, because 3.8 leaks details of unreadable znodes
 ACLS = ['open'] * 20 + [
     None, [], [READ], [READ, [31, 'auth', '']], [READ, [30, 'digest', ME]], [READ, [30, 'digest', 'other:x']], [READ, [12, 'ip', '127.0.0.1']],
     [READ, [18, 'ip', '127.0.0.0/8']], [[5, 'world', 'anyone'], [10, 'auth', None]], [READ, [24, 'digest', ME], [24, 'digest', ME], [4, 'digest', ME]],

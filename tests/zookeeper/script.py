@@ -179,7 +179,7 @@ class Play:
         return Raw(next(self.ports), self.host)
 
     def learn(self, number, kind, reply):
-        """Names the zxid in the reply to a successful write after the current step."""
+        """If this is the reply to a successful write, gives its zxid the name of the current step, such as `@3`."""
         failed = reply.error != 0 or kind == 14 and reply.body.startswith(b'\xff\xff\xff\xff\0')
         if kind in (1, 2, 5, 14, 15, 19, 21, -11) and not failed and reply.zxid > self.zxids[-1]:
             self.names[reply.zxid] = f'@{self.step}.{number}' if number else f'@{self.step}'

@@ -57,7 +57,7 @@ class Switch:
 
     @staticmethod
     def stop(*servers):
-        """Stops these ZooKeepers at the same time, as systemd does."""
+        """Stops these ZooKeepers at the same time. Uses SIGTERM, as systemd does."""
         for server in servers:
             server.process.terminate()
         for server in servers:

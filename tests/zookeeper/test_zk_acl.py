@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access lists through ZooKeeper's protocol. The fixture's node is open, so a client without credentials has no
-identity."""
+"""Access lists through ZooKeeper's protocol. The fixture's node is open, so a client without credentials is known
+only by its address."""
 import json
 
 import pytest

@@ -103,7 +103,7 @@ def test_leader_reports_a_lost_majority_quickly_despite_slow_heartbeats(tmp_path
 
 
 def test_a_healthy_cluster_with_slow_heartbeats_serves(tmp_path):
-    with own_cluster(tmp_path, '--heartbeat', '2s') as cluster:  # its status reports are always over two seconds old
+    with own_cluster(tmp_path, '--heartbeat', '2s') as cluster:  # a healthy node's staleness can then exceed two seconds
         for number in roles(cluster):
             node = cluster.nodes[number]
             assert word(node, 'isro') == 'rw' and Raw(node.port, node.host).hello(timeout_ms=40000) == 40000

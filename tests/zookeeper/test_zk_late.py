@@ -15,7 +15,7 @@ from daemon import Daemon
 from pace import leisure
 
 THOUGHT_S = 0.4
-CROWD = 300  # more than a daemon thread handles in one iteration
+CROWD = 300  # connections that send at the same time
 
 
 def hello(timeout_s):

@@ -16,7 +16,7 @@ from promise import promised
 CURATOR = pathlib.Path('/usr/share/java/curator-recipes.jar')
 TIMES = 10
 TIMES_CURL = 5  # fewer, because curl takes up to a second to release the lock
-# As in the README. The job fails if its file already exists.
+# As in docs/recipes.md. The job fails if its file already exists.
 SHELL = """for i in $(seq $TIMES); do
     curl -fsNd curl "$LOCK?timeout=30s" | ( read -r token && set -C && : >"$FILE" && sleep 0.005 && rm "$FILE"; exit ) || exit
     echo "$i"

@@ -51,8 +51,8 @@ class Cluster:
 
     @contextlib.contextmanager
     def killing(self, *victims):
-        """Kills (SIGKILL) and restarts these nodes one after the other while the `with` block runs, and at least
-        once."""
+        """Kills (SIGKILL) and restarts these nodes one after the other while the `with` block runs. The first one is
+        killed even if the block is short."""
         over = threading.Event()
 
         def kill():

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that read and write concurrently through all nodes, and record every request and reply.
+"""Clients that read and write concurrently through all nodes, and record their writes and their answered reads.
 
 Registers are znodes that clients set (with or without a condition), create, delete and read. Pairs are two or more
 znodes that one transaction sets. The queue consists of sequential znodes. Most writes carry an Idempotency-Key and
-are retried on any node until there is a reply. The others are sent once, so their outcome may stay unknown."""
+are retried on any node until their outcome is known. The others are sent once, so their outcome may stay unknown."""
 import dataclasses
 import json
 import random
@@ -46,7 +46,7 @@ def current_of(reply):
 
 
 class Client(threading.Thread):
-    """A client thread. Read its `ops` only after it has ended."""
+    """A client thread. It appends to `ops` until it has ended."""
 
     def __init__(self, number, workload, seed):
         super().__init__(daemon=True, name=f'client {number}')
@@ -136,8 +136,9 @@ class Client(threading.Thread):
         return reply
 
     def _repeated(self, op, method, target, body=None):
-        """Retries on random nodes until the outcome is known. The outcome is NOT_APPLIED only if that was the
-        outcome of every attempt. After an attempt with an unknown outcome, only OK or REFUSED settles it."""
+        """Retries on random nodes until the outcome is OK or REFUSED. Gives up SETTLE_S after the workload has
+        ended, or after `workload.tries` attempts that were all NOT_APPLIED. The outcome is then UNKNOWN if that of
+        any attempt was."""
         headers = {'Idempotency-Key': str(uuid.UUID(int=self.chance.getrandbits(128)))}
         op.outcome = NOT_APPLIED
         while True:

@@ -138,8 +138,8 @@ class Node:
         return Connection(self.cluster.network.switch, self.address, CLIENT_PORT, patience(timeout_s))
 
     def ask(self, method, target, body=None, headers=None, timeout_s=15):
-        """Sends one request on a new connection. Returns None if there is no reply. A node without a leader replies
-        only after ten seconds."""
+        """Sends one request on a new connection. Returns None if there is no reply. The default timeout exceeds the
+        ten seconds for which a request that needs a leader waits for one."""
         connection = self.connection(timeout_s)
         try:
             return connection.request(method, target, body, headers or {})
@@ -266,7 +266,8 @@ class Cluster:
 
     def leader(self, among=None, deadline_s=DEADLINE_S):
         """Waits until a majority of the nodes, including the leader itself, name the same leader, and returns it.
-        With `among`, asks only these nodes and accepts only one of them."""
+        With `among`, asks only these nodes and accepts only one of them. If they are fewer than a majority, all of
+        them must agree."""
         asked = list(self if among is None else among)
 
         def agreed():

@@ -40,7 +40,7 @@ class Op:
     outcome: str = UNKNOWN
     status: int = 0
     zxid: int | None = None     # X-Zxid of the reply
-    found: Found | None = None  # the znode after a write or at a read; None if there is none
+    found: Found | None = None  # the znode as the reply shows it; None if the reply shows none
     attempts: int = 0
 
     @property

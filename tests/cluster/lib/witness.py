@@ -143,7 +143,7 @@ def _agree(one, other):
 
 def real_time(ops):
     """Checks that a reply's zxid is at least that of every reply that ended before its request began. For a
-    successful write it must be greater. Local reads are exempt."""
+    successful write it must be greater. A local read may have a lower zxid."""
     problems, best = [], None
     events = []
     for op in ops:

@@ -41,9 +41,9 @@ class Machines:
         engine.docker('network', 'create', self.network)
 
     def boot(self, *names):
-        """SYS_ADMIN lets systemd give a service its own mounts, which DynamicUser= needs. Debian resolves a machine's own name to 127.0.1.1.
-
-        SYS_PTRACE lets root see the program of another user's process. ZooKeeper's init script stops nothing without it."""
+        """Starts the machines. Each resolves its own name to 127.0.1.1, as Debian does. SYS_ADMIN lets systemd give
+        a service its own mounts, which DynamicUser= needs. SYS_PTRACE lets root see the program of another user's
+        process. ZooKeeper's init script stops nothing without it."""
         for name in names:
             self.containers[name] = engine.docker(
                 'run', '-d', '--hostname', name, '--network', self.network, '--network-alias', f'{name}.example', '--cap-add', 'SYS_ADMIN',

@@ -1,5 +1,4 @@
-# Unit tests of api/.
-# The first group tests modules that need no storage. Most of these programs link only API_PARTS.
+# Unit tests of api/. A program that needs no storage can link only API_PARTS.
 API_PARTS = api/libapi.a edge/libedge.a $(BASE_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 API_CHECK = tests/unit/api/check.h
 
@@ -65,7 +64,7 @@ check_PROGRAMS += tests/unit/api/watching/test_watch_parts
 tests_unit_api_watching_test_watch_parts_SOURCES = tests/unit/api/watching/test_watch_parts.c $(API_CHECK)
 tests_unit_api_watching_test_watch_parts_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
-# These tests need a replicated state.
+# test_read and test_http need a replicated state.
 check_PROGRAMS += tests/unit/api/test_read
 tests_unit_api_test_read_SOURCES = tests/unit/api/test_read.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)

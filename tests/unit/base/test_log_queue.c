@@ -78,7 +78,7 @@ static _Noreturn void log_and_fail(int output)
     UNREACHABLE();
 }
 
-// Runs first, because it forks and the other cases leave a thread.
+// Must run before logging_never_blocks, because it forks and that test leaves a thread running.
 static void failed_assert_follows_the_queued_lines(void **state)
 {
     char line[LOG_LINE_MAX];

@@ -109,7 +109,7 @@ static void pausing_reader_that_is_not_spared_times_out(void **state)
     close_pair(&pair);
 }
 
-// This holds even if the client had stopped reading long before its host disappeared.
+// The lost host is noticed even if the client had stopped reading long before.
 static void host_that_is_gone_is_noticed_in_time(void **state)
 {
     struct sock_filter nothing = {.code = BPF_RET | BPF_K, .k = 0};

@@ -198,7 +198,8 @@ static void undecided_connections_are_closed_after_the_silence_timeout(void **st
     stop_door(&house);
 }
 
-// If the bytes are too few for the first protocol to decide, the last protocol gets the connection.
+// If the client stops sending before the first protocol can decide, the last protocol gets the
+// connection.
 static void the_first_protocol_that_knows_the_bytes_gets_the_connection(void **state)
 {
     struct house house = {0};

@@ -66,8 +66,8 @@ static void repeat(const struct guest *guest, const uint8_t *said, size_t length
         done = send(guest->fd, said + sent, length - sent, MSG_NOSIGNAL);
 }
 
-// The thread that serves one connection. When a client stops sending, with or without a TLS
-// close_notify, its own socket must show a hangup (hangup.h).
+// The thread that serves one connection. When a TLS client stops sending, with or without a
+// close_notify, the TCP socket `address.wire` must show a hangup (hangup.h).
 static void *answer(void *argument)
 {
     struct guest *guest = argument;
@@ -275,8 +275,8 @@ static void aborted_connection_stops_counting_against_the_limit(void **state)
     }
 }
 
-// A silent client is passed neither to TLS nor to the protocol, however long it waits. The same
-// holds for silence after the handshake.
+// The door waits for a client's first bytes, with or without TLS, even beyond the handshake
+// timeout. It also waits for the first bytes after the handshake.
 static void client_that_starts_late_is_served(void **state)
 {
     const struct house *house = *state;

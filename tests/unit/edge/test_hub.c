@@ -549,8 +549,8 @@ static void hub_wakes_a_session_wait_when_its_list_of_changes_overflows(void **s
     hub_remove(fixture->hub, &waiter.wait);
 }
 
-// The hub rounds most deadlines into groups, but must keep a shorter period exactly. Checks three
-// deadlines.
+// The hub rounds the deadlines of lasting waits, but must not do so if the period is short. Checks
+// three deadlines.
 static void hub_keeps_short_periods(void **state)
 {
     static const uint64_t id = 1, period_ns = 20000000;
@@ -586,7 +586,8 @@ static void note_turn(struct hub_wait *wait, unsigned reasons)
     wake(wait, reasons);
 }
 
-// Otherwise the clocks of all sessions would stop while the hub reads a long transaction.
+// With one busy time for a whole transaction, the clocks of all sessions would stop while the hub
+// reads a long one.
 static void hub_restarts_its_busy_timer_for_each_change(void **state)
 {
     static const char *const paths[] = {"/a", "/b"};

@@ -241,8 +241,8 @@ static void follower_far_behind_resumes_from_a_checkpoint(void **state)
     cluster_free(cluster);
 }
 
-// The leader never sends the entries that the follower lacks. The third node, which the leader
-// cannot reach, could send them.
+// In this test the leader never sends the entries that the follower lacks. The third node, which
+// the leader cannot reach, could send them.
 static void leader_steps_down_if_its_only_follower_makes_no_progress(void **state)
 {
     struct cluster *cluster = cluster_new(3);

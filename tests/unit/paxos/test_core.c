@@ -555,9 +555,8 @@ static void candidate_adopts_a_log_without_entries(void **state)
     assert_int_equal(fixture->output->records[0].count, 0);
 }
 
-// Where the deposed leader has learned a newer decision, its log of the old ballot may have had
-// another entry. A follower of the old ballot must not conclude that its own copy of that entry is
-// decided.
+// The deposed leader learns a decision of a newer ballot. Its own ballot may have had another entry
+// in that slot. A follower of the old ballot must not conclude that this other entry is decided.
 static void deposed_leader_that_learned_more_does_not_claim_to_lead(void **state)
 {
     struct fixture *fixture = *state;

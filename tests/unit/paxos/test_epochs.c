@@ -231,8 +231,8 @@ static void removed_voter_does_not_disturb_the_cluster(void **state)
     cluster_free(cluster);
 }
 
-// Returns a cluster whose three voters have decided `values` entries and begun a new epoch without
-// the fourth node.
+// Returns a cluster whose three voters have decided `values` entries and begun a new epoch while
+// node 4 was cut off. Node 4 is a voter of that epoch, and can be reached again.
 static struct cluster *leave_one_behind(unsigned values, size_t length)
 {
     struct cluster *cluster = cluster_new_of(4, 3);

@@ -377,7 +377,7 @@ static void value_beyond_the_limit_is_corrupt(void **state)
     assert_int_equal(decode_changed_first(fixture), ERROR_CORRUPT);
 }
 
-// No node could campaign with a higher ballot.
+// The limit leaves room for later rounds. Above the largest round, no node could campaign.
 static void ballot_that_is_too_high_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;

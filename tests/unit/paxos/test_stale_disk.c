@@ -89,15 +89,15 @@ static bool come_together(struct cluster *cluster)
     return any;
 }
 
-// A quorum decides entries while the nodes in `away` are down. Then `node` gets its old disk back,
-// and runs together with them. Returns whether a node has stopped.
+// The cluster continues while the nodes in `away` are down. Then `node` gets its old disk back, and
+// runs together with them. Returns whether a node has stopped.
 static bool disaster(unsigned seed)
 {
     struct cluster *cluster = cluster_new(3 + seed % 2 * 2);
     uint16_t node = (uint16_t)(1 + seed / 2 % cluster->count);
 
     srand(seed);
-    cluster->retain = seed % 5 == 0 ? 0 : 1; // entries kept in memory, after a restart
+    cluster->retain = seed % 5 == 0 ? 0 : 1; // entries in memory after a restart; 0: the most
     cluster_elect(cluster);
     work(cluster);
     size_t copy = cluster_durable(cluster, node);

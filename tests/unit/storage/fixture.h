@@ -14,7 +14,7 @@
 
 enum { FIXTURE_OPS = 8 };
 
-// The result of the last command.
+// The result of a command.
 struct answer {
     struct blob *blob; // NULL if the command was not executed
     struct result result;
@@ -28,7 +28,7 @@ struct fixture {
     uint32_t format;            // of the next entry; set it to switch the state's format
     uint64_t log_time_us;       // of the next entry
     uint64_t wall_ms;           // of the next entry
-    struct command keyed;       // key, identity, retention, capacity, actor of the next command
+    struct command keyed;       // key, identity, retention, capacity, actor of later commands
     struct requester requester; // the requester; initially a client of an open node
     struct answer last;
     struct buffer batch;

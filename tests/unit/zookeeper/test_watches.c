@@ -78,7 +78,7 @@ static void watch_fires_once(void **state)
     assert_int_equal(table->watches.count, 0);
 }
 
-// [W5]: the delete consumes both the data watch and the child watch, and sends one event.
+// The delete consumes both the data watch and the child watch, and sends one event.
 static void delete_sends_one_event_for_all_watches_of_a_client(void **state)
 {
     struct table *table = *state;
@@ -103,7 +103,7 @@ static void child_watch_fires_for_a_create_but_not_for_a_data_change(void **stat
     assert_string_equal(table->told, "2:1:/a 1:4:/ ");
 }
 
-// [W5], [W6], [W8]: a client gets one event per change and path, however many of its watches match.
+// A client gets one event per change and path, however many of its watches match.
 static void persistent_watches_stay(void **state)
 {
     struct table *table = *state;

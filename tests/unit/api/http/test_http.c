@@ -453,7 +453,8 @@ static void http_stop_answers_parked_requests(void **state)
     close(fd);
 }
 
-// The HTTP library does not call the handler again for such a request. It only reports its end.
+// If the client of a parked request has left, the HTTP library does not call the handler again. It
+// only reports the end of the request.
 static void http_stops_although_clients_left_while_parked(void **state)
 {
     const struct linger reset = {.l_onoff = 1};

@@ -34,7 +34,7 @@ void fake_peer_frame(struct fake_peer *fake_peer, uint8_t type, const void *body
                      int damaged);
 void fake_peer_hello(struct fake_peer *fake_peer, const struct introduction *introduction);
 
-// Sends everything in `out`.
+// Sends everything in `out`, or drops the rest if the connection ends.
 void fake_peer_send(struct fake_peer *fake_peer);
 // Reads what has arrived, and acknowledges the node's SETTINGS.
 void fake_peer_listen(struct fake_peer *fake_peer);

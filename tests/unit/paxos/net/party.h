@@ -33,7 +33,7 @@ struct member {
     size_t received_bytes[PARTY_MAX + 1][PEER_CHANNELS];
     unsigned downs[PARTY_MAX + 1];
     struct buffer last; // the last frame received
-    bool out_of_order;  // the first four bytes number each frame
+    bool out_of_order;  // a frame's first four bytes were not the next number
     // Called with each frame, if set.
     void (*on_receive)(struct member *member, uint16_t from, enum peer_channel channel,
                        const void *data, size_t length);

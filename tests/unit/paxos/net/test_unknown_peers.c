@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Unknown peers at the other end of a connection: people with tools, other programs, attackers, and
-// nodes that violate the protocol. The worst that they can do is to end their own connection.
+// nodes that violate the protocol. Their connections end, and the node keeps working.
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>

@@ -51,12 +51,12 @@ static void database_keeps_the_space_that_writes_need(void **context)
     (void)context;
     elsewhere.disk_bytes = UINT64_MAX;
     assert_int_equal(look(&elsewhere, 437, 63, 230), GROWTH_GIVE_UP);
-    // The database is full of data: cancelling the checkpoint would free no space.
+    // The database is full of data: cancelling the checkpoint would free too little space.
     assert_int_equal(look(&elsewhere, 437, 63, 1), GROWTH_HURRY);
 }
 
-// This node refuses writes by then. Writes through other nodes still arrive, and must not fill the
-// database.
+// Once the database is below its reserve, this node refuses writes. Writes through other nodes
+// still arrive, and must not fill the database.
 static void last_resort_checkpoint_is_cancelled_before_the_database_is_full(void **context)
 {
     struct growth_start last = usual;

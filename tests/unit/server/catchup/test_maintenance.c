@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The storage maintenance thread (named bulk), on a disk whose free space the test controls.
+// The storage maintenance thread, on a disk whose free space the test controls.
 #include "server/catchup/maintenance.h"
 
 #include <inttypes.h>
@@ -300,7 +300,8 @@ static bool begins_checkpoint(void)
     return atomic_load(&shrinking.begun);
 }
 
-// The last checkpoint is larger than the journal, and its size allows eight changes.
+// The last checkpoint is larger than the journal. At its size of 8 KiB, the ninth change makes the
+// next one due.
 static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
@@ -360,8 +361,9 @@ static struct keeping cramped_begin(struct fixture *fixture, uint64_t checkpoint
     return keeping;
 }
 
-// Writes values until the checkpoint is cancelled or writes are refused. Each value takes new
-// pages, because the database cannot reuse freed ones while the checkpoint's view is open.
+// Writes values until the checkpoint is finished or cancelled, or writes are refused. Each value
+// takes new pages, because the database cannot reuse freed ones while the checkpoint's view is
+// open.
 static void write_beside(struct fixture *fixture)
 {
     char *value = memory_zalloc(VALUE_BYTES + 1);

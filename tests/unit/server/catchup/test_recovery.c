@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Recovery from a data directory. Whatever a healthy node wrote is accepted. Damage is either
-// skipped without loss or refused: data is never lost silently.
+// Recovery from a data directory. What a healthy node wrote is accepted. The damage in these tests
+// is either skipped without loss or refused.
 #include "server/catchup/recovery.h"
 
 #include <stdio.h>

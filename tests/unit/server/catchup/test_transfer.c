@@ -11,7 +11,7 @@
 
 enum {
     ZNODES = 55,         // znodes in a checkpoint
-    ZNODE_BYTES = 66000, // more than the history keeps
+    ZNODE_BYTES = 66000, // more data than the history keeps of one change
 };
 
 // ---- Checkpoints --------------------------------------------------------------------------------
@@ -451,7 +451,8 @@ static void newer_checkpoint_is_taken_only_when_the_older_one_is_gone(void **con
     assert_installed(net, GIVER);
 }
 
-// Each frame is correct except for one detail.
+// The first five frames are ranges that are correct except for one detail. The last two are offers
+// from another node.
 static void frames_that_were_not_asked_for_are_ignored(void **context)
 {
     static const uint8_t data[TRANSFER_RANGE_BYTES];
@@ -559,7 +560,7 @@ static void garbage_from_a_peer_changes_nothing(void **context)
     assert_true(transfer_malformed(net->nodes[GIVER].transfer) > 100);
 }
 
-// Well-formed frames with a boundary value in every number.
+// Frames with a valid checksum, and boundary values as slot, size, offset and length.
 static void boundary_values_are_harmless(void **context)
 {
     static const uint64_t edges[] = {

@@ -62,7 +62,8 @@ static void expect_at(const struct identity *identity, uint16_t node, const char
     assert_int_equal(member->address.port, host[0] == '\0' ? 0 : 1);
 }
 
-// Node 3 is lost, and node 2, with an empty directory, has replaced it at the same address.
+// In `rows`, node 3 is lost, and node 2, with an empty directory, has come to replace it at the
+// same address.
 static const struct members none = {0};
 static const struct members rows = {
     .count = 3,

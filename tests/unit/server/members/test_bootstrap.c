@@ -189,7 +189,7 @@ static void give_record(struct initial_member *initial_member, struct member *me
 }
 
 // Lets member `node` act as if its cluster had registered the new node's incarnation, and send the
-// genesis.
+// bootstrap record.
 static void offer_to_let_in(struct initial_member *initial_member, uint16_t node)
 {
     struct party *party = initial_member->party;
@@ -202,8 +202,8 @@ static void offer_to_let_in(struct initial_member *initial_member, uint16_t node
     give_record(initial_member, member);
 }
 
-// Returns whether the new node has joined, and resends the genesis if not. The new node reconnects
-// at times, and a real member sends the genesis over each new connection.
+// Returns whether the new node has joined, and resends the bootstrap record if not. The new node
+// reconnects at times, and a real member sends the record over each new connection.
 static bool is_let_in(struct initial_member *initial_member, uint16_t node)
 {
     if (!atomic_load(&initial_member->done))

@@ -131,7 +131,7 @@ static void bootstrap_for_another_list_or_directory_is_refused(void **state)
     buffer_deinit(&frame);
 }
 
-// Encodes the genesis of `one`, and asserts that `other` accepts it.
+// Encodes the bootstrap record of `one`, and asserts that `other` accepts it.
 static void hand_over(const struct identity *one, const struct identity *other,
                       const struct peer_list *list, struct buffer *frame,
                       struct bootstrap_record *taken)
@@ -224,8 +224,8 @@ static enum bootstrap_verdict judge(const struct identity *self, const struct id
     return bootstrap_judge(self, list, &hello, failure);
 }
 
-// A node that has connected as a member is never sent the genesis again. A copy of its directory
-// from before the cluster was created looks new, but lacks its votes.
+// A node that has connected as a member is never sent the bootstrap record again. A copy of its
+// directory from before the cluster was created looks new, but lacks its votes.
 static void verdict_depends_on_cluster_incarnation_and_earlier_starts(void **state)
 {
     struct peer_list list = list_of("a,b,c");

@@ -86,7 +86,7 @@ static void the_leader_registers_the_initial_members_once(void **state)
     fixture->leads = false;
     registration_tick(fixture->registration, NULL);
     assert_int_equal(fixture->submitted, 0);
-    registration_members(fixture->registration, &told); // though there are no rows yet
+    registration_members(fixture->registration, &told); // the initial members, without rows yet
     assert_int_equal(told.count, 2);
     fixture->leads = true;
     registration_tick(fixture->registration, NULL);

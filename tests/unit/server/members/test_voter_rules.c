@@ -86,7 +86,8 @@ static const struct {
     {"1v+ 2v+ 3v+ 4v+ 5v+ 6v+ 7v+ 8s+!", "votes 2 3 4 5 6 7 8", ""},
     {"1v+! 2v+ 3v+! 4v+! 5v+! 6v+! 7v+! 8s+!", "votes 1 3 4 5 6 7 8", ""},
     {"1v+! 2v+! 3v+! 4v+! 5v+! 6v+! 7v+! 8s+!", "rests", ""},
-    // A leaving voter is replaced in the same step, unless one voter fewer is just as good.
+    // A spare that is caught up replaces a leaving voter in the same step, unless one voter fewer
+    // is just as good. The step waits for a spare that is about to be caught up.
     {"1v+ 2v+ 3v+g", "votes 1 2", ""},
     {"1v+ 2v+ 3v+g 4s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3v+g 4s-", "votes 1 2", ""},

@@ -239,7 +239,7 @@ static void more_nodes_forward_in_a_ballot_than_are_members_at_a_time(void **sta
     assert_int_equal(executed_of_others(fixture), NODES);
 }
 
-// Execution has skipped the commands that came after the gap.
+// A real state skips commands that come after a gap, so they must not count as duplicates.
 static void command_that_was_forwarded_after_a_gap_is_proposed_again(void **state)
 {
     struct fixture *fixture = *state;

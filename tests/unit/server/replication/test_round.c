@@ -123,7 +123,7 @@ static void begin_gathering(struct fixture *fixture)
     run_round(fixture, USUAL, 1);
 }
 
-// Returns how much longer the leader would gather at most, or 0 if it is not gathering.
+// Returns how much longer the leader would hold back the next batch at most, or 0 if it does not.
 static uint64_t gathers_ns(const struct fixture *fixture)
 {
     uint64_t end_ns = replica_round_end_ns(fixture->replica);

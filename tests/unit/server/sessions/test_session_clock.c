@@ -129,7 +129,8 @@ static void expired_session_is_reported_again_until_it_is_removed(void **state)
     assert_int_equal(session_clock_count(*state), 0);
 }
 
-// The clock of a follower never runs, and every lock has a session.
+// The clock of a follower never runs, so removal itself must free the session. Sessions come and go
+// often, because every lock has one.
 static void removed_session_takes_no_memory_where_no_time_passes(void **state)
 {
     add(*state, 1, 500, 0);

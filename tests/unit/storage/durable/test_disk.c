@@ -224,8 +224,7 @@ static void written_out_file_can_grow(void **state)
     assert_int_equal(disk->operations->remove(disk, "x"), ERROR_OK);
 }
 
-// A large file is truncated before it is removed, but not if it is still open or has another hard
-// link.
+// Removing a large file also truncates it, but not if it is still open or has another hard link.
 static void removed_file_stays_intact_for_readers_and_hard_links(void **state)
 {
     enum { LENGTH = 3 * DISK_BULK_BYTES };
@@ -254,7 +253,7 @@ static void removed_file_stays_intact_for_readers_and_hard_links(void **state)
     free(bytes);
 }
 
-// This happens on a device with larger blocks than ours, or on a file system without direct I/O.
+// Direct I/O refuses this write, as it refuses 4 KiB writes on a device with larger blocks.
 static void unaligned_write_to_a_block_file_succeeds(void **state)
 {
     struct disk *disk = ((struct real *)*state)->disk;
@@ -283,7 +282,8 @@ int __wrap_fsync(int descriptor)
     return -1;
 }
 
-// The kernel reports the error only once, so it would otherwise be lost.
+// Removing a large file syncs its directory. The kernel reports a failed sync only once, so the
+// error would otherwise be lost.
 static void failed_sync_during_a_removal_is_reported(void **state)
 {
     enum { LENGTH = 2 * DISK_BULK_BYTES };

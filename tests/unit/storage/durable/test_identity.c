@@ -145,7 +145,7 @@ static void members_are_known_after_the_cluster_is_created(void **state)
     assert_null(identity_member(&identity, 8));
 }
 
-// After the loss of a disk, the new node is admitted under another number than it has in the list.
+// After the loss of a disk, the new node is admitted under another number than --peers gives it.
 static void joining_node_keeps_the_number_it_was_given(void **state)
 {
     struct context *context = *state;
@@ -211,7 +211,7 @@ static void earlier_run_of_the_same_directory_is_recognized(void **state)
     assert_true(identity_ran_before(&met, &newest));
     assert_false(identity_ran_before(&newest, &met));
     assert_false(identity_ran_before(&newest, &newest));
-    met.runs.of[18 % PAXOS_RUNS_KEPT] = 8; // a copy of run 17, started again
+    met.runs.of[18 % PAXOS_RUNS_KEPT] = 8; // a copy made after run 17, started again
     assert_false(identity_ran_before(&met, &newest));
     met = newest;
     met.boot = 20 - PAXOS_RUNS_KEPT; // too old: its run is no longer recorded

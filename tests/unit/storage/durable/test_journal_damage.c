@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening a damaged journal. Damage that a crash cannot explain is refused, with a message that
-// names the file and the byte.
+// Opening a damaged journal. Damage that may have lost data is refused, with a message that says
+// where it is. Harmless damage is repaired or ignored.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

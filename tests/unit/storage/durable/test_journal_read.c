@@ -510,7 +510,8 @@ static void *race_write(void *context)
     return NULL;
 }
 
-// Follows the writer until it finishes. Skips entries that are trimmed before they are read.
+// Follows the writer until it is near RACE_SLOTS. Skips entries that are trimmed before they are
+// read. Returns false on a wrong entry, on an error or at the deadline.
 static bool race_read(struct race *race, struct journal_reader **reader, time_t deadline)
 {
     struct entry entries[BATCH_MAX];

@@ -236,7 +236,8 @@ static enum error note_settled(void *context, paxos_slot settled, struct failure
     return ERROR_OK;
 }
 
-// The decided mark of a group also covers the entries with which the group itself replaces others.
+// A group's decided mark applies to its end. So it may cover slots whose old entries the group
+// replaces, and those old entries must not be executed.
 static void slots_that_a_group_replaces_are_not_settled_before_it(void **state)
 {
     struct fixture *fixture = *state;

@@ -239,7 +239,8 @@ static void sync_must_match_the_existing_log(void **state)
     assert_wrong(journal_rules_record(*state, &low_ballot), "below the promised");
 }
 
-// The hashes before the oldest segment are unknown. After such a SYNC, hashes are checked again.
+// The hashes before the oldest segment are unknown, so a SYNC that cuts the log there cannot be
+// checked. From that SYNC on, hashes are checked again.
 static void sync_below_the_known_hashes_is_trusted_once(void **state)
 {
     struct paxos_record sync = sync_of(6, 1, 2);

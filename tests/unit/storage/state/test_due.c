@@ -123,8 +123,8 @@ static void nodes_of_every_kind_keep_their_data(void **context)
 
 // ---- Containers --------------------------------------------------------------------------------
 
-// A container that never had a child does not expire. Otherwise it expires when its last child is
-// deleted.
+// A container that never had a child does not expire. One without a `ttl_ms` expires when its last
+// child is deleted.
 static void container_is_due_without_its_last_child(void **context)
 {
     struct fixture *fixture = *context;
@@ -247,7 +247,7 @@ static void container_of_ephemerals_is_due_when_their_session_ends(void **contex
 
 // ---- TTL ---------------------------------------------------------------------------------------
 
-// Only a change of the data restarts the TTL.
+// A set restarts the TTL, but creating or deleting a child does not.
 static void ttl_counts_from_the_last_set(void **context)
 {
     struct fixture *fixture = *context;

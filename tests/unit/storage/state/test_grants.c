@@ -22,7 +22,7 @@ enum { ROUNDS = 100000 };
 #else
 enum { ROUNDS = 1000000 };
 #endif
-// The lists are redrawn every 8 rounds, so a million paths are looked up in about a million grants.
+// The lists are redrawn every ROUNDS_OF_A_LIST rounds. Each has up to LISTED grants.
 enum { ROUNDS_OF_A_LIST = 8, PATH_MAX_BYTES = 48, LISTED = 8 };
 
 static uint64_t drawn;

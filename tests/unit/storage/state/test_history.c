@@ -391,7 +391,8 @@ static void data_is_kept_up_to_its_bound(void **context)
 
 // ---- Large and numerous changes ----------------------------------------------------------------
 
-// Tries every data length around the size of a part. The split into parts must not affect the data.
+// A long change is split into parts, one per row. Tries every data length around the size of one
+// and two parts: the split must not affect the data.
 static void changes_survive_any_split_into_parts(void **context)
 {
     struct fixture *fixture = *context;

@@ -278,7 +278,7 @@ static void entry_ends_when_its_znode_is_deleted(void **context)
     assert_false(has_entry(fixture, token));
 }
 
-// A client that retries with the same key gets its own entry back, however late it retries.
+// A client that retries with the same key gets its own entry back, as long as that entry exists.
 static void idempotency_key_is_kept_as_long_as_its_entry(void **context)
 {
     struct fixture *fixture = *context;
@@ -308,7 +308,7 @@ static void idempotency_key_is_kept_as_long_as_its_entry(void **context)
 enum { STANDING_MAX = 40, STEPS = 400, SEEDS = 10 };
 
 struct standing {
-    uint64_t token; // 0: a znode created by a client library
+    uint64_t token; // 0: not created by OP_ENTER
     uint32_t number;
     bool reads;
     bool counts; // false for a group member or an ordinary znode

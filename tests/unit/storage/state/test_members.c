@@ -242,7 +242,7 @@ static void member_numbers_do_not_wrap_around(void **context)
     assert_int_equal(join(*context, 'd', "d:1", 0), 65534);
     assert_int_equal(join(*context, 'e', "d:1", 0), 65535);
     assert_int_equal(join(*context, 'f', "d:1", 0), 0);
-    assert_int_equal(join(*context, 'e', "e:1", 0), 65535); // keeps its number
+    assert_int_equal(join(*context, 'e', "e:1", 0), 65535); // no effect: no free number
     move(*context, 65535, "e:1");                           // an existing member can still move
     assert_int_equal(members_now(*context).count, 6);
 }
@@ -272,7 +272,7 @@ static void unused_numbers_are_given_after_65535(void **context)
     assert_int_equal(members_unused(&members, &initial_members), 8);
     assert_int_equal(join_unused(fixture, 'd', "d:1", 8), 8);
     assert_int_equal(run(fixture, op_gone(8)), ERROR_OK);
-    assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // a concurrent proposal
+    assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // proposed concurrently
     members = members_now(fixture);
     assert_int_equal(members_unused(&members, &initial_members), 10);
     assert_int_equal(join_unused(fixture, 'e', "e:1", 10), 10);
@@ -319,7 +319,7 @@ static void numbers_of_possible_voters_are_not_given_again(void **context)
     struct fixture *fixture = *context;
 
     assert_int_equal(run(fixture, op_on_member(OP_MEMBER_BOOTSTRAP, 65533, 'v', "v:1")), ERROR_OK);
-    assert_int_equal(join(fixture, 'd', "d:1", 0), 65534); // its row has no epoch
+    assert_int_equal(join(fixture, 'd', "d:1", 0), 65534); // format 18 stores no epoch of joining
     fixture->format = FORMAT_19;
     assert_int_equal(join(fixture, 'e', "e:1", 0), 65535);
     change_voters(fixture, (struct paxos_members){.count = 3, .node = {1, 2, 65535}});
@@ -396,7 +396,7 @@ static void preferred_role_of_a_member_is_kept(void **context)
     assert_int_equal(join(*context, 'e', "elsewhere:1", 0), 9);
     assert_int_equal(join(*context, 'f', "c:1", 0), 10);
     struct members members = members_now(*context);
-    // The replacement inherits the preferred role.
+    // A replacement inherits the preferred role, unless that is MEMBER_LEAVES.
     assert_int_equal(members_find(&members, 9)->wish, MEMBER_NEVER_VOTES);
     assert_int_equal(members_find(&members, 10)->wish, MEMBER_AS_NEEDED);
     assert_int_equal(members_find(&members, 8)->wish, MEMBER_NEVER_VOTES);
@@ -578,7 +578,7 @@ static void invitations_are_limited_and_expired_ones_are_removed(void **context)
     }
     struct members members = members_now(fixture);
     assert_int_equal(members.invited_count, MEMBER_INVITATIONS_MAX);
-    // It was dropped because it would have expired first.
+    // The invitation for A:1 was dropped, because it would have expired first.
     assert_false(members_invites(&members, "A:1", fixture->wall_ms));
     assert_true(members_invites(&members, "B:1", fixture->wall_ms));
     fixture->wall_ms += MEMBER_INVITATION_MS;

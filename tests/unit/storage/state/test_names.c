@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Long names: the limit in each format, byte order compared with a sorted array, and the rows of
-// stems.
+// Long names: the limit in each format, byte order compared with a sorted array, and the extra rows
+// (stems, see names.h) that such names need.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>

@@ -117,7 +117,7 @@ static void visible_cversion_counts_creates_and_deletes(void **context)
     assert_int_equal(stat_of(fixture, "/p").num_children, 2);
 }
 
-// Changes the record of a znode directly, in a way that no command could.
+// Changes the record of a znode directly, without a command.
 static void rewrite(struct fixture *fixture, const char *path, void (*change)(struct node *node))
 {
     struct state *state = fixture->state;
@@ -266,8 +266,8 @@ static void check_next(struct fixture *fixture, const char *prefix, const char *
     assert_memory_equal(fixture->last.ops[0].path, expected, strlen(expected));
 }
 
-// A sequential create skips names that clients chose, and later names never sort before them.
-// Otherwise a queue or lock whose next name is taken refuses every further sequential create.
+// A sequential create skips names that exist, and the counter continues after the skipped numbers.
+// Otherwise a queue or lock whose next name is taken would refuse every further sequential create.
 static void sequential_skips_names_that_exist(void **context)
 {
     struct fixture *fixture = *context;
@@ -610,7 +610,7 @@ static void large_values_count_as_several_znodes(void **context)
     assert_int_equal(run(fixture, op_tree("/t", 11, OP_PARTIAL)), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].deleted, 2);
     assert_int_equal(fixture->last.ops[0].flags, RESULT_MORE);
-    assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK); // at least one
+    assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK); // deletes at least one
     assert_int_equal(fixture->last.ops[0].deleted, 1);
     assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].flags, 0);

@@ -240,7 +240,8 @@ static void check_comes_back(struct fixture *fixture, const uint8_t *data, size_
     view_close(view);
 }
 
-// Tries every length around the size of a part, and one far above it.
+// A long record is split into parts, one per row. Tries every length around the size of one and two
+// parts, and one far above it.
 static void values_of_any_length_come_back(void **context)
 {
     enum { LONG = 1000000 };

@@ -114,7 +114,7 @@ static void session_has_its_zxid_as_id_and_the_requested_fields(void **context)
     check_changes(fixture, 1, "");
 }
 
-// They must survive when a new ephemeral causes the session's record to be rewritten.
+// Both must survive when a new ephemeral causes the session's record to be rewritten.
 static void session_keeps_its_name_and_address(void **context)
 {
     struct fixture *fixture = *context;
@@ -252,7 +252,8 @@ static void expiry_needs_the_generation(void **context)
     assert_true(had_no_effect(fixture, 3));
 }
 
-// A deposed leader, which has heard from no session since, may still have its proposal forwarded.
+// A deposed leader no longer hears from sessions, but its proposal to expire one may still be
+// forwarded to the new leader.
 static void expiry_needs_the_leader_that_proposed_it(void **context)
 {
     struct fixture *fixture = *context;
@@ -362,7 +363,8 @@ static void actor_must_exist_and_prove_itself(void **context)
     assert_int_equal(run(fixture, op_put("/a", "")), ERROR_SESSION_EXPIRED);
 }
 
-// When a client moves to another connection, commands still in flight on the old one are refused.
+// When a ZooKeeper client moves to another connection, commands still in flight on the old one are
+// refused. A tenure of 0 is not checked.
 static void commands_of_an_earlier_tenure_are_refused(void **context)
 {
     struct fixture *fixture = *context;
@@ -447,7 +449,7 @@ static void ephemeral_has_no_children(void **context)
                      ERROR_NO_CHILDREN_FOR_EPHEMERALS);
 }
 
-// Any client may set or delete an ephemeral. A PUT does not change its owner.
+// Setting or deleting an ephemeral does not need its session. A PUT does not change its owner.
 static void others_may_set_and_delete_an_ephemeral(void **context)
 {
     struct fixture *fixture = *context;

@@ -87,8 +87,8 @@ static void an_addition_obeys_conditions_and_keys(void **context)
     check_value(fixture, "/n", "2");
 }
 
-// With `tries`, the same request reads the current value again and retries its merge under the same
-// key.
+// A command with `tries` does not store its failure under the key. So a request can read the
+// current value again and retry under the same key.
 static void failed_precondition_is_not_stored_if_the_command_retries(void **context)
 {
     struct fixture *fixture = *context;
