@@ -121,10 +121,10 @@ static void require(const char *complaint)
 static void require_rules(struct journal *journal, const struct paxos_record *records, size_t count,
                           const struct paxos_scalars *scalars)
 {
-    bool genesis = journal->flush == 0;
+    bool is_first = journal->flush == 0;
 
     ASSERT(count <= JOURNAL_GROUP_RECORDS_MAX);
-    require(journal_rules_begin(&journal->rules, scalars, genesis, false));
+    require(journal_rules_begin(&journal->rules, scalars, is_first, false));
     for (size_t i = 0; i < count; i++) {
         if (records[i].type == RECORD_APPEND)
             ASSERT(records[i].entry.value->length <= PAXOS_VALUE_MAX);

@@ -245,9 +245,9 @@ static enum error replay_records(struct recovery *recovery, uint64_t at,
                                  const struct journal_group *group)
 {
     struct journal_rules *rules = &recovery->journal->rules;
-    bool genesis = recovery->next_flush == 1;
+    bool is_first = recovery->next_flush == 1;
     uint64_t body = journal_group_body_offset(group);
-    const char *reason = journal_rules_begin(rules, &group->scalars, genesis, true);
+    const char *reason = journal_rules_begin(rules, &group->scalars, is_first, true);
 
     if (reason != NULL)
         return group_failure(recovery, at, reason);

@@ -24,12 +24,12 @@ static void hash_put(struct journal_rules *rules, struct hash128 hash)
 }
 
 static const char *start(struct journal_rules *rules, const struct paxos_scalars *scalars,
-                         bool genesis, bool track)
+                         bool is_first, bool track)
 {
     const struct hash128 none = {0};
 
-    if (genesis && (scalars->promised.round != 0 || scalars->log_ballot.round != 0 ||
-                    scalars->last != 0 || !hash128_equal(scalars->last_hash, none)))
+    if (is_first && (scalars->promised.round != 0 || scalars->log_ballot.round != 0 ||
+                     scalars->last != 0 || !hash128_equal(scalars->last_hash, none)))
         return "the first group of the journal builds on something before it";
     if (ballot_compare(scalars->log_ballot, scalars->promised) > 0)
         return "the ballot of the log is above the promised one";
@@ -60,12 +60,12 @@ static bool next_epoch(struct journal_rules *rules, uint64_t epoch)
 }
 
 const char *journal_rules_begin(struct journal_rules *rules, const struct paxos_scalars *scalars,
-                                bool genesis, bool track)
+                                bool is_first, bool track)
 {
     struct paxos_scalars *known = &rules->scalars;
 
     if (!rules->started)
-        return start(rules, scalars, genesis, track);
+        return start(rules, scalars, is_first, track);
     if (scalars->epoch != known->epoch && !next_epoch(rules, scalars->epoch))
         return "the epoch in its head is not the one of the records before it";
     if (ballot_compare(scalars->promised, known->promised) != 0)

@@ -22,10 +22,10 @@ struct journal_rules {
 
 // The next three return NULL, or a clause that says what is wrong.
 
-// Checks the head of a group. The first head is trusted, but if `genesis` is set it must show an
+// Checks the head of a group. The first head is trusted, but if `is_first` is set it must show an
 // empty log. If `track` is set for the first head, hashes are kept from there on.
 const char *journal_rules_begin(struct journal_rules *rules, const struct paxos_scalars *scalars,
-                                bool genesis, bool track);
+                                bool is_first, bool track);
 const char *journal_rules_record(struct journal_rules *rules, const struct paxos_record *record);
 const char *journal_rules_end(const struct journal_rules *rules);
 // Frees the hashes. The rules still work, but without checking against them.

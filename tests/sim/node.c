@@ -152,7 +152,7 @@ static void send_over(struct node *node, uint16_t to, enum peer_channel channel,
         world_log(node->world, node,
                   "-> n%u %s b=%" PRIu64 ".%u l=%" PRIu64 ".%u p=%" PRIu64 ".%u lb=%" PRIu64
                   ".%u slot=%" PRIu64 "+%u last=%" PRIu64 " dec=%" PRIu64 " round=%" PRIu64
-                  " happy=%d",
+                  " accepts_leader=%d",
                   to, paxos_message_name(message.type), message.ballot.round, message.ballot.node,
                   message.leader.round, message.leader.node, message.promised.round,
                   message.promised.node, message.log_ballot.round, message.log_ballot.node,

@@ -138,7 +138,7 @@ BREAKS = [
     ('{const: set}', '{const: put}', "request Wish ops items op: enum was ['set'], is ['get']"),
     ("'404':", "'410':", 'request GET /a reply 404: is gone'),
     ('        \'204\':', "        '202': {}\n        '204':", "request PUT /b status: enum was ['204'], is ['202', '204']"),
-    ('Location:', 'LockEntry:', 'request GET /a reply 200 Location: is gone'),
+    ('Location:', 'Place:', 'request GET /a reply 200 Location: is gone'),
     ('{required: true, schema', '{schema', 'request GET /a reply 200 Location: can be missing now'),
     ("'^a'", "'^/a'", 'request GET /a reply 200 Location: pattern was ^a, is ^/a'),
     ('        size:', '        bytes:', 'reply Node size: is gone'),

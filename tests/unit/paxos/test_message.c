@@ -401,7 +401,7 @@ static void slots_that_wrap_are_corrupt(void **state)
     assert_int_equal(decode(fixture), ERROR_CORRUPT);
 }
 
-static void happy_field_must_be_zero_or_one(void **state)
+static void accepts_leader_must_be_zero_or_one(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -442,7 +442,7 @@ int main(void)
         TEST(value_beyond_the_limit_is_corrupt),
         TEST(ballot_that_is_too_high_is_corrupt),
         TEST(slots_that_wrap_are_corrupt),
-        TEST(happy_field_must_be_zero_or_one),
+        TEST(accepts_leader_must_be_zero_or_one),
         TEST(message_names_come_from_the_table),
     };
 

@@ -10,7 +10,7 @@
 #include "server/memory_limit.h"
 #include "tests/unit/cmocka_test.h"
 
-enum { LOCK_ENTRY_MAX = 32 };
+enum { ROOT_PATH_MAX = 32 };
 
 static const uint64_t mib = 1 << 20;
 
@@ -20,7 +20,7 @@ struct file {
 };
 
 // Writes the files below a new directory, which becomes the root.
-static void write_files(const struct file *files, char root[LOCK_ENTRY_MAX])
+static void write_files(const struct file *files, char root[ROOT_PATH_MAX])
 {
     char path[256];
 
@@ -51,7 +51,7 @@ static void remove_files(const char *root)
 // Returns the memory limit that `files` and `address_space` impose.
 static uint64_t limit_in(const struct file *files, uint64_t address_space)
 {
-    char root[LOCK_ENTRY_MAX];
+    char root[ROOT_PATH_MAX];
 
     write_files(files, root);
     uint64_t limit = memory_limit(root, address_space);
@@ -61,7 +61,7 @@ static uint64_t limit_in(const struct file *files, uint64_t address_space)
 
 static uint64_t left_in(const struct file *files, uint64_t tmpfs_bytes)
 {
-    char root[LOCK_ENTRY_MAX];
+    char root[ROOT_PATH_MAX];
 
     write_files(files, root);
     uint64_t left = memory_left(root, tmpfs_bytes);

@@ -169,7 +169,7 @@ static void a_spare_gets_its_number_and_the_addresses(void **state)
 }
 
 // The log begins with the initial members, which may all have left since.
-static void a_genesis_holds_up_to_the_maximum_number_of_members(void **state)
+static void a_record_holds_up_to_the_maximum_number_of_members(void **state)
 {
     enum { COUNT_AT = 1 + 16 + 1 + 3 * sizeof(uint16_t), CHECKSUM = sizeof(uint64_t) };
     struct peer_list list = list_of("a,b,c");
@@ -297,7 +297,7 @@ int main(void)
         cmocka_unit_test(bootstrap_for_another_list_or_directory_is_refused),
         cmocka_unit_test(bootstrap_has_the_departures_only_for_a_member_of_format_19),
         cmocka_unit_test(a_spare_gets_its_number_and_the_addresses),
-        cmocka_unit_test(a_genesis_holds_up_to_the_maximum_number_of_members),
+        cmocka_unit_test(a_record_holds_up_to_the_maximum_number_of_members),
         cmocka_unit_test(damaged_frame_of_any_length_is_refused),
         cmocka_unit_test(verdict_depends_on_cluster_incarnation_and_earlier_starts),
         cmocka_unit_test(other_list_is_refused_whatever_the_disks_hold),

@@ -56,8 +56,8 @@ static void an_iteration_counts_as_busy_unless_it_is_short_or_hangs(void **state
 
 // Simulates `count` consecutive iterations of `length_ns` each. The clock is checked, and time
 // advances, in steps of SESSION_STEP_NS.
-static void look_at_turns(struct heard_time *time, uint64_t *now_ns, uint64_t length_ns,
-                          uint64_t count)
+static void run_iterations(struct heard_time *time, uint64_t *now_ns, uint64_t length_ns,
+                           uint64_t count)
 {
     for (uint64_t i = 0; i < count; i++) {
         for (uint64_t age_ns = SESSION_STEP_NS; age_ns <= length_ns; age_ns += SESSION_STEP_NS) {
@@ -75,11 +75,11 @@ static void spared_time_depends_on_the_longest_iteration_since_last_heard(void *
     (void)state;
     heard_time_advance(&time, now_ns, 0);
     uint64_t first = heard_time_spared_ns(&time);
-    look_at_turns(&time, &now_ns, long_ns, 1);
+    run_iterations(&time, &now_ns, long_ns, 1);
     assert_int_equal(heard_time_spared_since(&time, first), long_ns - SESSION_STEP_NS);
     uint64_t second = heard_time_spared_ns(&time);
     assert_int_equal(heard_time_spared_since(&time, second), 0);
-    look_at_turns(&time, &now_ns, short_ns, 2000);
+    run_iterations(&time, &now_ns, short_ns, 2000);
     assert_int_equal(heard_time_spared_since(&time, second),
                      HEARD_ITERATIONS * (short_ns + SESSION_STEP_NS));
     assert_int_equal(heard_time_spared_since(&time, first),
@@ -98,9 +98,9 @@ static void no_long_iteration_is_forgotten(void **state)
     heard_time_advance(&time, now_ns, 0);
     for (int i = 0; i < count; i++) {
         heard[i] = heard_time_spared_ns(&time);
-        look_at_turns(&time, &now_ns, (uint64_t)(2 + count - i) * SESSION_STEP_NS, 1);
+        run_iterations(&time, &now_ns, (uint64_t)(2 + count - i) * SESSION_STEP_NS, 1);
     }
-    look_at_turns(&time, &now_ns, 2 * SESSION_STEP_NS, 100000);
+    run_iterations(&time, &now_ns, 2 * SESSION_STEP_NS, 100000);
     for (int i = 0; i < count; i++)
         assert_true(heard_time_spared_since(&time, heard[i]) >=
                     HEARD_ITERATIONS * (uint64_t)(2 + count - i) * SESSION_STEP_NS);
@@ -192,8 +192,8 @@ static void busy_nodes_keep_live_sessions_and_expire_dead_ones(void **state)
     (void)state;
     for (size_t i = 0; i < 2 * sizeof lengths_ms / sizeof lengths_ms[0]; i++) {
         struct threads threads = {.length_ms = lengths_ms[i / 2], .elsewhere = i % 2 == 1};
-        uint64_t turns = threads.elsewhere ? 4 * HEARD_ITERATIONS : HEARD_ITERATIONS;
-        uint64_t most_ms = TIMEOUT_MS + 2 * STEP_MS + turns * (threads.length_ms + STEP_MS);
+        uint64_t iterations = threads.elsewhere ? 4 * HEARD_ITERATIONS : HEARD_ITERATIONS;
+        uint64_t most_ms = TIMEOUT_MS + 2 * STEP_MS + iterations * (threads.length_ms + STEP_MS);
         assert_in_range(keep_busy(&threads, 80 * threads.length_ms + 60000), TIMEOUT_MS, most_ms);
     }
 }
