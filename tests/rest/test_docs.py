@@ -71,9 +71,9 @@ def test_the_readme_leads_to_every_page():
 # ---- Messages and options ----
 
 def texts_of_the_programs():
-    """Returns the string literals of the programs, one per line, without those in zookeeper/. Adjacent literals are
-    joined."""
-    sources = (file.read_text() for layer in ('base', 'paxos', 'storage', 'edge', 'api', 'server', 'cli') for file in (SOURCE / layer).rglob('*.[ch]'))
+    """Returns the string literals of the programs, one per line. Adjacent literals are joined."""
+    layers = ('base', 'paxos', 'storage', 'edge', 'api', 'zookeeper', 'server', 'cli')
+    sources = (file.read_text() for layer in layers for file in (SOURCE / layer).rglob('*.[ch]'))
     return '\n'.join(re.sub(r'"\s+"', '', joined).replace('\\"', '"')
                      for source in sources for joined in re.findall(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+', source))
 

@@ -237,7 +237,7 @@ def test_a_client_that_goes_away_frees_its_connection(start, reset):
             wire.socket.close()
         limit = time.monotonic() + patience(5)
         while True:
-            probes = [Wire(daemon.port, b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n')
+            probes = [Wire(daemon.port, b'GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n')
                       for _ in range(6)]
             served = [(probe.response() or Wire).__dict__.get('status') for probe in probes]
             for probe in probes:

@@ -624,7 +624,7 @@ def connections(api):
 
 
 def served(daemon, count):
-    request = b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n'
+    request = b'GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n'
     wires = [Wire(daemon.port, request) for _ in range(count)]
     replies = [wire.response() for wire in wires]
     for wire in wires:

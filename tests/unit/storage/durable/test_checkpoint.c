@@ -682,13 +682,13 @@ static void rows_of_a_wrong_shape_are_refused(void **context)
         {TABLE_HISTORY, "\0\0\0\0\0\0\0\1\0\0\0\0", 12, 5},
         {TABLE_HISTORY, "\0\0\0\0\0\0\0\1\0\0\0\1", 12, 4},
         {TABLE_MEMBER, "\0", 1, 6},
-        {TABLE_MEMBER, "\1\0\0", 3, 21}, // too short, and for node 0
+        {TABLE_MEMBER, "\1\0\0", 3, 23}, // node 0
         {TABLE_MEMBER, "\2a:1", 4, 7},
         {TABLE_MEMBER, "\3", 1, 1},
         {TABLE_ACCESS, "x", 1, 8},
         {TABLE_ACCESS, "nroot", 5, 8},
         {TABLE_ACCESS, "nhe", 3, 9},
-        {TABLE_ACCESS, "u\0\0\0\0\0\0\0\1", 9, 36}, // too short
+        {TABLE_ACCESS, "u\0\0\0\0\0\0\0\1", 9, 40}, // a user without a name
         {TABLE_ACCESS, "t\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\2", 17, 8},
         {TABLE_META, "position", 8, POSITION_BYTES},
         {TABLE_COUNT, "a", 1, 1},
