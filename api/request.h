@@ -139,8 +139,8 @@ struct request {
     void (*deinit_kept)(void *kept);
     struct download_wait borrowing;
     uint64_t partly_done; // how much the earlier commands of this request have changed
-    // The deadline for all waits, if the request arrived during startup or may have to retry.
-    // Otherwise 0.
+    // The deadline for all waits, if the request may have to retry, or if it arrived during startup
+    // and is not a long poll. Otherwise 0.
     uint64_t deadline_ns;
     struct early *early; // set if the request had to wait for startup; owned
     struct poll *poll;   // set for a long poll; owned

@@ -30,9 +30,10 @@ struct visible_tree {
 enum error visible_list(const struct visible_tree *tree, struct view *view,
                         const struct buffer *after, bool *more);
 
-// Returns the zxid since which the client has had its current grants. Earlier grants are not
-// stored. For a token with fewer grants than its user, the result is not before the token's
-// creation.
+// Returns a zxid since which the client's grants have not changed: that of the last change of its
+// user. Earlier grants are not stored. For a token with fewer grants than its user, the result is
+// not before the token's creation. Returns 0 for root, and for a client of an open node that has no
+// user.
 uint64_t visible_grants_since(const struct principal *principal, struct view *view);
 // Returns the oldest zxid at which the client may see the tree, because it may have had no access
 // before. Returns 0 for a client that may take a backup, because a backup contains the history too.

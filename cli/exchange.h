@@ -60,7 +60,8 @@ struct exchange;
 // The settings are borrowed for the life of the exchange.
 struct exchange *exchange_new(const struct settings *settings);
 void exchange_free(struct exchange *exchange);
-// Runs the request and fills in `reply`, which must be zeroed or used before.
+// Runs the request and fills in `reply`. It must be zeroed, or hold an earlier reply, which is
+// freed.
 void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply);
 // Returns the socket of the newest connection, or -1 if that is closed. It is close-on-exec.

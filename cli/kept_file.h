@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of `curlew watch --into`, opened for one update.
+// The file of `curlew watch --into`, opened for one update. The watching process (the agent) writes
+// the new text to the file, and then runs the user's command.
 //
-// The mark is an empty file `.NAME.curlew` beside it. It exists until the command has succeeded for
-// the file's text. An agent also locks the mark during an update, so agents that share a file
+// An empty file `.NAME.curlew` beside it, the mark, records that the command has not yet succeeded
+// for the file's text. An agent also locks the mark during an update, so agents that share a file
 // update it one at a time.
 #pragma once
 

@@ -6,7 +6,7 @@ import {apply, differences, drawDifference, isJson, linesOf, merge, packerOf} fr
 const SHOWN = 20; // changes
 const TOLD_MAX = 40000; // characters in both values; longer ones are not compared in a list
 const PIECE_MAX = 200; // characters of an old or new part in a list
-const NAMED = 10; // paths
+const NAMED = 10; // paths listed when a restore is confirmed
 
 // ---- Describing a change ----
 

@@ -60,7 +60,7 @@ export function openHome(shell) {
 	let me = null;
 	let state = null;
 	let time = 0;
-	let found = null; // {changes, from, cut}, or an Error
+	let found = null; // the result of readChanges(), or its Error; null until then
 	let timer = 0;
 	let took = 0;
 	let turn = 0;

@@ -5,9 +5,9 @@ import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, tab
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
 
-// `kind` describes the list: name (of the screen), title, filter, heads, target(id), load(), idOf(item), words(item) to
-// filter by, sentence(items), cells(item), and details(id, reload), which returns sections. With `alive`, the details
-// reload too. `form` goes on the left, `more` beside the title.
+// `kind` describes the list: its name and title, the filter's label and words(item), column heads and cells(item),
+// load(), idOf(item), a summary sentence(items), details(id, reload), which reloads too if `alive`, and the target(id)
+// and curl option of the request shown. `form` and `more` are optional elements.
 export async function openList(place, shell, kind) {
 	const filter = input(kind.filter, {oninput: () => draw()});
 	const note = make('p.soft');

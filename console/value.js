@@ -46,7 +46,7 @@ export function drawText(text, {sought = '', whole = false, showAll}) {
 	return [cut, make('pre.plain', {tabindex: 0}, parts)];
 }
 
-// `marks` maps a line to its text before the change at `time`.
+// `marks` maps the index of each line changed at `time` to the old text of its changed part, shortened; '' if none.
 export function drawLines(text, how, {marks = new Map(), time = 0}) {
 	if (!text) return make('p.soft.none', 'It has no value.');
 	const lines = text.length <= SHOWN_MAX && linesOf(text);

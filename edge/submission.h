@@ -40,7 +40,7 @@ struct read_wait {
         wish;             // ask the leader to switch to this format, and wait until it is active
     uint64_t deadline_ns; // clock_monotonic_ns by which it must be completed
     uint64_t number; // set by the backend: the first request to the leader that covers the barrier
-    paxos_slot slot; // set by the backend: the leader's answer
+    paxos_slot slot; // set by the backend: the read may proceed once this slot is executed
     // Called once, from any thread. `error` is OK, NO_LEADER (`barrier`), BEHIND (`min_zxid`,
     // `leader`, `wish`) or DRAINING.
     void (*complete)(struct read_wait *wait, enum error error);

@@ -81,8 +81,10 @@ struct paxos_message {
     paxos_slot last;     // sender's last slot; last durable (ACCEPTED); last wanted (FETCH)
     paxos_slot decided;  // highest slot that the sender knows is decided
     bool accepts_leader; // the sender accepts a leader, which may be itself
-    struct paxos_health health; // the sender's; flush.waiting_us is UINT64_MAX if it could not lead
-    uint32_t entry_count;       // entries slot + 1 .. slot + entry_count
+    // The sender's health. flush.waiting_us is UINT64_MAX if the sender is unable to lead now, or
+    // has recently given up a campaign.
+    struct paxos_health health;
+    uint32_t entry_count;        // entries slot + 1 .. slot + entry_count
     const struct entry *entries; // incoming only; NULL when entry_count is 0
 };
 

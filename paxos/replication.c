@@ -206,8 +206,9 @@ static paxos_slot lower(paxos_slot a, paxos_slot b)
     return a < b ? a : b;
 }
 
-// ACCEPT_SYNC must complete the whole adopted log. Otherwise the follower's claim could lack
-// entries decided in earlier ballots. Entries appended since the adoption may follow later.
+// One ACCEPT_SYNC must bring the follower up to the end of the log that this leader adopted in
+// phase 1. Otherwise the follower's log would carry our ballot, but could lack entries decided in
+// earlier ballots. Entries appended since the adoption may follow later.
 void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
 {
     paxos_slot keep = may_keep(paxos, peer);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handles request heads that the HTTP library refuses by itself because they do not fit into its
 // memory. The library replies with an HTML page, and with a malformed reply if cookies are the
-// cause. This module sends a problem instead.
+// cause. This module sends a problem instead, if it can tell which connection was refused.
 #pragma once
 
 #include <stdarg.h>

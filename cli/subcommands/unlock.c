@@ -82,8 +82,8 @@ static enum status remove_entries(struct call *call, const char *path, struct js
                             : "a holder's command ends only when its client notices");
 }
 
-// Refuses entries without a token. Such a znode may also be a group member that a ZooKeeper client
-// has named like a lock entry.
+// Returns false, with a message, if an entry has no token. Such a znode is a ZooKeeper client's
+// lock, or a group member that such a client has named like a lock entry.
 static bool all_have_tokens(struct json_object *entries)
 {
     for (size_t i = 0; i < json_length(entries); i++) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The draft's notes show what cannot be kept. /zookeeper holds the servers and the quotas.
+// The survey finds the znodes that cannot be adopted in the draft's notes (draft.h). It also reads
+// ZooKeeper's server list and quotas from the znodes below /zookeeper.
 #include "server/adopt/survey.h"
 
 #include <inttypes.h>

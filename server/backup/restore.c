@@ -152,8 +152,8 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
-// A restore is refused before its identity, checkpoint and journal are written, and then removes
-// what it has created.
+// If a step before new_cluster_write fails, removes what this restore has created. A failure in
+// new_cluster_write is not undone.
 static enum error run(struct restore *restore)
 {
     enum error error = open_source(restore);

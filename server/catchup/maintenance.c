@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal is kept back to the older of two checkpoints, so that damage to the newest one loses
-// nothing. While space is short, only the newest is kept, after it has been verified. The reserve
-// covers what is needed to recover from a full disk: the missing spare segments and the next
-// checkpoint.
+// Two checkpoints are kept, with the journal since the older one, so that damage to the newest
+// loses nothing. While space is short, only the newest is kept, after it has been verified. The
+// disk counts as full when its free space is below a reserve: `disk_reserve_bytes`, plus the space
+// for the missing spare segments and the next checkpoint.
 #include "server/catchup/maintenance.h"
 
 #include <errno.h>
@@ -59,7 +59,7 @@ struct maintenance {
     atomic_bool damaged;              // a damaged file was found
     atomic_uint_fast64_t disk_reserve; // as of the last check
     uint64_t disk_spare;               // free bytes of the disk above its reserve
-    uint64_t period_ns;                // start of this period of WRITE_BACK_S; 0: none yet
+    uint64_t period_ns;                // time of the last sample in uncounted_bytes; 0: none
     uint64_t period_bytes;             // size of the database at that time
     uint64_t counted_bytes;            // its size one period earlier
     uint64_t live_reserve;             // reserve of the database

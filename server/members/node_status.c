@@ -17,7 +17,7 @@ enum {
     LAG_SLOTS = 10000,    // a node that lags more is not ready
     OLD_US = 5000000,     // nor is one whose state is older, however small its lag
     OLD_HEARTBEATS = 3,   // added to OLD_US, because the age is updated once per heartbeat
-    HANG_HEARTBEATS = 10, // a flush or execution that takes longer hangs; a leader then steps down
+    HANG_HEARTBEATS = 10, // not ready if a flush or execution is pending for this long,
     HANG_TIMES = 2,       // plus this many times its usual duration: slow is not hung
 };
 

@@ -31,7 +31,7 @@ struct core_loop {
     size_t submitted;       // submissions in the inbox
     size_t awaited;         // fewer submissions do not wake the loop: see replica_awaited
     bool asking; // the leader's answer to reads is pending; new reads must wait for it anyway
-    paxos_slot applied; // highest slot that the loop has taken
+    paxos_slot applied; // highest executed slot that the loop has read from the inbox
     bool changing;      // a voter change is not answered yet
     bool change_taken;  // the answer to the voter change
 };

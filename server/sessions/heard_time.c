@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The step is the resolution of the session clock, so shorter delays do not matter.
+// An iteration of up to SESSION_STEP_NS does not count as busy, because the session clock cannot
+// measure shorter times.
 #include "server/sessions/heard_time.h"
 
 #include "server/sessions/session_clock.h"

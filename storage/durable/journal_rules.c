@@ -44,8 +44,8 @@ static const char *start(struct journal_rules *rules, const struct paxos_scalars
     return NULL;
 }
 
-// Enters `epoch` if it is the next one and the log is sealed. That shows that the old epoch's last
-// entry is decided. Returns whether it did.
+// Enters `epoch` if it is the next one and the log is sealed, and returns whether it did. The start
+// of a new epoch proves that the old epoch's last entry is decided.
 static bool next_epoch(struct journal_rules *rules, uint64_t epoch)
 {
     struct paxos_scalars *scalars = &rules->scalars;

@@ -88,7 +88,8 @@ enum {
     SESSION_ADDRESS_MAX = 45, // of an IP address as text
 };
 
-// The connection that a session is tied to: its newest stream. `node` is 0 if there is none.
+// The connection that a session is tied to: its newest stream. `counter` is 0 if there is none.
+// `node` is 0 only if the session was never bound.
 struct session_binding {
     uint16_t node;    // the node that serves the stream
     uint64_t boot;    // that node's boot_count

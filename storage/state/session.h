@@ -37,7 +37,8 @@ struct session_info {
 
 struct principal;
 
-// Returns whether the requester may use the session, provided that it has the session's credential.
+// Returns whether the requester may use the session: it is root or the owner, or the session has no
+// owner. Does not check the session's credential.
 bool session_belongs(const struct session_info *info, const struct principal *principal);
 // Reads a session. Errors: SESSION_EXPIRED (no session has this id), CORRUPT.
 enum error view_session(struct view *view, uint64_t id, struct session_info *info);

@@ -353,8 +353,8 @@ def test_waiting_client_that_renews_keeps_its_entry(api, lock):
 
 
 def test_waiting_client_that_renews_gets_the_lock(api, lock):
-    """A renewal by PUT detaches the entry from its connection; if raising the timeout still
-    required that connection, the queue would stop for ever."""
+    """When a waiting entry reaches the front, its timeout is raised to the requested one before it gets the lock.
+    This must work even if a renewal by PUT has detached the entry from its connection, or the queue would stop."""
     with LockEntry(api.port, lock) as holder:
         first = holder.token()
         with LockEntry(api.port, lock, 'late', SHORT) as place:

@@ -53,8 +53,9 @@ void oracle_delivered(struct node *node, const uint8_t *data, size_t length)
     paxos_message_release(&message);
 }
 
-// Returns the end of the log that the leader adopted: before the first entry of its own ballot, if
-// it had room for one. Lower slots may have no entries, only a checkpoint that is not loaded yet.
+// Returns the end of the log that the leader adopted: its log without the entries of its own
+// ballot. It has none of those yet if its log was full. The search stops at log.first, because
+// earlier slots may exist only in a checkpoint that is not loaded yet.
 static struct claim adopted(const struct node *node)
 {
     struct claim claim = {.last = node->status.last};

@@ -259,7 +259,8 @@ static void check_snapshot(struct checking *checking, size_t from, size_t to)
 
 // ---- Groups -------------------------------------------------------------------------------------
 
-// Checks that a reset was justified. That depends only on its zxid, not on the node that sent it.
+// Checks that a reset was justified. At a given zxid the history starts at the same point on every
+// node, so it does not matter which node sent the reset.
 static void check_reset(const struct checking *checking, const struct received_event *reset)
 {
     bool other = access_model_grants_set(checking->access, &reset->requester, checking->position,
