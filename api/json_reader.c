@@ -300,6 +300,22 @@ static bool is_listed(const char *name, const char *const *allowed)
     return false;
 }
 
+static enum error refuse_member(const char *name, const char *const *allowed, const char *where,
+                                struct problem *problem)
+{
+    struct buffer list = {0};
+
+    for (size_t i = 0; allowed[i] != NULL; i++) {
+        buffer_text(&list, i == 0 ? "; the valid ones are: " : ", ");
+        buffer_text(&list, allowed[i]);
+    }
+    buffer_u8(&list, 0);
+    problem_set(problem, ERROR_BAD_JSON, "%s has the unknown member \"%.64s\"%s", where, name,
+                (const char *)list.data);
+    buffer_deinit(&list);
+    return ERROR_BAD_JSON;
+}
+
 enum error json_check_object(struct json_object *value, const char *const *allowed,
                              const char *where, struct problem *problem)
 {
@@ -309,8 +325,7 @@ enum error json_check_object(struct json_object *value, const char *const *allow
     {
         (void)member;
         if (!is_listed(name, allowed))
-            return problem_set(problem, ERROR_BAD_JSON, "%s has the unknown member \"%.64s\"",
-                               where, name);
+            return refuse_member(name, allowed, where, problem);
     }
     return ERROR_OK;
 }

@@ -146,8 +146,7 @@ static enum error refuse_unknown(const char *name, uint64_t allowed, struct prob
 
     if (is_for_creates(name))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "there is no query parameter \"%s\" here: it belongs to a POST on the "
-                           "znode that is to be created",
+                           "the query parameter \"%s\" works only with POST on the new znode",
                            name);
     const char *meant = near_miss(name, allowed);
 

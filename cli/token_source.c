@@ -101,6 +101,10 @@ static enum error read_descriptor(struct token_source *source, int descriptor,
 {
     FILE *file = descriptor >= 0 ? fdopen(descriptor, "r") : NULL;
 
+    if (file == NULL && strncmp(source->name, "clw_", 4) == 0) // never print a token
+        return failure_set(failure, ERROR_USAGE,
+                           "the token file's name looks like a token; save the token in a file, "
+                           "and name that file");
     if (file == NULL)
         return failure_set(failure, ERROR_USAGE, "the token cannot be read from %s: %s",
                            source->name, strerror(errno));

@@ -148,10 +148,9 @@ static enum error take_given(struct root_token *token, const struct stat *status
     gnutls_memset(&text, 0, sizeof text);
     if (problem == NULL)
         return ERROR_OK;
-    return failure_set(
-        failure, ERROR_IO,
-        "the root token in %s cannot be used by this process, which runs as user %u: %s",
-        token->path, (unsigned)geteuid(), problem);
+    return failure_set(failure, ERROR_IO,
+                       "the root token in %s cannot be used: %s (this process runs as user %u)",
+                       token->path, problem, (unsigned)geteuid());
 }
 
 void root_token_refresh(struct root_token *token)
@@ -262,7 +261,7 @@ enum error root_token_read(const char *directory, char into[TOKEN_TEXT_MAX + 1],
     else if (file < 0 || !is_held(file))
         error = failure_set(
             failure, ERROR_MISSING,
-            "no node runs with the live directory %s: name its data directory with --data-dir",
+            "no node runs with the live directory %s: start the node, or check --data-dir",
             directory);
     ssize_t got = error == ERROR_OK ? pread(file, into, TOKEN_TEXT_MAX, 0) : 0;
     into[got > 0 ? got : 0] = '\0';

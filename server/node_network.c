@@ -393,7 +393,8 @@ static void on_down(void *context, uint16_t node)
 {
     struct network *network = context;
 
-    log_write(LOG_WARNING, "peer disconnected", "peer=%u", (unsigned)node);
+    log_write(LOG_WARNING, "peer disconnected",
+              "peer=%u action=\"check that it runs, unless it reconnects\"", (unsigned)node);
     replica_peer_down(network->node->replica, node, node_now());
     network->node->core.due = true;
 }

@@ -60,7 +60,8 @@ enum error access_token_owner(const struct request *request, const char **name, 
         return ERROR_OK;
     if (principal->requester.kind == REQUESTER_ROOT)
         return problem_set(problem, ERROR_BAD_ARGUMENTS,
-                           "root's tokens are files on the nodes; name another user with \"user\"");
+                           "name a user (\"user\", or `curlew token USER`): root's own tokens are "
+                           "files on the nodes");
     *name = principal->name;
     *length = strlen(principal->name);
     return ERROR_OK;

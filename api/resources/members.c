@@ -242,8 +242,10 @@ static void explain(struct request *request, struct problem *problem)
     enum error error = problem->error;
 
     if (error == ERROR_NO_MEMBER)
-        problem_set(problem, error, "there is no member \"%.*s\" any more", SHOWN_BYTES,
-                    request_path(request));
+        problem_set(problem, error,
+                    "there is no member \"%.*s\"; members have names such as n1, and GET "
+                    "/v1/cluster/members lists them",
+                    SHOWN_BYTES, request_path(request));
     else if (error == ERROR_LAST_VOTER)
         problem_set(problem, error,
                     "no other member may vote: without n%u there would be no cluster",

@@ -83,9 +83,10 @@ static enum error parse_ttl(const struct request *request, struct json_object *b
                            "\"ttl_ms\" in the body must be from 1 to %lld, which is ten years",
                            (long long)ttl_max_ms);
     if (presence != JSON_VALUE && !access_is_admin(request))
-        return problem_set(problem, ERROR_BAD_JSON,
-                           "\"ttl_ms\" is missing: only users with admin on / can create tokens "
-                           "that do not expire");
+        return problem_set(
+            problem, ERROR_BAD_JSON,
+            "\"ttl_ms\" (--ttl) is missing: only users with admin on / can create tokens "
+            "that do not expire");
     *ttl_ms = (uint64_t)wanted;
     return ERROR_OK;
 }
@@ -244,7 +245,7 @@ static void reply_tokens(struct request *request, struct view *view)
     if (find_user(request, &name, &length, &problem) == ERROR_OK)
         problem.error = list(request, view, name, length);
     if (problem.error == ERROR_NOT_FOUND)
-        problem_set(&problem, ERROR_NOT_FOUND, "there is no user %.*s",
+        problem_set(&problem, ERROR_NOT_FOUND, "there is no user named %.*s",
                     (int)(length < USER_NAME_MAX ? length : USER_NAME_MAX), name);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);

@@ -179,7 +179,8 @@ static void reply_user(struct request *request, struct view *view)
 
     problem.error = view_user(view, request_path(request), request->path_length, &user);
     if (problem.error == ERROR_NOT_FOUND)
-        problem_set(&problem, ERROR_NOT_FOUND, "there is no user %.100s", request_path(request));
+        problem_set(&problem, ERROR_NOT_FOUND, "there is no user named %.100s",
+                    request_path(request));
     if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
         return;

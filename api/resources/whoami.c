@@ -39,7 +39,8 @@ static enum error find_user(const struct request *request, struct view *view,
         return access_refuse(request, "/", 1, LEVEL_ADMIN, problem);
     enum error error = view_user(view, (const char *)name->data, name->length - 1, &user);
     if (error == ERROR_NOT_FOUND)
-        return problem_set(problem, error, "there is no user %.100s", (const char *)name->data);
+        return problem_set(problem, error, "there is no user named %.100s",
+                           (const char *)name->data);
     if (error == ERROR_OK)
         error = view_principal(view, &(struct requester){.kind = REQUESTER_USER, .user = user.id},
                                principal);

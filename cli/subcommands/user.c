@@ -226,7 +226,7 @@ static enum status show(struct call *call, const char *target, const char *name)
     if (status != STATUS_DONE)
         return status;
     if (user == NULL)
-        fprintf(stderr, "curlew: there is no user %s\n", name);
+        fprintf(stderr, "curlew: there is no user named %s; `curlew user` lists the users\n", name);
     else if (call->common.json)
         json_print(user);
     else

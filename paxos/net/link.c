@@ -57,8 +57,8 @@ static void log_unreachable(struct link *link, const char *why)
         return;
     link->unreachable_logged_ms = now(link);
     log_write(LOG_WARNING, "another node cannot be reached",
-              "node=%u host=%s port=%u address=%s reason=%s action=\"check that it runs; this node "
-              "keeps trying\"",
+              "node=%u host=%s port=%u address=%s reason=%s action=\"check that it runs, unless it "
+              "is being replaced; this node keeps trying\"",
               address->node, address->host, address->port, link->dialler.resolved,
               log_quote(quoted, why));
 }

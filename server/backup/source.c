@@ -83,10 +83,11 @@ enum error backup_source_open(const char *name, struct backup_source *source,
     if ((size_t)snprintf(source->path, sizeof source->path, "%s", name) >= sizeof source->path)
         return failure_set(failure, ERROR_USAGE, "the name of the backup is too long");
     if (backup_is_directory(name))
-        return failure_set(failure, ERROR_USAGE,
-                           "%s is a directory, not a backup: use `curlewd restore` to create a new "
-                           "cluster from it, then take a backup of that",
-                           name);
+        return failure_set(
+            failure, ERROR_USAGE,
+            "%s is a directory, not a backup: name a file from `curlew backup`. For a data "
+            "directory, run `curlewd restore` on it and back up the new cluster",
+            name);
     return ERROR_OK;
 }
 

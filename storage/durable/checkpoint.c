@@ -83,7 +83,9 @@ static enum error read_header(struct source *source, const struct identity *iden
     if (error != ERROR_OK)
         return error;
     if (memcmp(at, CHECKPOINT_MAGIC, 8) != 0)
-        return corrupt(source, "the header's magic");
+        return failure_set(source->failure, ERROR_CORRUPT,
+                           "%s: it is not a Curlew backup or checkpoint, or its header is damaged",
+                           source->name);
     if (bytes_get_u32(at + 8) != CHECKPOINT_FORMAT)
         return failure_set(
             source->failure, ERROR_FOREIGN,
@@ -246,7 +248,8 @@ static enum error read_checkpoint(struct disk *disk, const struct identity *iden
     enum error error = disk->operations->open(disk, name, DISK_READ, &source.file);
 
     if (error != ERROR_OK)
-        return failure_set(source.failure, error, "%s: cannot open it", source.name);
+        return failure_set(source.failure, error, "%s: cannot open it%s", source.name,
+                           error == ERROR_MISSING ? ": there is no such file" : "");
     error = read_file(&source, identity, slot, state);
     disk->operations->close(source.file);
     buffer_deinit(&source.bytes);

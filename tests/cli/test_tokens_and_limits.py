@@ -14,6 +14,12 @@ from terminal import at_terminal
 from trouble import closed_fixture, site_fixture  # noqa: F401
 
 
+def test_a_token_in_place_of_its_file_is_not_printed(curlew):
+    curlew.environ['CURLEW_TOKEN_FILE'] = 'clw_' + 'ab' * 16
+    ended = curlew.run('get', '/')
+    assert ended.returncode == 64 and 'looks like a token' in ended.stderr and 'abab' not in ended.stderr
+
+
 def test_request_is_repeated_with_the_new_token_and_the_same_key(site, top):
     old = site.file.read_text().strip()
     site.relay.before[b'PUT '] = site.replace_token

@@ -310,7 +310,7 @@ static void reader_names_the_unknown_member(void **state)
     (void)state;
     assert_int_equal(json_check_object(json_root(document), allowed, "it", &problem),
                      ERROR_BAD_JSON);
-    assert_string_equal(problem.detail, "it has the unknown member \"b\"");
+    assert_string_equal(problem.detail, "it has the unknown member \"b\"; the valid ones are: a");
     json_free(document);
 }
 

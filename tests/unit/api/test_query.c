@@ -106,9 +106,9 @@ static void query_lists_the_valid_parameters_when_none_is_similar(void **state)
 static void create_parameter_on_another_method_suggests_post(void **state)
 {
     (void)state;
-    assert_refused("ephemeral", QUERIES_PUT, "belongs to a POST");
-    assert_refused("ttl=5s", QUERIES_PUT, "belongs to a POST");
-    assert_refused("sequential", QUERIES_DELETE, "belongs to a POST");
+    assert_refused("ephemeral", QUERIES_PUT, "works only with POST");
+    assert_refused("ttl=5s", QUERIES_PUT, "works only with POST");
+    assert_refused("sequential", QUERIES_DELETE, "works only with POST");
 }
 
 static void time_to_live_has_bounds(void **state)
