@@ -27,9 +27,6 @@ ACCEPTED = {
         'the released man page lacks the new CURLEW_WAY_BACK; test_offer.py checks that no variable is gone',
     **{f'cli/test_values.py::test_what_is_wrong_is_said_and_has_its_status[words{row}-64-no word "frobnicate"]':
        'the message says "unknown subcommand"; the exit status is the same' for row in (7, 8)},
-    **dict.fromkeys(['rest/test_operations.py::test_the_founding', 'rest/test_operations.py::test_a_lost_directory',
-                     'rest/test_starting.py::test_the_founding_is_told'],
-                    'log messages and a `detail` are reworded; CHANGELOG.md lists the messages'),
     **dict.fromkeys(['zookeeper/test_zk_judge.py::test_scripts_by_chance',
                      'zookeeper/test_zk_order.py::test_creates_of_a_multi_are_answered_by_their_mode'],
                     '`create2` in a transaction gets the stat, as from ZooKeeper 3.9; these tests expect the reply of 3.8.0'),
