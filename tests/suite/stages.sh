@@ -119,8 +119,13 @@ slowest_tests() {
     find "$results" -name '*.log' -exec grep -hE '^[0-9.]+s (call|setup|teardown) ' {} + | sort -rnu | head -n 10
 }
 
+# Names the failed tests again, because a CI service may show only the end of the output.
 summary() {
-    [ ${#failed_stages[@]} -eq 0 ] || printf 'failed: %s\n' "${failed_stages[@]}"
+    local name
+    for name in "${failed_stages[@]}"; do
+        echo "failed: $name"
+        grep -E '^(FAILED|ERROR|FAIL:?) ' "$(result_of "$name").log" | cut -c1-300 | sed -n '1,10s/^/  /p' || true
+    done
     [ "$unsteady" -eq 0 ] || echo "UNSTEADY: $unsteady passed only on a retry; see above, and fix them"
     echo "$passed passed, $failed failed, $skipped skipped"
     [ "$failed" -eq 0 ] && [ ${#failed_stages[@]} -eq 0 ]

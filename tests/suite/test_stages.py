@@ -62,7 +62,7 @@ def test_other():
 @pytest.mark.parametrize('kind, test', [('second_chance', NEVER), ('second_chance', PROMISE), ('only_promises', PROMISE)])
 def test_repeated_failure_or_broken_promise_fails_the_run(judge, kind, test):
     passes, printed = judge(kind, test)
-    assert not passes and '0 passed, 1 failed' in printed and 'failed: sample' in printed
+    assert not passes and '0 passed, 1 failed' in printed and re.search(r'^failed: sample\n  FAILED \S*::test_it', printed, re.M)
 
 
 def test_mentioning_broken_promise_does_not_fail_the_run(judge):
