@@ -5,7 +5,7 @@ ACLOCAL_AMFLAGS = -I m4
 
 AM_CPPFLAGS = -I$(srcdir) -I$(builddir) -D_GNU_SOURCE $(MHD_CFLAGS) $(JSON_CFLAGS) $(LMDB_CFLAGS) $(UV_CFLAGS) $(XXHASH_CFLAGS) \
 	$(NGHTTP2_CFLAGS) $(ZLIB_CFLAGS) $(GNUTLS_CFLAGS) $(CURL_CFLAGS) $(CMOCKA_CFLAGS)
-AM_CFLAGS = $(STRICT_CFLAGS) -pthread
+AM_CFLAGS = $(STRICT_CFLAGS) $(WERROR) -pthread
 AM_LDFLAGS = $(STRICT_LDFLAGS) -pthread
 
 bin_PROGRAMS =
@@ -16,7 +16,7 @@ check_LIBRARIES =
 dist_man_MANS =
 BUILT_SOURCES =
 CLEANFILES =
-EXTRA_DIST = README.md CHANGELOG.md LICENSE SECURITY.md dev .clang-format .ci .dockerignore .gitignore m4/.keep debian docker docs
+EXTRA_DIST = README.md CHANGELOG.md LICENSE SECURITY.md dev .clang-format .ci .dockerignore .gitignore m4/.keep debian docker docs packaging
 TESTS =
 
 include $(srcdir)/base/local.mk

@@ -12,19 +12,26 @@ AM_PROG_AR
 AC_SUBST([ARFLAGS], [cr])
 AC_PROG_RANLIB
 AC_PROG_SED
-m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: README.md lists the packages to install])])
+m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: docs/install.md lists the packages to install])])
 PKG_PROG_PKG_CONFIG
+AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config is missing: docs/install.md lists the packages to install])])
 
-PKG_CHECK_MODULES([MHD], [libmicrohttpd >= 0.9.75])
-PKG_CHECK_MODULES([JSON], [json-c >= 0.15])
-PKG_CHECK_MODULES([LMDB], [lmdb >= 0.9.24])
-PKG_CHECK_MODULES([UV], [libuv >= 1.44])
-PKG_CHECK_MODULES([XXHASH], [libxxhash >= 0.8])
-PKG_CHECK_MODULES([ZLIB], [zlib >= 1.2.11])
-PKG_CHECK_MODULES([NGHTTP2], [libnghttp2 >= 1.52])
-PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.7])
-PKG_CHECK_MODULES([CURL], [libcurl >= 7.74])
-PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5])
+# CURLEW_LIBRARY(PREFIX, MODULE, PACKAGE) notes a missing library, so that one message can name them all.
+AC_DEFUN([CURLEW_LIBRARY], [PKG_CHECK_MODULES([$1], [$2], [],
+  [missing_libraries="${missing_libraries:+$missing_libraries, }$2" missing_packages="$missing_packages $3"])])
+missing_libraries= missing_packages=
+CURLEW_LIBRARY([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
+CURLEW_LIBRARY([JSON], [json-c >= 0.15], [libjson-c-dev])
+CURLEW_LIBRARY([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
+CURLEW_LIBRARY([UV], [libuv >= 1.44], [libuv1-dev])
+CURLEW_LIBRARY([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
+CURLEW_LIBRARY([ZLIB], [zlib >= 1.2.11], [zlib1g-dev])
+CURLEW_LIBRARY([NGHTTP2], [libnghttp2 >= 1.52], [libnghttp2-dev])
+CURLEW_LIBRARY([GNUTLS], [gnutls >= 3.7], [libgnutls28-dev])
+CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
+CURLEW_LIBRARY([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
+AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
+On Debian and Ubuntu: sudo apt install$missing_packages])])
 
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
@@ -45,7 +52,8 @@ AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
 STRICT_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wvla -Wundef -fno-strict-aliasing -fno-common -fstack-protector-strong"
 STRICT_LDFLAGS=
-AS_IF([test "x$enable_werror" = xyes], [STRICT_CFLAGS="$STRICT_CFLAGS -Werror"])
+AS_IF([test "x$enable_werror" = xyes], [WERROR=-Werror])
+AC_SUBST([WERROR])
 AS_IF([test "x$enable_sanitizers" != xno], [
   AS_IF([test "x$enable_sanitizers" = xyes], [enable_sanitizers=address,undefined])
   SANITIZER_FLAGS="-fsanitize=$enable_sanitizers -fno-sanitize-recover=all -fno-omit-frame-pointer"

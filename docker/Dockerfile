@@ -2,6 +2,7 @@
 # Curlew in a container: docker build -f docker/Dockerfile -t curlew .   (in the root of the tree)
 # The image runs a single node or a member of a cluster (see docker/compose.yaml). The build does not need BuildKit.
 
+# BASE can also be Debian 13 or Ubuntu 24.04.
 ARG BASE=debian:bookworm-slim
 
 FROM ${BASE} AS packages
@@ -20,13 +21,16 @@ RUN { autoreconf -fi >/dev/null 2>&1 || autoreconf -fi; } && \
     ./configure -q --prefix=/usr --disable-dependency-tracking CFLAGS='-O2 -g0' && \
     make -s -j"$(nproc)" curlewd curlew && \
     strip curlewd curlew
+# Ask dpkg for the packages of the libraries, because their names differ between distributions.
+RUN objdump -p curlewd curlew | awk '$1 == "NEEDED" {print "*/" $2}' | xargs dpkg -S >owners && \
+    cut -d: -f1 owners | sort -u >libraries
 
 FROM ${BASE}
+COPY --from=build /src/libraries /usr/share/curlew/libraries
 # Create /data here, so that a new volume belongs to the user curlew and needs no chown at startup.
 RUN apt-get update -qq && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
-        libmicrohttpd12 libjson-c5 liblmdb0 libuv1 libnghttp2-14 libxxhash0 zlib1g libgnutls30 \
-        libcurl3-gnutls >/dev/null && \
+    DEBIAN_FRONTEND=noninteractive xargs -a /usr/share/curlew/libraries \
+        apt-get install -qq -y --no-install-recommends >/dev/null && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \
     install -d -m 0700 -o curlew -g curlew /data
@@ -41,7 +45,7 @@ ENV CURLEW_DATA_DIR=/data CURLEW_LISTEN=0.0.0.0:2181 CURLEW_ALLOWED_HOST=curlew
 EXPOSE 2181 2190
 HEALTHCHECK --interval=2s --timeout=3s --start-period=120s --retries=3 CMD ["/usr/bin/curlewd", "health"]
 ENTRYPOINT ["/usr/bin/curlewd"]
-# Set this when you publish the image: --build-arg VERSION=...
+# `./dev release` sets this.
 ARG VERSION
 LABEL org.opencontainers.image.title=curlew \
       org.opencontainers.image.description="A coordination service that you talk to with curl" \

@@ -47,7 +47,7 @@ def test_each_way_to_install_works(reader):
     reader.follow(INSTALL, 'From source')
     reader.type(*remove_source)
     reader.type('hash -r; ! command -v curlew curlewd && test -e /var/lib/private/curlew/identity')
-    assert reader.untyped(INSTALL) == []
+    assert reader.untyped(INSTALL) == [command for command, _ in blocks(INSTALL, 'From a release')]  # see test_release.py
 
     reader.type('! command -v curl; ./dev run >run.log 2>&1 &\nuntil grep -q "Curlew answers" run.log; do sleep 1; done')
     reader.type(*examples(page('README.md'))[0])

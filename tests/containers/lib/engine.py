@@ -9,8 +9,6 @@ import time
 import zlib
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
-BASE = 'debian:bookworm-slim'
-OWN_BASE = 'curlew-test-base:bookworm'  # built with mmdebstrap if BASE is not on this machine
 TAG = f'{zlib.crc32(str(SOURCE).encode()):08x}'  # keeps the images of different checkouts apart
 STAGE = 'label=curlew.stage=build'
 TIMEOUT_S = 600
@@ -51,13 +49,9 @@ def why_not():
         return 'the Docker engine does not answer'
     if compose_command() is None:
         return 'there is neither "docker compose" nor docker-compose'
-    if not has_image(BASE) and not has_image(OWN_BASE) and shutil.which('mmdebstrap') is None:
-        return f'there is no image {BASE}, and no mmdebstrap to make it'
+    if not docker('image', 'ls', '-q', 'debian:bookworm-slim') and shutil.which('mmdebstrap') is None:
+        return 'there is no image debian:bookworm-slim, and no mmdebstrap to make one'
     return None
-
-
-def has_image(name):
-    return bool(docker('image', 'ls', '-q', name))
 
 
 def size_of(image):
@@ -65,18 +59,7 @@ def size_of(image):
 
 
 def base_image():
-    """Returns a local base image, and builds one if there is none. Never pulls from a registry."""
-    for name in (BASE, OWN_BASE):
-        if has_image(name):
-            return name
-    made = subprocess.Popen(['mmdebstrap', '--quiet', '--variant=minbase', 'bookworm', '-'],
-                            stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
-    subprocess.run(['docker', 'import', '-', OWN_BASE], stdin=made.stdout, stdout=subprocess.DEVNULL, check=True,
-                   timeout=TIMEOUT_S)
-    if made.wait() != 0:
-        docker('image', 'rm', OWN_BASE)
-        raise Failed('mmdebstrap failed')
-    return OWN_BASE
+    return run(str(SOURCE / 'docker/base-image.sh'))
 
 
 def build(name, *arguments):

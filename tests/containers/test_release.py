@@ -1,0 +1,155 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tries the files of `./dev release` on bare machines, with the commands of the manual."""
+import json
+import shutil
+import tarfile
+
+import pytest
+
+import engine
+import released
+from daemon import environment
+from examples import Shell, execute
+from machines import Machines
+from project import Project
+from reader import WORKSTATION, Reader, blocks
+
+INSTALL, FIRST, UPGRADES = 'docs/install.md', 'docs/first-cluster.md', 'docs/upgrades-and-backups.md'
+HOSTS = ('a', 'b', 'c')
+# A writer, a reader of all changes and the holder of a lock. They run until the file `stop` exists.
+LOAD = '''curlew put /load ''
+curlew watch -rj /load >events 2>watch.log & watcher=$!
+until curlew put /load/0 0 && sleep 0.2 && test -s events; do :; done
+(n=0; until [ -e stop ]; do n=$((n + 1)); curlew put --new /load/$n $n >/dev/null || exit; echo $n >>written; done) 2>put.log & writer=$!
+curlew lock /held sh -c 'touch held; until [ -e stop ]; do sleep 0.2; done' 2>lock.log & holder=$!
+until [ -e held ]; do sleep 0.2; done'''
+MORE_WRITES = 'n=$(wc -l <written); while kill -0 $writer && [ $(wc -l <written) -lt $((n + 10)) ]; do sleep 0.2; done'
+
+
+@pytest.fixture(scope='module')
+def files():
+    """The directory with the files of a release."""
+    reason = engine.why_not()
+    if reason is not None:
+        pytest.skip(f'THE RELEASE WAS NOT TESTED: {reason}')
+    engine.run(str(engine.SOURCE / 'dev'), 'release', timeout_s=3 * engine.TIMEOUT_S)
+    return engine.SOURCE / 'build/release'
+
+
+@pytest.fixture
+def old_packages(tmp_path):
+    """The packages of the first release, which its own `./dev package` builds once."""
+    kept = released.tree().with_suffix('.packages')
+    if not kept.exists():
+        released.require(released.FIRST)
+        clone = tmp_path / 'old'
+        engine.run('git', 'clone', '-q', '--no-checkout', str(engine.SOURCE), str(clone))
+        engine.run('git', '-C', str(clone), 'checkout', '-q', released.FIRST)
+        engine.run(str(clone / 'dev'), 'package')
+        shutil.copytree(clone / 'build/packages', kept)
+    return list(kept.glob('*.deb'))
+
+
+@pytest.fixture
+def machines(files):
+    made = Machines()
+    yield made
+    made.close()
+
+
+def check_complete(files):
+    """Every file has a checksum, and the tarball has every file of the commit."""
+    assert sorted((files / 'SHA256SUMS').read_text().split()[1::2]) == sorted(file.name for file in files.glob('curlew*'))
+    with tarfile.open(*files.glob('curlew-*.tar.xz')) as tarball:
+        packed = {name.partition('/')[2] for name in tarball.getnames()}
+    assert set(engine.run('git', '-C', str(engine.SOURCE), 'ls-tree', '-r', '--name-only', 'HEAD').splitlines()) - packed == set()
+
+
+def download(machines, files, directory):
+    """Returns a reader on a bare machine, in a directory with the checked files of the release."""
+    reader = Reader(machines, [], directory)
+    machines.copy(WORKSTATION, files, '/root/downloads')
+    reader.type('cd /root/downloads && rm -r /root/curlew')
+    reader.type(blocks(INSTALL, 'From a release')[0][0], ['...', 'curlewd_...deb: OK', '...'])
+    return reader
+
+
+@pytest.mark.long(600)
+def test_the_packages_and_the_source_install_on_a_bare_machine(machines, files, tmp_path):
+    check_complete(files)
+    reader = download(machines, files, tmp_path)
+    remove_packages, remove_source = blocks(INSTALL, 'Uninstall')
+    reader.follow(INSTALL, 'The packages of a release')
+    reader.type('curlew put /a 1 && curlew upgrade', ['Upgrade: ... the newest of this release.'])
+    reader.type(*remove_packages)
+    reader.type('hash -r; ! command -v curlew curlewd && test ! -e /var/lib/private/curlew')
+
+    reader.follow(INSTALL, 'The source of a release')
+    reader.type('! command -v autoconf automake aclocal m4 git python3')
+    reader.type(*blocks(INSTALL, 'From source')[1])
+    reader.type('curlew put /a 2 && curlew get /a', ['2'])
+    reader.type(*remove_source)
+    reader.type('hash -r; ! command -v curlew curlewd')
+    reader.shell.close()
+
+
+@pytest.mark.long(600)
+def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
+    (commands, _), = blocks(INSTALL, 'The image of a release')
+    versioned = 'curlew:' + next(files.glob('curlew-image_*')).name.split('_')[1]
+    engine.docker('image', 'rm', versioned)
+    for file in files.iterdir():
+        (tmp_path / file.name).symlink_to(file)
+    project = Project(f'curlew-test-loaded:{engine.TAG}')
+    commands = commands.replace(' curlew\n', f' {project.image}\n').replace('docker compose', ' '.join([*engine.compose_command(), '-p', project.name]))
+    shell = Shell(tmp_path, environment(CURLEW_IMAGE=project.image, CURLEW_ADDRESS=project.address))
+    try:
+        execute(shell, [(commands, None)])
+        project.wait_healthy()
+        assert project.client(1).put('/colour', 'blue').status == 201 and project.client(3).data('/colour') == b'blue'
+        assert engine.inspect(project.container(1))['Image'] == engine.inspect(versioned)['Id']
+        assert {f'curlew:{member["version"]}' for member in project.ask(1, '/v1/cluster').json['members']} == {versioned}
+        project.check_logs()
+    finally:
+        shell.close()
+        project.close()
+        engine.docker('image', 'rm', project.image, check=False)
+
+
+def check_load(reader):
+    """Stops the clients of LOAD. No write has failed, the lock was never lost, and each write was reported once."""
+    reader.type('touch stop; wait $writer || { cat put.log; false; }')
+    reader.type('wait $holder || { cat lock.log; false; }')
+    count = int(reader.shell.run('tail -n 1 written'))
+    reader.type(f'timeout 60 sh -c "until grep -q \'\\"/load/{count}\\"\' events; do sleep 0.2; done"; kill $watcher')
+    events = [json.loads(line) for line in reader.shell.run('cat events').splitlines()]
+    created = [event['path'] for event in events if event['event'] == 'created' and event['path'] != '/load/0']
+    assert count > 30 and created == [f'/load/{n}' for n in range(1, count + 1)]
+    stored = {line['path']: line['data'] for line in map(json.loads, reader.shell.run('curlew export /load -').splitlines()[1:])}
+    assert sorted(map(int, stored.values())) == list(range(count + 1))
+
+
+@pytest.mark.long(900)
+def test_a_cluster_of_the_first_release_is_upgraded_under_load(machines, files, old_packages, tmp_path):
+    reader = Reader(machines, old_packages, tmp_path)
+    machines.boot(*HOSTS)
+    for command, _ in blocks(FIRST):
+        reader.type(command)  # 0.2.0 prints other words
+    reader.type(LOAD)
+    reader.type(MORE_WRITES)
+    reader.type('rm ~/curlew/build/packages/*')
+    for package in files.glob('*.deb'):
+        machines.copy(WORKSTATION, package, '/root/curlew/build/packages')
+    reader.follow(UPGRADES, 'Upgrade a cluster')
+    reader.type(MORE_WRITES)
+    reader.await_voters(3)
+    reader.type('curlew upgrade', ['Upgrade: the cluster switches from format 18 to ...'])
+    newest = json.loads(reader.shell.run('curlew api GET /v1/cluster/format'))['next_format']
+    reader.type(f'curlew upgrade --yes {newest}', ['Upgrade: ... the newest of this release.'])
+    reader.type(MORE_WRITES)
+    check_load(reader)
+    reader.type('CURLEW_TOKEN_FILE=web.token curlew get /web/colour', ['green'])
+    for host in HOSTS:
+        machines.run(host, 'apt-get remove curlewd curlew; test -s /var/lib/private/curlew/identity; test "$(systemctl is-active curlewd)" = inactive')
+        machines.run(host, 'apt-get purge curlewd; test ! -e /var/lib/private/curlew')
+    reader.shell.close()

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The quick checks of building and releasing. tests/containers/test_release.py tries the files of a release."""
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+SOURCE = pathlib.Path(__file__).parents[2]
+
+
+def run(*command, cwd=SOURCE, **environ):
+    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False, env={'PATH': os.environ['PATH'], **environ})
+
+
+def changes(tree):
+    return run('bash', '-euo', 'pipefail', '-c', '. packaging/release.sh; print_changes "$1"', 'bash', tree)
+
+
+@pytest.fixture
+def tree(tmp_path):
+    (tmp_path / 'configure.ac').write_text('AC_INIT([curlew], [1.2], [https://git.example/curlew/issues], [curlew])\n', encoding='utf-8')
+    return tmp_path
+
+
+def test_the_changes_of_a_release_are_its_section_with_absolute_links(tree):
+    (tree / 'CHANGELOG.md').write_text(
+        '# Changes\n## 1.2.1\n- later\n## 1.2\n### Part\n- [a](docs/a.md#b), [c](https://c.example/), [d](#part)\n## 1.1\n- earlier\n', encoding='utf-8')
+    commit = run('git', 'rev-parse', 'HEAD').stdout.strip()
+    assert changes(tree).stdout == \
+        f'# Curlew 1.2\n### Part\n- [a](https://git.example/curlew/blob/{commit}/docs/a.md#b), [c](https://c.example/), [d](#part)\n'
+
+
+def test_a_release_needs_a_section_in_the_changelog(tree):
+    (tree / 'CHANGELOG.md').write_text('## 1.2.1\n', encoding='utf-8')
+    done = changes(tree)
+    assert (done.returncode, done.stdout) == (65, '') and 'has no section "## 1.2"' in done.stderr
+
+
+def test_the_changelog_has_a_section_for_this_version():
+    assert changes(SOURCE).returncode == 0
+
+
+def test_configure_names_a_missing_pkg_config(tmp_path):
+    (tmp_path / 'bin').mkdir()
+    for program in pathlib.Path('/usr/bin').iterdir():
+        if not re.search('pkg-?conf', program.name):
+            (tmp_path / 'bin' / program.name).symlink_to(program)
+    done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PATH=str(tmp_path / 'bin'))
+    assert done.returncode != 0 and 'error: pkg-config is missing: docs/install.md' in done.stderr
+
+
+def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
+    done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_LIBDIR=str(tmp_path))
+    named = re.search('sudo apt install (.*)', done.stderr)[1].split()
+    for name in ('docs/install.md', 'dev', 'debian/control', 'docker/Dockerfile'):
+        listed = re.findall(r'\b(?:lib|zlib)[\w-]+-dev\b', (SOURCE / name).read_text(encoding='utf-8'))
+        assert set(listed) - {'libc6-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
+
+
+def test_a_warning_does_not_end_dev_build(tmp_path):
+    """`./dev run` builds in the same way. A stub of make prints the commands that the real one would run."""
+    (tmp_path / 'make').write_text('#!/bin/sh\nexec /usr/bin/make -n -W ../base/log.c "$@" base/log.o\n', encoding='utf-8')
+    (tmp_path / 'make').chmod(0o755)
+    strict = run(tmp_path / 'make', '-C', 'build', 'V=1').stdout
+    lenient = run('./dev', 'build', PATH=f'{tmp_path}:{os.environ["PATH"]}').stdout
+    assert '-Werror' in strict and '-Wall' in lenient and '-Werror' not in lenient
