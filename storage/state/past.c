@@ -235,6 +235,16 @@ static enum error make_row(struct tree *tree, enum change_kind kind, const char 
     return error;
 }
 
+// Appends the row if it is the last one of the table, as new rows of the default history are. LMDB
+// then fills its pages; otherwise it leaves one part on each, which takes twice the space.
+static enum error put_part(struct tree *tree, struct bytes key, struct bytes value)
+{
+    enum error error = table_append(tree->transaction, TABLE_PAST, key, value);
+
+    tree->past.written += value.length;
+    return error == ERROR_CORRUPT ? table_put(tree->transaction, TABLE_PAST, key, value) : error;
+}
+
 static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uint32_t index)
 {
     const struct buffer *row = &tree->past.row;
@@ -244,8 +254,8 @@ static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uin
 
     for (size_t at = 0; at < row->length && error == ERROR_OK; at += PART_BYTES) {
         size_t left = row->length - at;
-        error = table_put(tree->transaction, TABLE_PAST, change_key(key, id, zxid, index, part++),
-                          (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
+        error = put_part(tree, change_key(key, id, zxid, index, part++),
+                         (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
     }
     return error;
 }

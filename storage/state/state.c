@@ -17,7 +17,8 @@
 #include "storage/state/state_internal.h"
 
 enum {
-    LOAD_COMMIT_BYTES = 64 << 20, // per transaction of a load, to limit its dirty pages
+    LOAD_COMMIT_BYTES = 64 << 20,    // per transaction of a load, to limit its dirty pages
+    MANY_OLD_VALUES_BYTES = 4 << 20, // in one transaction
 };
 
 // ---- Open and close ----------------------------------------------------------------------------
@@ -152,6 +153,7 @@ enum error state_begin(struct state *state)
     state->members_changed = false;
     state->auth_zxid = UINT64_MAX; // the cached requester may have been rolled back
     past_forget(&state->tree.past);
+    state->tree.past.written = 0;
     state->writer.digest = state->position.digest;
     state->writer.bytes = state->position.data_bytes;
     return transaction_begin(state->tables, &state->writer);
@@ -165,7 +167,7 @@ static enum error write_position(struct state *state)
                      (struct bytes){state->row.data, state->row.length});
 }
 
-enum error state_commit(struct state *state)
+static enum error commit(struct state *state)
 {
     enum error error = write_position(state);
 
@@ -173,6 +175,19 @@ enum error state_commit(struct state *state)
         return transaction_commit(&state->writer);
     state_abort(state);
     return error;
+}
+
+// LMDB reuses the pages that a transaction has freed only in the next but one. A delete copies the
+// old values to a history, so two large ones in a row would exceed the reserve of a nearly full
+// database. An empty transaction between them lets the second reuse the pages of the first.
+enum error state_commit(struct state *state)
+{
+    enum error error = commit(state);
+
+    if (error != ERROR_OK || state->tree.past.written < MANY_OLD_VALUES_BYTES)
+        return error;
+    error = transaction_begin(state->tables, &state->writer);
+    return error != ERROR_OK ? error : commit(state);
 }
 
 void state_abort(struct state *state)

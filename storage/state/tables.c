@@ -647,6 +647,7 @@ enum error table_append(struct transaction *transaction, enum table table, struc
         return ERROR_CORRUPT;
     if (code != 0)
         return failed(code);
+    undo_row_changes(transaction, table, key, NULL);
     undo_row_added(transaction, table, key, value);
     return ERROR_OK;
 }

@@ -358,6 +358,35 @@ static void a_deletion_above_the_bound_in_bytes_leaves_a_gap(void **context)
     free(value);
 }
 
+static uint64_t used_bytes(struct fixture *fixture)
+{
+    struct state_room room;
+
+    assert_int_equal(state_room(fixture->state, 0, &room), ERROR_OK);
+    return room.used_bytes;
+}
+
+// A nearly full database still serves deletes, so they must fit into its reserve of 64 MiB.
+static void large_deletions_in_a_row_need_room_for_one_history(void **context)
+{
+    enum { LARGE = 1 << 20, ZNODES = PAST_BYTES_MAX >> 20 };
+    struct fixture *fixture = *context;
+    char *value = memset(memory_zalloc(LARGE + 1), 'x', LARGE), path[16];
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create("/a", ""));
+    run(fixture, op_create("/b", ""));
+    for (int i = 0; i < 2 * ZNODES; i++) {
+        snprintf(path, sizeof path, "/%c/%d", "ab"[i % 2], i);
+        assert_int_equal(run(fixture, op_create(path, value)), ERROR_OK);
+    }
+    uint64_t before = used_bytes(fixture);
+    assert_int_equal(run(fixture, op_tree("/a", 10000, 0)), ERROR_OK);
+    assert_int_equal(run(fixture, op_tree("/b", 10000, 0)), ERROR_OK);
+    assert_in_range(used_bytes(fixture) - before, 0, 40 << 20);
+    free(value);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
@@ -374,6 +403,7 @@ int main(void)
         TEST(default_history_is_independent_of_the_kept_ones),
         TEST(the_default_history_has_a_bound_in_changes),
         TEST(a_deletion_above_the_bound_in_bytes_leaves_a_gap),
+        TEST(large_deletions_in_a_row_need_room_for_one_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
