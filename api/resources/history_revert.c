@@ -30,6 +30,7 @@ struct plan {
     struct action *actions; // one for each step
     struct buffer ops;
     uint32_t counts[OP_PUT]; // operations by enum op_type; [0] is the total
+    uint64_t work; // what execution will count against --max-transaction-nodes, or a little more
 };
 
 static struct action *action_of(const struct plan *plan, const struct trail_step *step)
@@ -61,10 +62,14 @@ static void bind_to(struct op *op, const struct znode *now)
     op->match[0] = now->stat.mzxid;
 }
 
-static void add_op(struct plan *plan, const struct trail_step *step, const struct op *op)
+// `value_bytes` is the length of the value that `op` creates, or else of the one that it replaces.
+static void add_op(struct plan *plan, const struct trail_step *step, const struct op *op,
+                   size_t value_bytes)
 {
     struct action *action = action_of(plan, step);
+    size_t name_bytes = op->path_length - path_parent_length(op->path, op->path_length);
 
+    plan->work += node_work(value_bytes) + name_bytes / ZNODE_NAME_MAX;
     command_encode_op(&plan->ops, op);
     action->kind = action->kind != 0 || op->type == OP_SET ? CHANGE_CHANGED
                    : op->type == OP_CREATE                 ? CHANGE_CREATED
@@ -78,7 +83,7 @@ static void add_delete(struct plan *plan, const struct trail_step *step, const s
     struct op op = op_of(plan, step, OP_DELETE);
 
     bind_to(&op, now);
-    add_op(plan, step, &op);
+    add_op(plan, step, &op, now->stat.data_length);
 }
 
 // Returns the action for the parent of the step's znode, or NULL if the parent has not changed.
@@ -161,7 +166,7 @@ static enum error encode_restore(struct plan *plan, const struct trail_step *ste
         op.type = OP_SET;
         bind_to(&op, &now);
         if (!trail_same_value(&now, &then))
-            add_op(plan, step, &op);
+            add_op(plan, step, &op, now.stat.data_length);
         return ERROR_OK;
     }
     if (exists)
@@ -169,7 +174,7 @@ static enum error encode_restore(struct plan *plan, const struct trail_step *ste
     op.acl = exists && now.acl.length > 0 ? now.acl : then.acl;
     op.kind = then.kind;
     op.ttl_ms = then.ttl_ms;
-    add_op(plan, step, &op);
+    add_op(plan, step, &op, op.data_length);
     return ERROR_OK;
 }
 
@@ -221,7 +226,8 @@ static enum error encode(struct plan *plan, struct problem *problem)
         if (error != ERROR_OK)
             return error;
         full |= in_parts && before.counts[0] > 0 &&
-                (!fits(plan) || plan->counts[0] > query->value[QUERY_LIMIT]);
+                (!fits(plan) || plan->counts[0] > query->value[QUERY_LIMIT] ||
+                 plan->work > plan->request->service->limits.transaction_nodes);
         if (!full && !fits(plan))
             return problem_set(problem, ERROR_TOO_MANY_NODES,
                                "there is more to undo than fits into one transaction: add "

@@ -198,6 +198,19 @@ def test_a_large_undo_goes_in_parts(api):
     assert api.children('/big') == ['0', '1', '2'] and tree(api, '/big/0') == was
 
 
+@pytest.mark.parametrize('name, value', [('n', 'x' * 100_000), ('n' * 3000, '')], ids=['large values', 'long names'])
+def test_the_parts_of_an_undo_fit_into_a_transaction(start, name, value):
+    server = start('--max-transaction-nodes', '100')
+    server.switch_format()
+    api = Client(server.port)
+    zxid = expect(api.put('/big'), 201).zxid
+    for i in range(20):
+        expect(api.put(f'/big/{name}{i}', value), 201)
+    deleted = [expect(undo(api, '/big', f'at={zxid}&limit=1000'), 200).json['deleted'] for _ in range(3)]
+    assert deleted == [14, 6, 0]
+    api.close()
+
+
 @both_formats
 def test_undo_at_the_root_restores_sequence_numbers(api):
     api.put('/queue')
