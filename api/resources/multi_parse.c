@@ -178,15 +178,17 @@ static enum error parse_flag(struct json_object *object, const char *name, enum 
 static enum error parse_next_sequence(struct json_object *object, const char *where, struct op *op,
                                       struct problem *problem)
 {
-    int32_t next = INT32_MIN; // stays so if the member is absent
-    enum error error = json_get_int32(object, "next_sequence", where, &next, problem);
+    enum json_presence presence;
+    int64_t next = 0;
 
-    if (error != ERROR_OK || next == INT32_MIN)
+    enum error error = json_get_int64(object, "next_sequence", where, &next, &presence, problem);
+    if (error != ERROR_OK || presence == JSON_ABSENT)
         return error;
-    if (next < 0)
-        return problem_set(problem, ERROR_BAD_JSON, "\"next_sequence\" of %s is negative", where);
+    if (next < 0 || next > INT32_MAX)
+        return problem_set(problem, ERROR_BAD_JSON,
+                           "\"next_sequence\" of %s must be from 0 to 2147483647", where);
     op->flags |= OP_NUMBERED;
-    op->next_sequence = next;
+    op->next_sequence = (int32_t)next;
     return ERROR_OK;
 }
 

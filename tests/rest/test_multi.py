@@ -284,6 +284,10 @@ def test_the_number_of_the_next_sequential_child_can_be_given(api, top):
         expect(api.multi(create(top + '/r', next_sequence=wrong)), 400, 'bad-json')
 
 
+def test_the_lowest_integer_is_no_next_sequence(api, top):
+    expect(api.multi(create(top + '/q', next_sequence=-1 << 31)), 400, 'bad-json')
+
+
 def test_max_transaction_nodes_limits_the_whole_multi(start):
     api = Client(start('--max-transaction-nodes', 3).port)
     made = [create(f'/n{number}') for number in range(4)]
