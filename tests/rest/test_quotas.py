@@ -25,7 +25,7 @@ def test_a_quota_can_be_created_read_changed_and_deleted(api, top):
     assert expect(api.request('GET', f'/v1/quotas{top}/a/no'), 200).json == quota
     expect(api.put(top + '/b', ''), 201)
     refused = expect(api.put(top + '/c', ''), 403, 'quota-exceeded').json
-    assert refused['outcome'] == 'not_applied' and refused['path'] == top + '/c' and f'/v1/quotas{top}/c' in refused['detail']
+    assert refused['outcome'] == 'not_applied' and refused['path'] == top + '/c' and f'/v1/quotas{top} ' in refused['detail']
     expect(api.multi({'op': 'delete', 'path': top + '/b'}, {'op': 'create', 'path': top + '/c'}), 200)
     assert expect(limit(api, top, max_bytes=5), 200).json['max_nodes'] is None
     expect(api.put(top + '/a', 'abcdef'), 403, 'quota-exceeded')
@@ -125,6 +125,12 @@ def full(start):
     expect(limit(api, '/q', max_nodes=2, max_bytes=3), 201)
     yield server, api
     api.close()
+
+
+def test_a_refused_write_names_its_quota(full):
+    _, api = full
+    for reply in api.put('/q/old', 'longer'), api.post('/q/', sequential=True):
+        assert 'the quota of /q: GET /v1/quotas/q shows' in expect(reply, 403, 'quota-exceeded').json['detail']
 
 
 def test_format_18_checks_each_operation_and_19_only_the_result(full):
