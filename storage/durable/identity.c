@@ -327,14 +327,37 @@ static enum error write_next(struct disk_file *file, const struct copy *newest,
     return ERROR_OK;
 }
 
-// An unreadable copy may have been the newer one. So one boot_count is skipped in that case,
-// because a boot_count must never be used twice.
-static void count_boot(const struct copy copies[COPIES], const struct copy *newest,
-                       struct identity *identity)
+// Replaces `*identity` with the second file's newer copy, if that is newer than `intact`. No sync
+// is needed, because the caller makes the identity durable before it is used.
+static void take_newer_from_second(struct disk *disk, const struct copy *intact,
+                                   struct identity *identity)
+{
+    uint64_t at = (intact->version + 1) % COPIES * COPY_BYTES;
+    uint8_t block[COPY_BYTES];
+    struct disk_file *second;
+    struct copy copy = {0};
+
+    if (disk->operations->open(disk, second_name, DISK_READ, &second) != ERROR_OK)
+        return;
+    if (disk->operations->read(second, at, block, sizeof block) == ERROR_OK)
+        copy_decode(block, &copy);
+    disk->operations->close(second);
+    if (copy.valid && copy.format == IDENTITY_FORMAT && copy.version == intact->version + 1 &&
+        memcmp(copy.identity.incarnation, identity->incarnation, sizeof identity->incarnation) == 0)
+        *identity = copy.identity;
+}
+
+// An unreadable copy may have been the newer one, with the run that the peers saw last. The second
+// file normally has it too. It may not, so one boot_count is skipped, because a boot_count must
+// never be used twice.
+static void count_boot(struct disk *disk, const struct copy copies[COPIES],
+                       const struct copy *newest, struct identity *identity)
 {
     bool damaged = !copies[0].valid || !copies[1].valid;
 
     *identity = newest->identity;
+    if (damaged)
+        take_newer_from_second(disk, newest, identity);
     identity->boot_count += damaged ? 2 : 1;
     identity->runs.of[identity->boot_count % PAXOS_RUNS_KEPT] = random_u64();
     if (damaged)
@@ -388,7 +411,7 @@ static enum error boot(struct disk *disk, uint16_t node, struct identity *identi
     if (error == ERROR_OK)
         error = require_node(node, newest, failure);
     if (error == ERROR_OK) {
-        count_boot(copies, newest, identity);
+        count_boot(disk, copies, newest, identity);
         error = write_next(file, newest, identity, failure);
     }
     disk->operations->close(file);

@@ -73,3 +73,20 @@ def test_empty_node_gets_another_checkpoint_if_the_newest_is_damaged(make_cluste
     cluster.wait_ready()
     assert lost.ask('GET', '/v1/znodes/n2?raw').body == VALUE
     assert cluster.leader() is leader
+
+
+def test_node_with_a_damaged_identity_block_is_not_taken_for_an_older_copy(make_cluster):
+    """Only the newer block of the file has the start that the other nodes saw last."""
+    cluster = make_cluster(3).start()
+    node = cluster.others(cluster.leader())[0]
+    node.terminate()
+    node.spawn()
+    cluster.wait_ready()
+    node.terminate()
+    blocks = (node.directory / 'identity').read_bytes()
+    newer = max(0, 4096, key=lambda at: int.from_bytes(blocks[at + 24:at + 32], 'little'))
+    flip(node.directory / 'identity', newer + 100)
+    node.spawn()
+    cluster.wait_ready()
+    assert 'one copy in the identity file was unreadable' in node.log.read_text()
+    cluster.check_logs()

@@ -343,6 +343,51 @@ static void one_damaged_copy_skips_a_boot_and_is_repaired(void **state)
     }
 }
 
+// Peers refuse a node that does not remember the run that they saw last.
+static void damaged_copy_loses_neither_the_last_run_nor_the_last_peer(void **state)
+{
+    struct context *context = *state;
+
+    bootstrapped(context);
+    for (uint64_t round = 0; round < 4; round++) {
+        struct identity before = booted(context);
+        size_t run = before.boot_count % PAXOS_RUNS_KEPT;
+        if (round >= 2)
+            assert_int_equal(meet(context, &before, round, 1, 0), ERROR_OK);
+        for (unsigned copy = 0; copy < 2; copy++) {
+            struct context damaged = {.disk = disk_fake_clone(context->disk)};
+            disk_fake_flip(damaged.disk, "identity", copy * COPY_BYTES + 100, 0);
+            disk_fake_set_free(damaged.disk, 0);
+            for (unsigned start = 0; start < 2; start++) {
+                struct identity after = booted(&damaged);
+                assert_true(after.boot_count > before.boot_count);
+                assert_int_equal(after.runs.of[run], before.runs.of[run]);
+                assert_int_equal(identity_member(&after, 9)->boot,
+                                 identity_member(&before, 9)->boot);
+            }
+            disk_fake_free(damaged.disk);
+        }
+    }
+}
+
+static void repair_of_a_damaged_copy_survives_every_crash(void **state)
+{
+    struct context *context = *state;
+
+    for (uint64_t seed = 0; seed < 128; seed++) {
+        struct identity before = booted(context), during;
+        size_t run = before.boot_count % PAXOS_RUNS_KEPT;
+        disk_fake_flip(context->disk, "identity", seed / 8 % 2 * COPY_BYTES + 100, 0);
+        disk_fake_fail(context->disk, 1 + seed % 8, ERROR_IO, true);
+        if (identity_boot(context->disk, 0, &during, &context->failure) != ERROR_OK)
+            during = before;
+        disk_fake_crash_random(context->disk, seed);
+        struct identity after = booted(context);
+        assert_true(after.boot_count > during.boot_count);
+        assert_int_equal(after.runs.of[run], before.runs.of[run]);
+    }
+}
+
 // The file is empty, truncated, zeroed or missing. No boot_count is used twice, and no peer that
 // the node has met is forgotten.
 static void lost_file_is_rebuilt_from_the_second_file(void **state)
@@ -500,6 +545,8 @@ int main(void)
         TEST(boot_count_is_never_used_twice_over_crashes),
         TEST(format_leaves_nothing_or_everything_at_every_crash),
         TEST(one_damaged_copy_skips_a_boot_and_is_repaired),
+        TEST(damaged_copy_loses_neither_the_last_run_nor_the_last_peer),
+        TEST(repair_of_a_damaged_copy_survives_every_crash),
         TEST(lost_file_is_rebuilt_from_the_second_file),
         TEST(unreadable_file_is_rebuilt_while_the_node_runs),
         TEST(both_files_survive_every_crash),
