@@ -55,6 +55,7 @@ struct maintenance {
     uint64_t journal_available;       // the same for the journal's disk
     uint64_t checked_ns;              // time of the last check
     uint64_t no_room_ns;              // no checkpoint is tried before this time
+    bool newest_is_damaged;           // the newest checkpoint is known to be damaged
     atomic_uint_fast64_t renewed;     // slot passed to maintenance_renew; 0: none
     atomic_bool damaged;              // a damaged file was found
     atomic_uint_fast64_t disk_reserve; // as of the last check
@@ -164,6 +165,12 @@ static bool slows_a_start(struct maintenance *maintenance)
             now.next_id > newest->position.next_id + most);
 }
 
+// A checkpoint that does not fit would take the last free bytes from the journal and the database.
+static bool checkpoint_fits(struct maintenance *maintenance)
+{
+    return !maintenance->full || maintenance->available > estimate_checkpoint(maintenance);
+}
+
 static bool checkpoint_due(struct maintenance *maintenance)
 {
     uint64_t since =
@@ -172,33 +179,13 @@ static bool checkpoint_due(struct maintenance *maintenance)
     if (clock_monotonic_ns() < maintenance->no_room_ns)
         return false;
     if (maintenance->full)
-        return since > 0 && maintenance->available > estimate_checkpoint(maintenance) &&
+        return since > 0 && checkpoint_fits(maintenance) &&
                maintenance->retention.newest.bytes + superfluous_bytes(maintenance) + since >
                    estimate_checkpoint(maintenance) + 3 * JOURNAL_SEGMENT_BYTES;
     if (maintenance->journal_full && since >= JOURNAL_SEGMENT_BYTES)
         return true;
     return since > journal_limit(maintenance) ||
            (since > maintenance->settings.checkpoint_journal_bytes && slows_a_start(maintenance));
-}
-
-// Removes the older checkpoint and the journal before the newest one, if that frees enough.
-static void drop_older_checkpoint(struct maintenance *maintenance)
-{
-    paxos_slot slot = maintenance_newest(maintenance);
-    uint64_t bytes = superfluous_bytes(maintenance);
-    struct checkpoint_info info;
-    struct failure failure;
-
-    if (bytes < RELIEF_BYTES)
-        return;
-    enum error error = checkpoint_verify(maintenance->ports.disk, &maintenance->ports.identity,
-                                         slot, NULL, NULL, &info, &failure);
-    if (error != ERROR_OK)
-        return;
-    log_write(LOG_WARNING, "disk space is low: only the newest checkpoint is kept",
-              "slot=%" PRIu64 " freed_bytes=%" PRIu64, slot, bytes);
-    maintenance->retention.older = slot;
-    trim(maintenance);
 }
 
 static uint64_t missing_spares(struct maintenance *maintenance)
@@ -412,6 +399,7 @@ static bool pace_verification(void *context, uint64_t bytes)
 
 static void publish_newest(struct maintenance *maintenance)
 {
+    maintenance->newest_is_damaged = false;
     atomic_store(&maintenance->newest_slot, maintenance->retention.newest.position.applied);
 }
 
@@ -501,12 +489,15 @@ static enum error verify_newest(struct maintenance *maintenance)
     struct failure failure = {{0}};
     char quoted[LOG_QUOTED_MAX];
     struct checkpoint_info info;
+
+    if (maintenance->newest_is_damaged)
+        return ERROR_CORRUPT;
     enum error error = checkpoint_verify(maintenance->ports.disk, &maintenance->ports.identity,
                                          maintenance_newest(maintenance), pace_verification,
                                          maintenance, &info, &failure);
-
     if (error != ERROR_CORRUPT)
         return error;
+    maintenance->newest_is_damaged = true;
     atomic_store(&maintenance->damaged, true);
     log_write(LOG_ERROR, "the newest checkpoint is damaged; writing another one", "reason=%s",
               log_quote(quoted, failure.text));
@@ -519,10 +510,24 @@ static void renew(struct maintenance *maintenance)
         return;
     paxos_slot slot = atomic_exchange(&maintenance->renewed, 0);
     paxos_slot none = 0;
-    if ((slot > maintenance_newest(maintenance) ||
+    if ((slot > maintenance_newest(maintenance) || maintenance->newest_is_damaged ||
          (slot > 0 && verify_newest(maintenance) == ERROR_CORRUPT)) &&
-        !write_checkpoint(maintenance))
+        (!checkpoint_fits(maintenance) || !write_checkpoint(maintenance)))
         atomic_compare_exchange_strong(&maintenance->renewed, &none, slot); // retry later
+}
+
+// Removes the older checkpoint and the journal before the newest one, if that frees enough.
+static void drop_older_checkpoint(struct maintenance *maintenance)
+{
+    paxos_slot slot = maintenance_newest(maintenance);
+    uint64_t bytes = superfluous_bytes(maintenance);
+
+    if (bytes < RELIEF_BYTES || verify_newest(maintenance) != ERROR_OK)
+        return;
+    log_write(LOG_WARNING, "disk space is low: only the newest checkpoint is kept",
+              "slot=%" PRIu64 " freed_bytes=%" PRIu64, slot, bytes);
+    maintenance->retention.older = slot;
+    trim(maintenance);
 }
 
 // The margin is for other callers that ask at the same time.
@@ -607,7 +612,7 @@ static enum error serve_newest(struct maintenance *maintenance, const struct dow
     enum error error = open_newest(maintenance, wait, &download);
 
     if (error == ERROR_OK && download == NULL) {
-        if (maintenance->full && maintenance->available <= estimate_checkpoint(maintenance))
+        if (!checkpoint_fits(maintenance))
             return ERROR_DISK_FULL;
         if (!write_checkpoint(maintenance) || maintenance_newest(maintenance) < wait->applied)
             return atomic_load(&maintenance->draining) ? ERROR_DRAINING : ERROR_DISK_FULL;

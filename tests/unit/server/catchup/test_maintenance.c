@@ -497,6 +497,103 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
     free(older);
 }
 
+// ---- Damage on a full disk ----------------------------------------------------------------------
+
+enum { OLDER_SLOT = 1, NO_CHECKPOINT_FITS = 1 << 20 };
+
+static atomic_uint_fast64_t free_now;
+static atomic_uint chunk_reads;
+
+static enum error tell_free_now(struct disk *disk, const char *directory, uint64_t *bytes)
+{
+    (void)disk;
+    (void)directory;
+    *bytes = atomic_load(&free_now);
+    return ERROR_OK;
+}
+
+static enum error count_read(struct disk_file *file, uint64_t offset, void *into, size_t length)
+{
+    atomic_fetch_add(&chunk_reads, length >= VALUE_BYTES);
+    return shrinking.original->read(file, offset, into, length);
+}
+
+// Starts a thread on a full disk with two checkpoints, of which the newest is damaged.
+static struct keeping damaged_begin(struct fixture *fixture, struct checkpoint_info *newest)
+{
+    enum { OLDER_BYTES = 2 << 20 };
+    const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1 << 30,
+                                                  .disk_reserve_bytes = 1 << 20};
+    uint8_t *older = memory_zalloc(OLDER_BYTES);
+    struct live_view view;
+    char name[64];
+
+    fill(fixture);
+    memset(&shrinking, 0, sizeof shrinking);
+    atomic_store(&shrinking.noticed, true);
+    struct keeping keeping = {.disk = disk_make(), .live = live_new(fixture->state)};
+    struct disk *disk = keeping.disk;
+    fixture->state = NULL;
+    keeping.journal = journal_make(disk, &identity);
+    assert_int_equal(live_acquire(keeping.live, &view), ERROR_OK);
+    assert_int_equal(checkpoint_write(disk, &identity, view.view, NULL, NULL, newest), ERROR_OK);
+    live_release(keeping.live, &view);
+    assert_int_equal(
+        disk_replace(disk, "checkpoint", "checkpoint/0000000000000001", older, OLDER_BYTES),
+        ERROR_OK);
+    free(older);
+    snprintf(name, sizeof name, "checkpoint/%016" PRIx64, newest->position.applied);
+    disk_fake_flip(disk, name, newest->bytes / 2, 0);
+    shrinking.operations.free_bytes = tell_free_now;
+    shrinking.operations.read = count_read;
+    atomic_store(&free_now, NO_CHECKPOINT_FITS);
+    atomic_store(&shrinking.begun, false);
+    atomic_store(&shrinking.ended, false);
+    const struct maintenance_ports ports = {.disk = disk,
+                                            .identity = identity,
+                                            .journal = keeping.journal,
+                                            .live = keeping.live,
+                                            .room = note_room};
+    keeping.maintenance = maintenance_start(&settings, &ports, newest, OLDER_SLOT);
+    return keeping;
+}
+
+static void damaged_checkpoint_on_a_full_disk_is_reported_and_replaced(void **context)
+{
+    struct checkpoint_info newest;
+    struct keeping keeping = damaged_begin(*context, &newest);
+
+    for (int i = 0; i < 20 && !maintenance_has_seen_damage(keeping.maintenance); i++)
+        await_looks(1);
+    assert_true(maintenance_has_seen_damage(keeping.maintenance));
+    unsigned reads = atomic_load(&chunk_reads);
+    assert_false(begins_checkpoint());
+    assert_int_equal(atomic_load(&chunk_reads), reads);
+    assert_true(has_checkpoint(keeping.disk, OLDER_SLOT));
+    atomic_store(&free_now, 2 * newest.bytes); // still full, but a checkpoint fits
+    while (has_checkpoint(keeping.disk, OLDER_SLOT))
+        sched_yield();
+    assert_true(atomic_load(&shrinking.ended));
+    maintenance_stop(keeping.maintenance);
+    keeping_end(&keeping);
+}
+
+// The attempt would take the last free bytes from the journal and the database.
+static void renewal_waits_until_a_checkpoint_fits(void **context)
+{
+    struct checkpoint_info newest;
+    struct keeping keeping = damaged_begin(*context, &newest);
+
+    maintenance_renew(keeping.maintenance, newest.position.applied + 1);
+    assert_false(begins_checkpoint());
+    atomic_store(&free_now, UINT64_MAX / 2);
+    while (!atomic_load(&shrinking.ended))
+        sched_yield();
+    maintenance_stop(keeping.maintenance);
+    keeping_end(&keeping);
+}
+
 // ---- Checkpoints of other nodes -----------------------------------------------------------------
 
 static void go_on_from(struct maintenance *maintenance, paxos_slot slot)
@@ -605,6 +702,10 @@ int main(void)
                                         fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(older_checkpoint_is_removed_when_the_disk_is_full,
                                         fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(damaged_checkpoint_on_a_full_disk_is_reported_and_replaced,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(renewal_waits_until_a_checkpoint_fits, fixture_setup,
+                                        fixture_teardown),
         cmocka_unit_test_setup_teardown(checkpoint_that_the_core_resumes_from_is_kept,
                                         fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(accepted_checkpoint_outlives_the_one_installed_before,
