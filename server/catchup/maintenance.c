@@ -495,13 +495,13 @@ static enum error verify_newest(struct maintenance *maintenance)
     enum error error = checkpoint_verify(maintenance->ports.disk, &maintenance->ports.identity,
                                          maintenance_newest(maintenance), pace_verification,
                                          maintenance, &info, &failure);
-    if (error != ERROR_CORRUPT)
+    if (error != ERROR_CORRUPT && error != ERROR_MISSING)
         return error;
     maintenance->newest_is_damaged = true;
     atomic_store(&maintenance->damaged, true);
     log_write(LOG_ERROR, "the newest checkpoint is damaged; writing another one", "reason=%s",
               log_quote(quoted, failure.text));
-    return error;
+    return ERROR_CORRUPT;
 }
 
 static void renew(struct maintenance *maintenance)
@@ -594,9 +594,9 @@ static enum error open_newest(struct maintenance *maintenance, const struct down
         return ERROR_OK;
     enum error error =
         download_new(maintenance->ports.disk, &maintenance->retention.newest, download);
-    if (error == ERROR_OK && is_wanted(wait, *download))
+    if (error != ERROR_OK || is_wanted(wait, *download))
         error = verify_newest(maintenance);
-    else if (error == ERROR_OK)
+    else
         error = ERROR_CORRUPT;
     if (error != ERROR_OK) {
         download_unref(*download);

@@ -215,8 +215,6 @@ static void send_offer(struct transfer *transfer, struct outgoing *outgoing, pax
     if (slot < from || slot > executed) // none, no use to the peer, or too new
         return;
     enum error error = checkpoint_find(transfer->settings.disk, slot, &frame.file);
-    if (error == ERROR_MISSING)
-        return; // a newer one has just replaced it
     if (error != ERROR_OK || transfer->fully_sent == slot)
         transfer->ports.renew(transfer->ports.context, slot);
     transfer->fully_sent = 0;

@@ -96,6 +96,19 @@ def test_damaged_checkpoint_is_not_served_as_a_backup(start, restore):
     assert 'check the disk' in expect(api.request('GET', '/v1/cluster'), 200).json['warnings'][0]
 
 
+@pytest.mark.parametrize('lose', [os.unlink, lambda path: os.truncate(path, 0)], ids=['removed', 'emptied'])
+def test_lost_checkpoint_is_replaced_for_a_backup(start, restore, lose):
+    server = start()
+    server.expected_errors = True
+    api = Client(server.port)
+    expect(api.put('/a', 'x'), 201)
+    expect(backup(api), 200)
+    expect(api.put('/a', 'y'), 200)
+    lose(max((server.directory / 'checkpoint').iterdir()))
+    assert restore(expect(backup(api), 200).body).data('/a') == b'y'
+    assert 'check the disk' in expect(api.request('GET', '/v1/cluster'), 200).json['warnings'][0]
+
+
 def test_check_accepts_only_an_intact_backup(api, top):
     expect(api.put(top + '/big', b'x' * 200000), 201)
     data = expect(backup(api), 200).body

@@ -317,6 +317,24 @@ static void unreadable_file_is_renewed(void **context)
     assert_int_equal(giver->renewed, giver->newest);
 }
 
+static void emptied_or_removed_file_is_renewed(void **context)
+{
+    struct net *net = *context;
+    struct node *giver = &net->nodes[GIVER];
+    char path[64];
+
+    write_checkpoint(net, GIVER);
+    checkpoint_path(giver->newest, path);
+    assert_int_equal(disk_replace(giver->disk, "checkpoint", path, "", 0), ERROR_OK);
+    net_lagging(net, GIVER);
+    assert_int_equal(giver->renewed, giver->newest);
+    giver->renewed = 0;
+    assert_int_equal(giver->disk->operations->remove(giver->disk, path), ERROR_OK);
+    net_lagging(net, GIVER);
+    assert_int_equal(giver->renewed, giver->newest);
+    assert_int_equal(net->sent_of_kind[FRAME_OFFER], 0);
+}
+
 static void checkpoint_is_not_begun_without_room(void **context)
 {
     struct net *net = *context;
@@ -610,6 +628,7 @@ int main(void)
         TEST(restarted_peer_resumes_at_the_end_of_its_file),
         TEST(damaged_file_is_refused_and_received_again),
         TEST(unreadable_file_is_renewed),
+        TEST(emptied_or_removed_file_is_renewed),
         TEST(checkpoint_is_not_begun_without_room),
         TEST(checkpoint_is_not_begun_without_database_space),
         TEST(checkpoint_is_not_installed_without_database_space),
