@@ -216,6 +216,16 @@ def test_a_directory_without_its_identity_is_refused(start):
     assert 'identity' in result.stderr
 
 
+def test_a_journal_directory_that_cannot_be_listed_is_named(start):
+    daemon = start()
+    daemon.terminate()
+    (daemon.directory / 'journal').rename(daemon.directory / 'journal.old')
+    (daemon.directory / 'journal').touch()
+    result = run('--data-dir', daemon.directory, '--listen', '127.0.0.1:0')
+    assert result.returncode == 78
+    assert re.search(r'msg="cannot start" error=io reason="the directory \\"journal\\": \w', result.stderr), result.stderr
+
+
 def test_a_damaged_journal_is_refused_and_named(start):
     daemon = start()
     api = Client(daemon.port)
