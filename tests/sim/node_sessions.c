@@ -135,6 +135,18 @@ static void check_silence(struct node *node, uint64_t id)
                    node->id, id, info.timeout_ms, (now_ns - since_ns) / MILLISECOND_NS);
 }
 
+bool node_sessions_was_silent(const struct world *world, uint64_t session)
+{
+    for (size_t i = 0; i < world->swarm.nodes; i++) {
+        const struct node_sessions *node_sessions = world->nodes[i].node_sessions;
+        const struct heard *heard =
+            node_sessions != NULL ? map_get(&node_sessions->heard, session) : NULL;
+        if (heard != NULL && heard->ended)
+            return true;
+    }
+    return false;
+}
+
 // ---- Ports --------------------------------------------------------------------------------------
 
 static void port_look(void *context, struct paxos_status *status)

@@ -21,6 +21,8 @@ void node_sessions_installed(struct node *node);
 // Records a request with the session's credential. Returns whether this node knows the session.
 bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof);
 void node_sessions_renew(struct node *node, struct read_wait *wait);
+// Returns whether a leader has proposed to end the session because it was silent.
+bool node_sessions_was_silent(const struct world *world, uint64_t session);
 // Handles a frame of server/sessions/touch_frame.h.
 void node_sessions_receive(struct node *node, uint16_t from, const void *data, size_t length);
 

@@ -263,6 +263,14 @@ static void finish_unknown(struct world *world, struct client *client, enum erro
         finish(world, client, OPERATION_UNKNOWN, error);
 }
 
+// Returns whether the request renews a session whose end was proposed. It then waits for that
+// command, which can queue behind large values for longer than the timeout of a read.
+static bool waits_for_write(const struct world *world, const struct operation *operation)
+{
+    return operation->asks == ASKS_RENEWAL && world->swarm.uplink_bytes_per_ms > 0 &&
+           node_sessions_was_silent(world, operation->session);
+}
+
 static void finish_refused(struct world *world, struct client *client, enum error error)
 {
     struct operation *operation = operation_of(world, client);
@@ -271,7 +279,8 @@ static void finish_refused(struct world *world, struct client *client, enum erro
         client_later(world, client, world->swarm.think_ns + MILLISECOND_NS);
         return;
     }
-    if (world->mode == MODE_QUIET && world->now_ns > SECOND_NS)
+    if (world->mode == MODE_QUIET && world->now_ns > SECOND_NS &&
+        !waits_for_write(world, operation))
         world_fail(world, SIM_CORRECTNESS, "quiet", "a %s is refused: %s",
                    operation->read ? "read" : "write", error_entry(error)->slug);
     world_count(world, operation->read ? COUNT_READS_FAILED : COUNT_WRITES_REFUSED);
