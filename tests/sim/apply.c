@@ -45,7 +45,7 @@ static void schedule(struct node *node)
     if (node->apply.scheduled || fifo_empty(&node->apply.jobs))
         return;
     node->apply.scheduled = true;
-    run_later(node, choose_delay(choices_of(node->world), node->world->swarm.apply_ns));
+    run_later(node, world_work_ns(node->world, node->world->swarm.apply_ns));
 }
 
 void apply_unstick(struct node *node)

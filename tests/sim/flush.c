@@ -15,7 +15,7 @@ enum { GROUP_RECORDS = JOURNAL_GROUP_RECORDS_MAX / 4, GROUP_BYTES = 64 << 10 };
 static uint64_t duration(struct node *node)
 {
     struct world *world = node->world;
-    uint64_t delay_ns = choose_delay(choices_of(world), world->swarm.flush_ns);
+    uint64_t delay_ns = world_work_ns(world, world->swarm.flush_ns);
 
     if (!world->healing && choose_chance(choices_of(world), world->swarm.slow_flush)) {
         world_count(world, COUNT_SLOW_FLUSHES);

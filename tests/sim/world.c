@@ -132,6 +132,18 @@ void world_count(struct world *world, enum sim_counter counter)
     world->counters[counter]++;
 }
 
+// After the faults, an abandoned entry may block a lock. It expires only if one node leads for
+// LOCK_ENTRY_WAITING_MS, so no delay may be long enough to depose a leader (paxos/health.c).
+uint64_t world_work_ns(struct world *world, uint64_t mean_ns)
+{
+    enum { HEARTBEATS = 8 };
+    uint64_t longest_ns = HEARTBEATS * world->swarm.heartbeat_us * MICROSECOND_NS;
+    uint64_t delay_ns = choose_delay(&world->choices, mean_ns);
+    bool is_limited = world->healing && world->swarm.lock_clients > 0;
+
+    return is_limited && delay_ns > longest_ns ? longest_ns : delay_ns;
+}
+
 // ---- The queue: a binary heap ------------------------------------------------------------------
 
 static bool before(const struct event *a, const struct event *b)

@@ -371,6 +371,8 @@ void world_schedule(struct world *world, uint64_t delay_ns, struct event event);
 // Adds data to the run's digest.
 void world_note(struct world *world, const void *data, size_t length);
 void world_count(struct world *world, enum sim_counter counter);
+// Returns how long a flush or an execution takes.
+uint64_t world_work_ns(struct world *world, uint64_t mean_ns);
 
 // Prints one line with mode, seed, oracle, simulated time, reason and the command that repeats the
 // run. Then ends the process.
