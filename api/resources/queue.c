@@ -294,7 +294,8 @@ void queue_get(struct request *request, read_answer list)
 {
     struct problem problem = {0};
 
-    if (queue_check_path(request, &problem) != ERROR_OK)
+    if (queue_check_path(request, &problem) != ERROR_OK ||
+        poll_check_cluster(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else if (query_has(&request->query, QUERY_TOKEN))
         read_then(request, queue_show);

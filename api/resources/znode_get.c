@@ -54,7 +54,6 @@ static enum error check_poll(const struct request *request, enum view_kind view,
                              struct problem *problem)
 {
     const struct query *query = &request->query;
-    uint32_t tag = request->service->cluster_tag;
 
     if (!poll_wanted(request) && query_has(query, QUERY_SINCE))
         return problem_set(problem, ERROR_BAD_QUERY, "\"since\" needs \"wait\"");
@@ -70,10 +69,7 @@ static enum error check_poll(const struct request *request, enum view_kind view,
             problem, ERROR_BAD_QUERY,
             "\"wait\" takes neither view=tree nor \"detail\", \"match\" or \"cursor\"; "
             "GET /v1/watch watches subtrees");
-    if (query->since.has_tag && query->since.tag != tag)
-        return problem_set(problem, ERROR_FUTURE_POSITION,
-                           "\"since\" is a position of another cluster");
-    return ERROR_OK;
+    return poll_check_cluster(request, problem);
 }
 
 static void write_raw(struct request *request, const struct znode *node)

@@ -198,6 +198,16 @@ static void add_key(struct poll *poll, enum hub_kind kind)
         .path = request_path(poll->request), .length = poll->request->path_length, .kind = kind};
 }
 
+enum error poll_check_cluster(const struct request *request, struct problem *problem)
+{
+    const struct event_id *since = &request->query.since;
+
+    if (!poll_wanted(request) || !since->has_tag || since->tag == request->service->cluster_tag)
+        return ERROR_OK;
+    return problem_set(problem, ERROR_FUTURE_POSITION,
+                       "\"since\" is a position of another cluster");
+}
+
 void poll_start(struct request *request, enum poll_subject subject, read_answer answer)
 {
     uint64_t wait_ns = (uint64_t)request->query.value[QUERY_WAIT] * 1000000;

@@ -17,6 +17,9 @@ static inline bool poll_wanted(const struct request *request)
     return query_has(&request->query, QUERY_WAIT);
 }
 
+// Refuses a long poll whose ?since is an event id of another cluster. Errors: FUTURE_POSITION.
+enum error poll_check_cluster(const struct request *request, struct problem *problem);
+
 // Starts a long poll. `answer` sets the reply, as for a GET without ?wait.
 void poll_start(struct request *request, enum poll_subject subject, read_answer answer);
 

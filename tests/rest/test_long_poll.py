@@ -171,6 +171,15 @@ def test_future_positions_and_invalid_parameters_are_refused(api, top):
     expect(api.head(top, wait='1s'), 400)
 
 
+@pytest.mark.parametrize('kind', ['locks', 'groups'])
+def test_poll_of_a_lock_or_group_refuses_a_position_of_another_cluster(api, top, kind):
+    """The zxid in such a position says nothing about this cluster, so 204 would hide changes."""
+    own = api.request('GET', '/v1/cluster').json['cluster_id'][:8]
+    url, zxid = f'/v1/{kind}{top}?wait=10ms&since=', position(api, top)
+    expect(api.request('GET', f'{url}{own}.{zxid}'), 204)
+    expect(api.request('GET', f'{url}{int(own, 16) ^ 1:08x}.{zxid}'), 412, 'future-position')
+
+
 def test_no_change_is_lost_between_two_polls(api, daemon, top):
     """A writer counts up. The poller must reach the last value, and no poll may time out."""
     last, since, seen = 300, position(api, top), []
