@@ -140,10 +140,12 @@ static enum error take_given(struct root_token *token, const struct stat *status
         problem = parse(&text);
     if (problem == NULL) {
         pthread_mutex_lock(&token->lock);
+        bool is_new = !is_equal(&text, &token->given);
         token->given = text;
         pthread_mutex_unlock(&token->lock);
         token->status = *status;
-        atomic_fetch_add(&token->generation, 1);
+        if (is_new)
+            atomic_fetch_add(&token->generation, 1);
     }
     gnutls_memset(&text, 0, sizeof text);
     if (problem == NULL)
@@ -163,10 +165,12 @@ void root_token_refresh(struct root_token *token)
         return;
     if (stat(token->path, &status) == 0 && is_same_file(&status, &token->status))
         return;
+    uint64_t generation = root_token_generation(token);
     if (take_given(token, &status, &failure) == ERROR_OK) {
         token->error_logged = false;
-        log_write(LOG_INFO, "a new root token is in use", "file=%s",
-                  log_quote(quoted, token->path));
+        if (root_token_generation(token) != generation)
+            log_write(LOG_INFO, "a new root token is in use", "file=%s",
+                      log_quote(quoted, token->path));
     } else if (!token->error_logged) {
         token->error_logged = true;
         log_write(LOG_ERROR, "the new root token cannot be used; the earlier one stays",

@@ -33,8 +33,8 @@ void root_token_refresh(struct root_token *token);
 // Returns whether the text is one of the root tokens; false if `token` is NULL. Compares in
 // constant time. Thread: any.
 bool root_token_is(struct root_token *token, const char *text, size_t length);
-// Returns a number that changes whenever the operator's token is read again, even if it is the
-// same. A client that authenticated as root before that must do so again. Thread: any.
+// Returns a number that changes whenever the operator's token is replaced by a different one. A
+// client that authenticated as root before that must do so again. Thread: any.
 uint64_t root_token_generation(const struct root_token *token);
 // Returns the node number in a text that has the form of a generated root token, otherwise 0.
 uint16_t root_token_node(const char *text, size_t length);

@@ -146,6 +146,21 @@ static void refresh_rereads_the_operators_token_file(void **state)
     root_token_close(token);
 }
 
+// A new generation disconnects root's ZooKeeper clients.
+static void the_same_token_in_a_new_file_keeps_the_generation(void **state)
+{
+    const struct place *place = *state;
+
+    write_given(place, GIVEN "\n");
+    struct root_token *token = open_token(place, place->given);
+    uint64_t generation = root_token_generation(token);
+    write_given(place, GIVEN);
+    root_token_refresh(token);
+    assert_true(is(token, GIVEN));
+    assert_int_equal(root_token_generation(token), generation);
+    root_token_close(token);
+}
+
 static void an_unusable_token_file_is_refused_with_advice(void **state)
 {
     const struct place *place = *state;
@@ -182,6 +197,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(two_nodes_cannot_share_a_directory, setup, teardown),
         cmocka_unit_test_setup_teardown(only_the_exact_token_matches, setup, teardown),
         cmocka_unit_test_setup_teardown(refresh_rereads_the_operators_token_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_same_token_in_a_new_file_keeps_the_generation, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(an_unusable_token_file_is_refused_with_advice, setup,
                                         teardown),
         cmocka_unit_test(texts_need_length_and_variety),
