@@ -52,6 +52,7 @@ struct connection {
     struct heads *arriving;        // set while the head arrives (http_heads.h)
     uint64_t discarded;            // body bytes thrown away
     bool head_seen;                // the head was dispatched, and the request counts as in flight
+    bool has_backup_timeout;       // the library's timeout is PAUSE_MAX_S, until the next request
     bool parked;                   // suspended; worker thread only
 };
 

@@ -128,6 +128,21 @@ static void keep_nul(struct connection *connection, const char *version)
     buffer_u8(target, 0);
 }
 
+static unsigned idle_timeout_s(const struct api_limits *limits)
+{
+    return (unsigned)((limits->idle_timeout_ms + 999) / 1000);
+}
+
+// The timeout of a backup outlasts its request, because the client may still be reading the end.
+static void end_backup_timeout(const struct http *http, struct connection *connection)
+{
+    if (!connection->has_backup_timeout)
+        return;
+    connection->has_backup_timeout = false;
+    MHD_set_connection_option(connection->handle, MHD_CONNECTION_OPTION_TIMEOUT,
+                              idle_timeout_s(&http->service->limits));
+}
+
 static enum MHD_Result answer_head(struct http *http, struct connection *connection,
                                    const char *method, const char *version)
 {
@@ -135,6 +150,7 @@ static enum MHD_Result answer_head(struct http *http, struct connection *connect
 
     connection->head_seen = true;
     heads_end(connection);
+    end_backup_timeout(http, connection);
     request->timing.begun_ns = clock_monotonic_ns();
     atomic_fetch_add(&http->in_flight, 1);
     request->headers.memory = request->target.length;
@@ -343,7 +359,7 @@ static struct MHD_Daemon *start_daemon(struct lane *lane)
 {
     struct http *http = lane->http;
     const struct api_limits *limits = &http->service->limits;
-    unsigned idle_s = (unsigned)((limits->idle_timeout_ms + 999) / 1000);
+    unsigned idle_s = idle_timeout_s(limits);
     unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
                      MHD_USE_NO_LISTEN_SOCKET | MHD_USE_ERROR_LOG;
 

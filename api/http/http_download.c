@@ -81,5 +81,6 @@ enum MHD_Result http_download_queue(struct connection *connection)
     add_headers(response, reply);
     MHD_set_connection_option(connection->handle, MHD_CONNECTION_OPTION_TIMEOUT,
                               (unsigned)PAUSE_MAX_S);
+    connection->has_backup_timeout = true;
     return http_reply_queue_stream(connection->handle, request, response);
 }

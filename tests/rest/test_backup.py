@@ -184,6 +184,16 @@ def test_new_backup_waits_for_the_download_of_an_older_one(start):
     assert b'newer' in expect(waiting.result(), 200).body
 
 
+def test_requests_after_a_backup_have_the_usual_idle_timeout(start):
+    """With the timeout of the backup, the connection would stay open longer, and end with a 408."""
+    server = start('--idle-timeout', '1s')
+    request = 'GET {} HTTP/1.1\r\nHost: localhost\r\n\r\n'
+    with Wire(server.port, (request.format('/v1/snapshot') + request.format('/livez')).encode()) as wire:
+        expect(wire.response(), 200)
+        expect(wire.response(), 200)
+        assert wire.closed()
+
+
 def test_the_last_backup_is_in_the_metrics(start):
     api = Client(start().port)
 
