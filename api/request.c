@@ -95,6 +95,8 @@ void request_reset(struct request *request)
     free(request->poll);
     request->poll = NULL;
     memset(&request->headers, 0, sizeof request->headers);
+    buffer_deinit(&request->prefer_lines);
+    buffer_deinit(&request->cookie_lines);
     recycle(&request->target);
     recycle(&request->path);
     recycle(&request->cookie);

@@ -113,6 +113,8 @@ struct request {
     size_t path_length;        // without the NUL
     bool trailing_slash;
     struct headers headers; // the values belong to the HTTP library; valid until the request ends
+    struct buffer prefer_lines; // the value of Prefer, if it has several lines; owned
+    struct buffer cookie_lines; // the same for Cookie
     struct query query;
     struct credential session; // from the header Curlew-Session
     bool session_known; // the backend has refreshed the session: it exists, and the secret is right

@@ -76,8 +76,8 @@ enum error guard_transport(const struct client_address *client, const struct tar
                        "any token, was sent unencrypted and could be read on the network");
 }
 
-// Returns whether the header may be repeated. Most of these are lists (RFC 9110 section 5.3). Only
-// the first line is used.
+// Returns whether the header may be repeated. Most of these are lists (RFC 9110 section 5.3). The
+// lines of Prefer and of Cookie are joined. Of the others, only the first line is used.
 static bool is_list(enum header_name name)
 {
     return name == HEADER_ACCEPT || name == HEADER_ACCEPT_ENCODING || name == HEADER_PREFER ||

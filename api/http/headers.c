@@ -91,8 +91,8 @@ static size_t memory_of(const char *name, size_t name_length, const char *value,
     return memory;
 }
 
-void headers_add(struct headers *headers, const char *name, size_t name_length, const char *value,
-                 size_t value_length)
+enum header_name headers_add(struct headers *headers, const char *name, size_t name_length,
+                             const char *value, size_t value_length)
 {
     headers->bytes += name_length + value_length + 4;
     headers->memory += memory_of(name, name_length, value, value_length);
@@ -106,8 +106,24 @@ void headers_add(struct headers *headers, const char *name, size_t name_length, 
             headers->value[i] = value != NULL ? value : "";
         if (headers->count[i] < UINT8_MAX)
             headers->count[i]++;
-        return;
+        return (enum header_name)i;
     }
+    return HEADER_COUNT;
+}
+
+void headers_join(struct headers *headers, enum header_name name, const char *value,
+                  struct buffer *joined)
+{
+    if (headers->count[name] < 2 || value == NULL)
+        return;
+    if (joined->length == 0)
+        buffer_text(joined, headers->value[name]);
+    else
+        joined->length--; // drop the terminating NUL
+    buffer_text(joined, name == HEADER_COOKIE ? "; " : ", ");
+    buffer_text(joined, value);
+    buffer_u8(joined, '\0');
+    headers->value[name] = (const char *)joined->data;
 }
 
 bool headers_of_another_site(const struct headers *headers)

@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
+
 enum header_name {
     HEADER_HOST,
     HEADER_ORIGIN,
@@ -37,7 +39,7 @@ enum header_name {
 
 // A zeroed struct headers is ready for headers_add.
 struct headers {
-    const char *value[HEADER_COUNT]; // first occurrence, borrowed; NULL when absent
+    const char *value[HEADER_COUNT]; // first line, or see headers_join; borrowed; NULL: absent
     uint8_t count[HEADER_COUNT];     // occurrences, stops at 255
     size_t bytes;                    // of all names, values and their separators
     size_t memory;                   // bytes that the headers take in the library's memory pool
@@ -47,9 +49,14 @@ struct headers {
     const char *bad_value;
 };
 
-// Records one header. `value` may be NULL if it is empty.
-void headers_add(struct headers *headers, const char *name, size_t name_length, const char *value,
-                 size_t value_length);
+// Records one header. `value` may be NULL if it is empty. Returns HEADER_COUNT for a header that
+// Curlew does not use.
+enum header_name headers_add(struct headers *headers, const char *name, size_t name_length,
+                             const char *value, size_t value_length);
+// Call this after headers_add, for a header whose lines form one list. From the second line on, the
+// header's value is that list, in `joined`, which must be empty before.
+void headers_join(struct headers *headers, enum header_name name, const char *value,
+                  struct buffer *joined);
 const char *header_name(enum header_name name);
 // Returns whether Sec-Fetch-Site marks the request as cross-site. Old browsers and other tools do
 // not send that header.

@@ -80,11 +80,16 @@ static bool is_folded(const char *name, size_t name_length, const char *value)
 static enum MHD_Result take_header(void *context, enum MHD_ValueKind kind, const char *name,
                                    size_t name_length, const char *value, size_t value_length)
 {
-    struct headers *headers = context;
+    struct request *request = context;
+    struct headers *headers = &request->headers;
 
     (void)kind;
     headers->folded |= is_folded(name, name_length, value);
-    headers_add(headers, name, name_length, value, value_length);
+    enum header_name known = headers_add(headers, name, name_length, value, value_length);
+    if (known == HEADER_PREFER)
+        headers_join(headers, known, value, &request->prefer_lines);
+    else if (known == HEADER_COOKIE)
+        headers_join(headers, known, value, &request->cookie_lines);
     return MHD_YES;
 }
 
@@ -154,8 +159,7 @@ static enum MHD_Result answer_head(struct http *http, struct connection *connect
     request->timing.begun_ns = clock_monotonic_ns();
     atomic_fetch_add(&http->in_flight, 1);
     request->headers.memory = request->target.length;
-    MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header,
-                                &request->headers);
+    MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header, request);
     keep_nul(connection, version);
     bool usable = dispatch_head(request, method, version);
     bool refused = request->reply.status != STATUS_NONE && request->has_body;

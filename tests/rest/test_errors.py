@@ -120,6 +120,15 @@ def test_a_valid_prefer_wait_is_accepted(api, top, prefer):
     expect(api.put(top, 'x', headers={'Prefer': prefer}), 200)
 
 
+@pytest.mark.parametrize('first, second, status', [('respond-async', 'wait=x', 400), ('wait=x', 'respond-async', 400),
+                                                   ('', 'wait=x', 400), ('wait=20', 'wait=x', 200)])
+def test_several_prefer_lines_are_one_list(wire, top, first, second, status):
+    """RFC 7240, section 2. If a preference is given twice, the first counts."""
+    connection = wire(f'PUT {target(top)} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n'
+                      f'Prefer: {first}\r\nprefer: {second}\r\n\r\n'.encode())
+    expect(connection.response(), status)
+
+
 def test_wait_0_may_leave_the_outcome_unknown(api, top):
     reply = api.put(top, 'x', headers={'Prefer': 'wait=0'})
     assert reply.status == 200 or expect(reply, 504).json['outcome'] == 'unknown'

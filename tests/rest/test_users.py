@@ -531,6 +531,15 @@ def test_a_browser_keeps_the_token_in_a_cookie(closed, browser):
     assert 'Max-Age=0' in forgotten
 
 
+def test_the_login_cookie_may_be_in_any_cookie_line(closed, browser):
+    """HTTP/2 sends each cookie in a field of its own, and a proxy may pass them on as they are."""
+    lines = ''.join(f'Cookie: {one}\r\n' for one in browser[1]['Cookie'].split('; '))
+    with Wire(closed.server.port) as wire:
+        for cookies, status in (lines, 200), ('Cookie: a=b\r\nCookie: c=d\r\n', 401), (lines, 200):
+            wire.send(f'GET /v1/znodes/t/a HTTP/1.1\r\nHost: localhost\r\n{cookies}\r\n'.encode())
+            expect(wire.response(), status)
+
+
 def test_other_sites_cannot_use_the_login_cookie(browser):
     page, cookie = browser
     expect(page.put('/t/page', 'x', cookie), 403, 'cross-origin')
