@@ -391,17 +391,19 @@ static enum zk_progress change_quota(struct zk_client *client, struct zk_call *c
 // ---- All requests ------------------------------------------------------------------------------
 
 // Returns whether the request exceeds the user's rate limit. Requests that maintain or end the
-// session are exempt.
+// session are exempt. Each request is judged once, because a limit that is set later must not end a
+// request that has begun a long read or a barrier.
 static bool is_too_fast(struct zk_client *client, int32_t type)
 {
     const struct principal *principal = &client->identity.principal;
     struct rates *rates = &client->ports->service->frontend->rates;
 
-    if (principal->requests_per_s == 0 || type == ZK_PING || type == ZK_AUTH ||
-        type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES || type == ZK_SET_WATCHES2)
+    if (type == ZK_PING || type == ZK_AUTH || type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES ||
+        type == ZK_SET_WATCHES2)
         return false;
     if (!client->paced)
         client->is_too_fast =
+            principal->requests_per_s != 0 &&
             !rates_take(rates, principal->requester.user, principal->requests_per_s);
     client->paced = true;
     return client->is_too_fast;

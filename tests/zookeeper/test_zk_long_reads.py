@@ -1,16 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads that take more than one iteration of their worker. Other clients are served in between, and the results are
 the same."""
+import contextlib
+import json
 import select
 import struct
 
 import pytest
-from raw import (CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create, integer, put,
-                 text, texts, watch)
+from raw import (AUTH, CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create,
+                 integer, put, text, texts, watch)
+
+from client import expect, wait_until
+from closed import Closed
+from daemon import Daemon
 
 COUNT = 250_000
 GROUP = 2000
 MULTI_READ, ADD_WATCH = 22, 106
+THROTTLED = -127
 END = integer(-1) + b'\1' + integer(-1)
 LIST = integer(CHILDREN) + b'\0' + integer(-1) + watch('/big', False)
 
@@ -127,3 +134,31 @@ def test_concurrent_long_reads_are_all_answered(big, clients):
             assert (reply.xid, reply.error) == (xid, 0)
             assert names_of(reply.body)[0] == big
         assert client.reply().xid == 4
+
+
+def unless_throttled(reply):
+    return None if reply.error == THROTTLED else reply
+
+
+def test_rate_limit_that_is_set_during_long_reads_does_not_break_them_off(tmp_path):
+    """Each worker runs one long read, and the new limit allows only one request. A read that was broken off would
+    answer the client's next request, and block the other long reads of its worker."""
+    with contextlib.ExitStack() as stack:
+        daemon = Daemon(tmp_path / 'data', '--access', 'closed', '--http-workers', 2).start()
+        stack.callback(daemon.stop)
+        closed, grants = Closed(daemon), {'/': 'read'}
+        token = closed.user('busy', grants).token
+        expect(closed.root.put('/big'), 201)
+        expect(closed.root.multi(*({'op': 'create', 'path': f'/big/{number}'} for number in range(1000))), 200)
+        readers = [stack.enter_context(contextlib.closing(Raw(daemon.port))) for _ in range(2)]
+        for reader in readers:
+            reader.hello(timeout_ms=40000)
+            assert reader.ask(AUTH, integer(0) + text('digest') + text(f'busy:{token}')).error == 0
+        for reader in readers:
+            reader.send((7, MULTI_READ, 2000 * LIST + END))
+        expect(closed.root.request('PUT', '/v1/users/busy', json.dumps({'grants': grants, 'requests_per_s': 1}).encode()), 200)
+        assert {reader.reply().error for reader in readers} <= {0, THROTTLED}
+        closed.user('busy', grants)
+        for reader in readers:
+            reply = wait_until(lambda reader=reader: unless_throttled(reader.ask(CHILDREN, watch('/', False))), what='the end of the limit')
+            assert (reply.xid, names_of(reply.body)[0]) == (1, [b'big', b'zookeeper'])
