@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of `adopt`, its refusals and its report. A prepared draft survives a refusal, unless
-// reading ZooKeeper's files or complete() has failed.
+// The steps of `adopt`, its refusals and its report. A prepared draft survives a refusal and a lack
+// of space. It does not survive other failures of reading or of complete(): it may be damaged.
 #include "server/adopt/adopt.h"
 
 #include <inttypes.h>
@@ -262,6 +262,8 @@ static enum error complete(struct adopt *adopt)
     if (error == ERROR_OK)
         error = adoption_end(adoption, complete_in(adopt, view, adoption));
     view_close(view);
+    if (error == ERROR_DISK_FULL && adopt->prepared)
+        state_save(adopt->cluster.state, PREPARED_STATE);
     return error;
 }
 
@@ -302,7 +304,7 @@ static enum error read_and_judge(struct adopt *adopt)
     adopt->position = *state_writing_position(state);
     if (error == ERROR_OK && adopt->request->prepare)
         return state_save(state, PREPARED_STATE);
-    if (error != ERROR_OK && is_read && adopt->prepared)
+    if (error != ERROR_OK && (is_read || error == ERROR_DISK_FULL) && adopt->prepared)
         state_save(state, PREPARED_STATE);
     return error;
 }

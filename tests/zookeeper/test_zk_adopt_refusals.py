@@ -436,6 +436,17 @@ def test_tree_larger_than_the_map_size_is_refused(server, target):
     assert done.returncode == REFUSED and done.stderr.endswith('or raise --map-size\n') and not target.exists(), done
 
 
+def test_lack_of_space_keeps_a_preparation(server, target):
+    for number in range(20):
+        server.create(f'/{number}', bytes(1 << 20))
+    assert adopt(server.directory, '--prepare', '--data-dir', target).status == 0
+    server.create('/late', bytes(1 << 20))
+    done = subprocess.run([binary(), 'adopt', server.directory, '--map-size', '16MiB', '--data-dir', target], capture_output=True, text=True, check=False)
+    assert done.returncode == REFUSED and 'the tree does not fit' in done.stderr, done
+    assert list(target.rglob('prepared.mdb'))
+    assert 'everything again' not in assert_adopts(server, target).text
+
+
 def test_directory_that_belongs_to_a_node_is_refused(server, target):
     server.create('/a')
     with running(target):
