@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Clients whose bytes arrive late, or are read late. The protocol of a connection is detected only from its bytes,
 never from their timing."""
+import os
+import resource
+import select
 import signal
 import ssl
 import struct
@@ -16,6 +19,7 @@ from pace import leisure
 
 THOUGHT_S = 0.4
 CROWD = 300  # connections that send at the same time
+LARGE_CROWD = 1100  # more than EVENTS_PER_ITERATION in edge/door_connections.c
 
 
 def hello(timeout_s):
@@ -66,7 +70,36 @@ def test_handshake_sent_while_the_node_is_frozen_is_answered(daemon):
         client.close()
 
 
+def is_open(client):
+    poll = select.poll()
+    poll.register(client.socket, select.POLLIN)
+    return not poll.poll(0)
+
+
+def test_first_bytes_sent_while_the_node_is_frozen_do_not_time_out(tmp_path):
+    """The idle timeout has passed when the node continues, and one iteration does not hear all connections."""
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    daemon = Daemon(tmp_path / 'data', '--idle-timeout', '1s', '--max-connections', 2000).start()
+    crowd = [Raw(daemon.port) for _ in range(LARGE_CROWD)]
+    assert ask(daemon.port, b'ruok') == 'imok'  # proves that the earlier connections were accepted
+    daemon.process.send_signal(signal.SIGSTOP)
+    try:
+        os.waitid(os.P_PID, daemon.process.pid, os.WSTOPPED)
+        waiting = list(filter(is_open, crowd))  # on a slow machine, some have timed out before
+        for client in waiting:
+            client.socket.sendall(b'ruok')
+        time.sleep(1)
+    finally:
+        daemon.process.send_signal(signal.SIGCONT)
+    assert {client.socket.recv(9) for client in waiting} <= {b'imok'}
+    for client in crowd:
+        client.close()
+    daemon.stop()
+
+
 def test_client_that_pings_while_the_node_is_frozen_keeps_its_connection(tmp_path):
+    """The signal interrupts the worker's wait, so the worker checks the deadlines before it has read any socket."""
     timeout_s = leisure(2)
     daemon = Daemon(tmp_path / 'data', '--zookeeper-timeout-min', '1s').start()
     crowd = [Raw(daemon.port) for _ in range(CROWD)]
