@@ -79,12 +79,17 @@ quit
 # Output that differs from run to run.
 PASSING = re.compile(r'(?<=Zxid = )0x\w+|(?<=time = ).*|127\.0\.0\.1:\d+')
 
+# Another thread prints each event in two pieces, possibly in the middle of a line.
+EVENT = re.compile(r'\nWATCHER::\n|\n(WatchedEvent .*)\n')
+
 
 def told(port, logs):
-    """Returns the shell's output lines, sorted because watch events are printed asynchronously."""
+    """Returns the shell's output lines, sorted, and then the events of znodes. Events of the connection are left out,
+    because the shell may exit before it prints the last one."""
     done = subprocess.run([PROGRAM, '-server', f'127.0.0.1:{port}'], input=COMMANDS, capture_output=True, text=True, timeout=patience(60),
                           env={'PATH': '/usr/bin:/bin', 'ZOO_LOG_DIR': str(logs)}, check=False)
-    return sorted(PASSING.sub('', line) for line in (done.stdout + done.stderr).splitlines())
+    events = [event for event in EVENT.findall(done.stdout) if event and 'type:None' not in event]
+    return sorted(PASSING.sub('', line) for line in (EVENT.sub('', done.stdout) + done.stderr).splitlines()) + events
 
 
 @pytest.mark.long
@@ -95,7 +100,7 @@ def test_every_command_prints_the_same_as_with_zookeeper(daemon, tmp_path):
         expected = told(zookeeper.port, tmp_path)
     finally:
         zookeeper.stop()
-    assert 'Created /app' in expected
+    assert 'Created /app' in expected and any('type:NodeCreated' in line for line in expected)
     assert told(daemon.port, tmp_path) == expected
 
 
