@@ -74,6 +74,29 @@ static unsigned at_most(uint64_t value, unsigned most)
     return value < most ? (unsigned)value : most;
 }
 
+static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
+
+static void copy_cluster_id(const struct reply *reply, char id[CLUSTER_ID_MAX])
+{
+    struct json_object *cluster = json_read(reply->body.data, reply->body.length);
+
+    snprintf(id, CLUSTER_ID_MAX, "%s", json_text(cluster, "cluster_id"));
+    json_object_put(cluster);
+}
+
+// A node with an empty data directory reports an id of zeros until it has joined. That counts as no
+// reply, because writes under a lock carry its token only if the ids match.
+static void require_cluster_id(struct reply *reply)
+{
+    char id[CLUSTER_ID_MAX];
+
+    copy_cluster_id(reply, id);
+    if (id[strspn(id, "0")] != '\0')
+        return;
+    reply->status = 0;
+    snprintf(reply->trouble, sizeof reply->trouble, "it is not in a cluster yet");
+}
+
 static void attempt_node(struct client *client, const struct request *request, unsigned node,
                          bool others_left, uint64_t left_ms, struct reply *reply)
 {
@@ -93,6 +116,8 @@ static void attempt_node(struct client *client, const struct request *request, u
         attempt.silence_ms = at_most(attempt.silence_ms, client->options.node_ms);
     }
     exchange_run(client->exchange, request, &attempt, reply);
+    if (request == &about_cluster && reply->status == 200)
+        require_cluster_id(reply);
     // The last attempt may have too little time to find the cause, so report the previous cause.
     // This has no reliable test: it depends on how many milliseconds are left for that attempt.
     bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
@@ -336,22 +361,26 @@ static bool is_fenced(const struct request *request)
     return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
 }
 
+bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply)
+{
+    if (!send_until_known(client, &about_cluster, reply))
+        return false;
+    copy_cluster_id(reply, id);
+    return true;
+}
+
 // Sets client->fence by comparing the cluster's id with the start of $CURLEW_LOCK. Returns false if
 // the request for the id fails.
 static bool resolve_fence(struct client *client, struct reply *reply)
 {
-    const struct request request = {.method = "GET", .target = "/v1/cluster"};
     const char *lock = getenv("CURLEW_LOCK");
+    char id[CLUSTER_ID_MAX];
 
     if (client->fence != FENCE_UNKNOWN)
         return true;
-    if (!send_until_known(client, &request, reply))
+    if (!client_read_cluster_id(client, id, reply))
         return false;
-    struct json_object *cluster = json_read(reply->body.data, reply->body.length);
-    const char *id = json_text(cluster, "cluster_id");
-    bool ours = lock != NULL && id[0] != '\0' && strncmp(lock, id, strlen(id)) == 0;
-    client->fence = ours ? FENCE_OURS : FENCE_OTHER;
-    json_object_put(cluster);
+    client->fence = lock != NULL && strncmp(lock, id, strlen(id)) == 0 ? FENCE_OURS : FENCE_OTHER;
     return true;
 }
 

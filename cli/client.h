@@ -9,7 +9,7 @@
 
 #include "cli/exchange.h"
 
-enum { KEY_MAX = 33 };
+enum { KEY_MAX = 33, CLUSTER_ID_MAX = 33 };
 
 struct client_options {
     unsigned wait_ms;        // timeout for a request, including all retries
@@ -46,6 +46,9 @@ bool client_send(struct client *client, const struct request *request, struct re
 // Sends the request only to the node with this index in the settings. Retries only after a 429.
 bool client_send_to(struct client *client, unsigned node, const struct request *request,
                     struct reply *reply);
+// Reads the cluster's id into `id`. Skips nodes that do not know it yet. Returns false if the
+// request fails.
+bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply);
 // Makes the next request start with the next node, if there are several.
 void client_next_node(struct client *client);
 bool request_changes(const struct request *request);

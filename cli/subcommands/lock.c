@@ -65,18 +65,15 @@ static struct json_object *describe(char *const *command)
     return value;
 }
 
-static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
-
 // Sets the lock's name to the cluster id and the path, because a token is valid only in its own
 // cluster.
 static bool name_lock(struct lock *lock, struct client *client, struct reply *reply)
 {
-    if (!client_send(client, &about_cluster, reply))
+    char id[CLUSTER_ID_MAX];
+
+    if (!client_read_cluster_id(client, id, reply))
         return false;
-    struct json_object *cluster = json_read(reply->body.data, reply->body.length);
-    snprintf(lock->name, sizeof lock->name, "%s%s", json_text(cluster, "cluster_id"),
-             lock->spec.path);
-    json_object_put(cluster);
+    snprintf(lock->name, sizeof lock->name, "%s%s", id, lock->spec.path);
     return true;
 }
 
@@ -93,7 +90,7 @@ static bool reach_cluster(struct lock *lock)
                                ? outage_pause_ms(&lock->outage, lock->call, &reply)
                                : -1;
         if (pause_ms < 0) {
-            call_fail(lock->call, &about_cluster, &reply);
+            call_fail(lock->call, &(struct request){.method = "GET"}, &reply);
             break;
         }
         uint64_t pause_ns = (uint64_t)pause_ms * MS_NS, left_ns = lock->until_ns - now;

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Writes under `curlew lock` carry the lock's token only if the id of the cluster matches, so that id must be right."""
+import json
+
+import pytest
+
+from client import wait_until
+from command import Curlew
+from daemon import Daemon
+from examples import loopback_address
+
+
+def cluster_id(curlew):
+    return json.loads(curlew('api', '/v1/cluster'))['cluster_id']
+
+
+@pytest.fixture(scope='module')
+def empty(module_path):
+    """The address of a node that has an empty data directory and waits for its peers."""
+    address = loopback_address()
+    peers = ','.join(f'{i}={address}:{2280 + i}' for i in (1, 2, 3))
+    node = Daemon(module_path / 'empty', '--id', 1, '--peers', peers, listen=f'{address}:2181', host=address)
+    node.spawn()
+    wait_until(lambda: Curlew(node.listen, home=module_path).run('api', '/v1/cluster').returncode == 0)
+    yield node.listen
+    node.stop()
+
+
+def test_a_lock_does_not_take_its_name_from_an_empty_node(curlew, empty, top, tmp_path):
+    both = Curlew(empty, curlew.environ['CURLEW_URL'], home=tmp_path)
+    assert both('lock', top, '--', 'sh', '-c', 'echo $CURLEW_LOCK') == f'{cluster_id(curlew)}{top}\n'
+
+
+def test_a_late_write_is_refused_although_the_first_node_is_empty(curlew, empty, top, tmp_path):
+    lock, fence = curlew('lock', f'{top}/lock', '--', 'sh', '-c', 'echo $CURLEW_LOCK $CURLEW_FENCE').split()
+    both = Curlew(empty, curlew.environ['CURLEW_URL'], home=tmp_path)
+    both.environ.update(CURLEW_LOCK=lock, CURLEW_FENCE=fence)
+    assert both.run('put', f'{top}/value', 'late').returncode == 2
+    assert curlew.run('get', f'{top}/value').returncode == 1
