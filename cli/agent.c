@@ -25,9 +25,8 @@ enum {
     RUN_PAUSE_MS = 1000, // pause between two runs of the command
     FIRST_RETRY_MS = 5000,
     LAST_RETRY_MS = 300000,
-    SETTLE_TIMES = 5,       // settling takes at most this multiple of --settle
-    DOUBT_MS = 15000,       // time for the members of a group to return after an outage
-    RESTORE_JUMP = 1 << 19, // detects a restore, which sets the zxid to Unix time * 2^20
+    SETTLE_TIMES = 5, // settling takes at most this multiple of --settle
+    DOUBT_MS = 15000, // time for the members of a group to return after an outage
 };
 #define NEVER INT64_MAX
 

@@ -10,6 +10,7 @@
 #include "cli/exchange.h"
 
 enum { KEY_MAX = 33, CLUSTER_ID_MAX = 33 };
+enum { RESTORE_JUMP = 1 << 19 }; // detects a restore, which sets the zxid to Unix time * 2^20
 
 struct client_options {
     unsigned wait_ms;        // timeout for a request, including all retries

@@ -45,6 +45,7 @@ struct lock {
     sigset_t before;      // the original signal mask
     int ending;           // the signal that has asked this program to end; 0: none
     uint64_t asked_ns;    // when that signal arrived
+    int64_t named_zxid;   // the cluster's zxid when `name` was set
     char name[LOCK_MAX];
 };
 
@@ -74,6 +75,7 @@ static bool name_lock(struct lock *lock, struct client *client, struct reply *re
     if (!client_read_cluster_id(client, id, reply))
         return false;
     snprintf(lock->name, sizeof lock->name, "%s%s", id, lock->spec.path);
+    lock->named_zxid = strtoll(reply->zxid, NULL, 10);
     return true;
 }
 
@@ -100,12 +102,14 @@ static bool reach_cluster(struct lock *lock)
     return named;
 }
 
-// A backup may have been restored since the election began, which gives the cluster another id.
+// A backup may have been restored during the wait, which gives the cluster another id. `lock` asks
+// again only if its token, which is a zxid, shows the jump of a restore.
 static void rename_lock(struct lock *lock, struct lock_entry *entry)
 {
     struct reply reply = {0};
 
-    name_lock(lock, lock_entry_client(entry), &reply);
+    if (lock->again || (int64_t)lock_entry_token(entry) - lock->named_zxid > RESTORE_JUMP)
+        name_lock(lock, lock_entry_client(entry), &reply);
     reply_deinit(&reply);
 }
 
@@ -162,7 +166,7 @@ static enum lock_entry_state wait_for_lock(struct lock *lock, struct lock_entry 
         take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
     if (lock_entry_state(entry) == LOCK_ENTRY_WAITS)
         return LOCK_ENTRY_WAITS;
-    if (lock->again && lock->ending == 0 && lock_entry_state(entry) == LOCK_ENTRY_HELD)
+    if (lock->ending == 0 && lock_entry_state(entry) == LOCK_ENTRY_HELD)
         rename_lock(lock, entry);
     while (take_signal(lock, 0))
         continue;

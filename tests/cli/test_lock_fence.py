@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes under `curlew lock` carry the lock's token only if the id of the cluster matches, so that id must be right."""
 import json
+import subprocess
 
 import pytest
 
 from client import wait_until
 from command import Curlew
-from daemon import Daemon
+from daemon import Daemon, binary
 from examples import loopback_address
+from pace import patience
+from trouble import node_fixture  # noqa: F401
 
 
 def cluster_id(curlew):
@@ -37,3 +40,17 @@ def test_a_late_write_is_refused_although_the_first_node_is_empty(curlew, empty,
     both.environ.update(CURLEW_LOCK=lock, CURLEW_FENCE=fence)
     assert both.run('put', f'{top}/value', 'late').returncode == 2
     assert curlew.run('get', f'{top}/value').returncode == 1
+
+
+def test_a_lock_that_waits_through_a_restore_has_the_new_name(node, tmp_path):
+    node.start()
+    curlew = Curlew(node.listen, home=tmp_path)
+    curlew('backup', tmp_path / 'backup')
+    curlew('lock', '--keep', '1h', '/job', '--', 'true')
+    waiting = curlew.start('lock', '/job', '--', 'sh', '-c', 'echo $CURLEW_LOCK')
+    wait_until(lambda: 'waits' in curlew('who', '/job'))
+    node.terminate()
+    node.directory = tmp_path / 'restored'
+    subprocess.run([binary(), 'restore', tmp_path / 'backup', '--data-dir', node.directory], capture_output=True, check=True)
+    node.start()
+    assert waiting.communicate(timeout=patience(30))[0].decode() == f'{cluster_id(curlew)}/job\n'
