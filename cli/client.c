@@ -232,18 +232,28 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 
 // ---- Until the outcome is known -----------------------------------------------------------------
 
-// Returns whether this status settles a change whose earlier attempt is in doubt. The service
-// stores 2xx and most 404, 409 and 412 under the Idempotency-Key. It does not store 400, 413 and
-// 422, which refuse the request itself.
-static bool is_stored_outcome(long status)
+// Returns whether this reply settles a change whose earlier attempt is in doubt. It does if the
+// node has looked for the Idempotency-Key, as before a 2xx, 404, 409 or 412, and before the 422 of
+// a delete that is too large. Other refusals may come from a proxy, or from a node with other
+// limits, an older release or an older format.
+static bool is_stored_outcome(const struct request *request, const struct reply *reply)
 {
-    return status < 300 || status == 400 || status == 404 || status == 409 || status == 412 ||
-           status == 413 || status == 422;
+    long status = reply->status;
+
+    if (status < 300)
+        return true;
+    struct json_object *problem = json_read(reply->body.data, reply->body.length);
+    const char *slug = strrchr(json_text(problem, "type"), '/');
+    bool executed = slug != NULL && strcmp(slug, "/upgrade-unfinished") != 0;
+    json_object_put(problem);
+    return executed && (status == 404 || status == 409 || status == 412 ||
+                        (status == 422 && strcmp(request->method, "DELETE") == 0));
 }
 
 // Returns whether the reply is final. A 502 comes from a proxy whose node does not answer. A 507
 // concerns the disk of one node, so another node may accept the write.
-static bool is_settled(const struct client *client, const struct reply *reply)
+static bool is_settled(const struct client *client, const struct request *request,
+                       const struct reply *reply)
 {
     bool full = reply->status == 507 && client->settings->node_count > 1;
 
@@ -251,7 +261,7 @@ static bool is_settled(const struct client *client, const struct reply *reply)
         return true;
     if (reply->status == 0 || (reply->status >= 502 && reply->status <= 504) || full)
         return false;
-    return !client->in_doubt || is_stored_outcome(reply->status);
+    return !client->in_doubt || is_stored_outcome(request, reply);
 }
 
 static void note_doubt(struct client *client, const struct request *request,
@@ -290,7 +300,7 @@ static enum round ask_round(struct client *client, const struct request *request
         full &= reply->status == 507;
         if (reply->status == 429 || reply->status == 401)
             return reply->status == 429 ? ROUND_LIMITED : ROUND_NO_TOKEN;
-        if (is_settled(client, reply))
+        if (is_settled(client, request, reply))
             return ROUND_SETTLED;
         note_doubt(client, request, reply);
         if (clock_monotonic_ns() >= until_ns || is_stopped(client)) {

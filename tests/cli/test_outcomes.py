@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+"""If the reply to a change is lost, `curlew` does not take a later refusal for its outcome."""
+import pytest
+
+from command import Curlew
+from pace import leisure
+from relay import Relay
+
+
+@pytest.fixture
+def relays(daemon):
+    made = [Relay(daemon.port), Relay(daemon.port)]
+    yield made
+    for relay in made:
+        relay.close()
+
+
+@pytest.mark.parametrize('status', [400, 404, 409, 412, 413, 422])
+def test_the_refusal_of_a_proxy_is_not_the_outcome(curlew, relays, top, tmp_path, status):
+    relays[0].loses_answers = True
+    relays[1].refuses, relays[1].refusal = b'PUT ', status
+    Curlew(*(relay.url for relay in relays), home=tmp_path)('put', '--new', top, 'x')
+    assert relays[1].refuses is None and curlew('get', top) == 'x'
+
+
+def test_the_refusal_of_a_node_with_a_lower_limit_is_not_the_outcome(curlew, relays, start, top, tmp_path):
+    relays[0].loses_answers = True
+    both = Curlew(relays[0].url, f'127.0.0.1:{start("--max-body-bytes", 2048).port}', home=tmp_path)
+    assert both.run('put', '--wait', f'{leisure(1000):.0f}ms', top, 'x' * 4000).returncode == 75
+    assert curlew('get', top) == 'x' * 4000
+
+
+def test_a_stored_refusal_is_the_outcome(curlew, relays, top, tmp_path):
+    curlew('put', top, 'first')
+    relays[0].loses_answers = True
+    assert Curlew(*(relay.url for relay in relays), home=tmp_path).run('put', '--new', top, 'x').returncode == 2
