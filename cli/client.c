@@ -298,6 +298,7 @@ static enum round ask_round(struct client *client, const struct request *request
         if (reply->status != 0 || reply->arrived)
             round = ROUND_OPEN;
         full &= reply->status == 507;
+        client->in_doubt |= reply->resent && request_changes(request);
         if (reply->status == 429 || reply->status == 401)
             return reply->status == 429 ? ROUND_LIMITED : ROUND_NO_TOKEN;
         if (is_settled(client, request, reply))

@@ -25,6 +25,7 @@ struct exchange {
     const struct settings *settings;
     CURL *curl;
     atomic_int socket; // -1: none
+    bool resent;       // the transfer has opened a socket after it sent its request
     char error[CURL_ERROR_SIZE];
 };
 
@@ -217,8 +218,11 @@ const char *exchange_proxy(const char *url)
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct exchange *exchange = context;
+    long sent = 0;
 
     (void)purpose;
+    curl_easy_getinfo(exchange->curl, CURLINFO_REQUEST_SIZE, &sent);
+    exchange->resent |= sent > 0;
     int opened = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     atomic_store(&exchange->socket, opened);
     return opened;
@@ -273,6 +277,7 @@ static void note_end(struct transfer *transfer, CURLcode code)
     if (retry_after_s > 0)
         reply->retry_after_s = retry_after_s < UINT_MAX ? (unsigned)retry_after_s : UINT_MAX;
     reply->arrived = sent > 0;
+    reply->resent = exchange->resent;
     reply->whole = code == CURLE_OK;
     reply->misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_PEER_FAILED_VERIFICATION ||
                            code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM;
@@ -311,6 +316,7 @@ void exchange_run(struct exchange *exchange, const struct request *request,
     reply_deinit(reply);
     reply->node = attempt->node;
     exchange->error[0] = '\0';
+    exchange->resent = false;
     buffer_printf(&url, "%s%s", attempt->node, request->target);
     buffer_u8(&url, '\0');
     curl_easy_reset(exchange->curl);

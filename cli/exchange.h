@@ -35,12 +35,13 @@ struct reply {
     long status;        // 0: there was no reply
     struct buffer body; // empty if a sink took it; followed by a NUL
     char etag[ETAG_MAX];
-    char zxid[ZXID_MAX];       // the header X-Zxid; "": none
-    unsigned retry_after_s;    // the header Retry-After; 0: none
-    bool arrived;              // the node may have received the request
-    bool delivered;            // a sink took some of the reply
-    bool whole;                // the reply was complete
-    bool misconfigured;        // the URL or a certificate caused the failure
+    char zxid[ZXID_MAX];    // the header X-Zxid; "": none
+    unsigned retry_after_s; // the header Retry-After; 0: none
+    bool arrived;           // the node may have received the request
+    bool resent;        // libcurl sent it again, because a reused connection ended without a reply
+    bool delivered;     // a sink took some of the reply
+    bool whole;         // the reply was complete
+    bool misconfigured; // the URL or a certificate caused the failure
     char trouble[TROUBLE_MAX]; // why the reply is missing or incomplete
 };
 

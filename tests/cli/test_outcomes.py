@@ -34,3 +34,16 @@ def test_a_stored_refusal_is_the_outcome(curlew, relays, top, tmp_path):
     curlew('put', top, 'first')
     relays[0].loses_answers = True
     assert Curlew(*(relay.url for relay in relays), home=tmp_path).run('put', '--new', top, 'x').returncode == 2
+
+
+def test_a_reply_that_is_lost_on_a_reused_connection_is_noticed(curlew, relays, top, tmp_path):
+    """Without a value, `put` reads before it writes. libcurl repeats the write by itself, and gets the refusal."""
+    relay = relays[0]
+
+    def lose_answer():
+        relay.loses_answers, relay.refuses, relay.refusal = True, b'PUT ', 403
+        relay.before[b'PUT /'] = lambda: setattr(relay, 'loses_answers', False)
+
+    relay.before[b'PUT '] = lose_answer
+    Curlew(relay.url, home=tmp_path)('put', top)
+    assert relay.refuses is None and curlew('get', top) == ''
