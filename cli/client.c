@@ -356,7 +356,9 @@ static bool send_until_known(struct client *client, const struct request *reques
             return false;
         renewed |= renews;
     }
-    client->in_doubt = false;
+    // Without a key, the retry of a delete cannot tell whether an earlier attempt has done it.
+    client->in_doubt &=
+        client->key[0] == '\0' && reply->status == 404 && strcmp(request->method, "DELETE") == 0;
     return is_done(reply);
 }
 

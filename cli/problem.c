@@ -136,6 +136,8 @@ enum status problem_report(const struct client *client, const struct request *re
                 "repeat "
                 "the request with the header `Idempotency-Key: %s`\n",
                 client->key);
+    else if (status == STATUS_UNKNOWN)
+        notify("the change may have been applied");
     if (strcmp(problem_slug(reply).text, "lock-lost") == 0 && getenv("CURLEW_FENCE") != NULL)
         fputs("curlew: this command runs under a lock, whose token is in $CURLEW_FENCE\n", stderr);
     json_object_put(problem);

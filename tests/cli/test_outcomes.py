@@ -5,6 +5,7 @@ import pytest
 from command import Curlew
 from pace import leisure
 from relay import Relay
+from trouble import closed_fixture, site_fixture  # noqa: F401
 
 
 @pytest.fixture
@@ -47,3 +48,12 @@ def test_a_reply_that_is_lost_on_a_reused_connection_is_noticed(curlew, relays, 
     relay.before[b'PUT '] = lose_answer
     Curlew(relay.url, home=tmp_path)('put', top)
     assert relay.refuses is None and curlew('get', top) == ''
+
+
+@pytest.mark.parametrize('what', ['token', 'user'])
+def test_a_delete_without_a_key_does_not_deny_its_own_effect(site, closed, what):
+    words = ['--revoke', site.root('token', '-l', 'web').split('\t')[0]] if what == 'token' else ['--delete']
+    site.relay.loses_answers = True
+    site.root.environ['CURLEW_URL'] = f'{site.relay.url},127.0.0.1:{closed.port}'
+    ended = site.root.run(what, *words, 'web')
+    assert ended.returncode == 75 and 'may have been applied' in ended.stderr
