@@ -13,6 +13,7 @@
 #include "base/text.h"
 
 enum { ROWS_MAX = 24, NUMBERED = 256, HELP_COLUMN = 26, LETTER_HELP = 'h' };
+enum { OPERAND = 1 }; // getopt's result for an operand
 
 struct table {
     struct argument rows[ROWS_MAX];
@@ -132,13 +133,14 @@ struct getopt_tables {
     struct option names[ROWS_MAX + 1];
 };
 
-static void make_tables(const struct table *table, struct getopt_tables *into, bool ordered)
+// `order` is getopt's '+' (stop at an operand) or '-' (return operands too), or 0.
+static void make_tables(const struct table *table, struct getopt_tables *into, char order)
 {
     size_t length = 0;
 
     *into = (struct getopt_tables){0};
-    if (ordered)
-        into->letters[length++] = '+';
+    if (order != 0)
+        into->letters[length++] = order;
     for (size_t i = 0; i < table->count; i++) {
         const struct argument *row = &table->rows[i];
         bool valued = row->type != ARGUMENT_FLAG;
@@ -208,7 +210,7 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     struct getopt_tables tables;
     int found;
 
-    make_tables(table, &tables, ordered);
+    make_tables(table, &tables, ordered ? '+' : 0);
     optind = 0; // resets getopt
     // Long options also work with a single dash, as in `find -name`.
     while ((found = getopt_long_only(count, arguments, tables.letters, tables.names, NULL)) != -1) {
@@ -257,7 +259,7 @@ static bool ends_with_value(const struct subcommand *subcommand, const struct ta
     if (is_never_a_value(arguments[count - 1]))
         return false;
     char **others = memory_copy(arguments, (size_t)count * sizeof *others); // getopt reorders them
-    make_tables(table, &tables, false);
+    make_tables(table, &tables, 0);
     optind = opterr = 0;
     do {
         found = getopt_long_only(count - 1, others, tables.letters, tables.names, NULL);
@@ -266,6 +268,44 @@ static bool ends_with_value(const struct subcommand *subcommand, const struct ta
     opterr = 1;
     free(others);
     return lacks;
+}
+
+static bool is_long_option(const struct table *table, const char *argument)
+{
+    size_t length = strcspn(argument, "=");
+
+    for (size_t i = 0; i < table->count && strncmp(argument, "--", 2) == 0; i++) {
+        const char *name = table->rows[i].name;
+        if (length == strlen(name) + 2 && strncmp(argument + 2, name, length - 2) == 0)
+            return true;
+    }
+    return false;
+}
+
+// Returns how many arguments are searched for options. The rest belongs to a command that begins
+// without `--` before it. `watch` also takes its long options after such a command, until the
+// command has an option itself.
+static int count_own(const struct subcommand *subcommand, const struct table *table, int count,
+                     char **arguments)
+{
+    bool watches = strcmp(subcommand->name, "watch") == 0;
+    struct getopt_tables tables;
+    int found = 0, operands = 0;
+
+    if (!watches && strcmp(subcommand->name, "lock") != 0 && strcmp(subcommand->name, "elect") != 0)
+        return count;
+    make_tables(table, &tables, '-');
+    optind = opterr = 0;
+    while (operands < 2 && found != -1) {
+        found = getopt_long_only(count, arguments, tables.letters, tables.names, NULL);
+        operands += found == OPERAND;
+    }
+    opterr = 1;
+    int own = operands < 2 ? count : optind;
+    while (watches && own < count &&
+           (arguments[own][0] != '-' || is_long_option(table, arguments[own])))
+        own++;
+    return own;
 }
 
 static bool fits(const struct subcommand *subcommand, const struct operands *operands, int least,
@@ -301,9 +341,10 @@ enum argument_end arguments_take(const struct subcommand *subcommand, char **arg
         print_names(&table);
         return ARGUMENTS_HELPED;
     }
-    int values = count > 2 && ends_with_value(subcommand, &table, count, arguments) ? 1 : 0;
-    bool parsed =
-        parse(&table, count - values, arguments, ends_with_operands(arguments, least, most));
+    int own = count > 2 && ends_with_value(subcommand, &table, count, arguments)
+                  ? count - 1
+                  : count_own(subcommand, &table, count, arguments);
+    bool parsed = parse(&table, own, arguments, ends_with_operands(arguments, least, most));
     if (parsed && help) {
         print_help(subcommand, &table);
         return ARGUMENTS_HELPED;

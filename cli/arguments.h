@@ -62,9 +62,9 @@ enum argument_end {
 };
 
 // Parses the arguments. The number of operands must be from `least` to `most` (-1: no limit).
-// Options may appear anywhere before `--`. Without `--`, those of `lock`, `elect` and `join` end at
-// the first operand. If `put` or `api` lacks only its value, the last argument is the value, even
-// if it looks like an option (but see is_never_a_value).
+// Options may appear anywhere before `--` or a command (but see count_own). Without `--`, those of
+// `lock`, `elect` and `join` end at the first operand. If `put` or `api` lacks only its value, the
+// last argument is the value, even if it looks like an option (but see is_never_a_value).
 enum argument_end arguments_take(const struct subcommand *subcommand, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);
