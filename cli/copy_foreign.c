@@ -10,7 +10,8 @@
 #include "cli/target.h"
 
 // "app", "app/" and "/app" are one znode, so at most one of them may have a value.
-static const char *take_entry(struct copy *copy, struct json_object *entry, struct buffer *key)
+static const char *take_entry(struct copy *copy, struct json_object *entry, struct buffer *key,
+                              bool valued)
 {
     const char *value = json_text(entry, "value");
 
@@ -23,13 +24,14 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
         notify("the key %s maps to the same znode as another key", brief(target_text(key)).text);
         return "has two values for one znode";
     }
+    item->valued |= valued;
     item->live = json_number(entry, "lease") != 0;
     item->left_out = item->live ? "it has a lease" : NULL;
     return json_decode(value, &item->value) ? NULL : "has a value that is not base64";
 }
 
-// etcd omits empty values, and with --keys-only all values. So if no entry has a value, the values
-// count as unknown.
+// etcd omits empty values, and with --keys-only all values. So if no entry of an export has a
+// value, its values count as unknown.
 const char *copy_take_foreign(struct copy *copy, struct json_object *value)
 {
     struct json_object *entries = json_is_null(value, "kvs") ? value : json_member(value, "kvs");
@@ -38,6 +40,8 @@ const char *copy_take_foreign(struct copy *copy, struct json_object *value)
     struct buffer key = {0};
     bool valued = false;
 
+    for (size_t i = 0; i < count; i++)
+        valued |= !json_is_null(json_object_array_get_idx(entries, i), "value");
     for (size_t i = 0; i < count && wrong == NULL; i++) {
         struct json_object *entry = json_object_array_get_idx(entries, i);
         buffer_clear(&key);
@@ -45,11 +49,8 @@ const char *copy_take_foreign(struct copy *copy, struct json_object *value)
             json_decode(json_text(entry, "key"), &key);
         else if (!json_has_nul(entry, "key"))
             buffer_text(&key, json_text(entry, "key"));
-        wrong = take_entry(copy, entry, &key);
-        valued |= !json_is_null(entry, "value");
+        wrong = take_entry(copy, entry, &key, valued);
     }
-    for (size_t i = 0; i < copy->count; i++)
-        copy->items[i].valued = valued;
     if (copy->lack == NULL && json_number(value, "count") > (int64_t)count)
         copy->lack = memory_format("etcd has %" PRId64 " keys, but the input has %zu",
                                    json_number(value, "count"), count);

@@ -241,6 +241,14 @@ def test_an_export_of_etcd_is_read(curlew, api, top):
     assert read(api, top) == wanted
 
 
+@pytest.mark.parametrize('order', [1, -1])
+def test_each_export_in_the_input_says_itself_whether_it_has_values(curlew, api, top, order):
+    plant(api, top, {'/b': b'stays'})
+    exports = [{'kvs': [{'key': encoded('a'), 'value': encoded('1')}]}, {'kvs': [{'key': encoded('b')}]}, []]
+    curlew('import', '-', top, stdin='\n'.join(map(json.dumps, exports[::order])).encode())
+    assert read(api, top) == {'': b'', '/a': b'1', '/b': b'stays'}
+
+
 def test_import_below_a_full_quota_checks_its_access_lists_first_in_format_19(start, tmp_path):
     server = start().switch_format()
     curlew, api = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path), Client(server.port)
