@@ -136,7 +136,8 @@ static const char *take_value(void *context, struct json_object *line)
         return "is not below the znode of the first line, which is the top of the copy";
     struct item *item = copy_put(reading->copy, path + strlen(reading->top));
     reading->copy->last = reading->counted ? NULL : item->path;
-    buffer_clear(&item->value);
+    if (json_object_object_get_ex(line, "data", NULL)) // an earlier line may have the same path
+        buffer_clear(&item->value);
     return item->path[0] == '\0' && json_flag(line, "denied") ? UNREADABLE
                                                               : copy_take_line(item, line);
 }

@@ -215,6 +215,12 @@ def test_invalid_input_changes_nothing(curlew, api, top, text, status, says):
     assert ended.returncode == status and says in ended.stderr and api.stat(top) is None
 
 
+def test_a_second_line_for_a_znode_replaces_its_value_only_if_it_has_one(curlew, api, top):
+    lines = [{'path': '/a', 'data': 'one'}, {'path': '/a/b', 'data': 'one'}, {'path': '/a'}, {'path': '/a/b', 'data': 'two'}]
+    curlew('import', '-', top, stdin='\n'.join(map(json.dumps, lines)).encode())
+    assert read(api, top) == {'': b'one', '/b': b'two'}
+
+
 def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
