@@ -27,7 +27,9 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
     item->valued |= valued;
     item->live = json_number(entry, "lease") != 0;
     item->left_out = item->live ? "it has a lease" : NULL;
-    return json_decode(value, &item->value) ? NULL : "has a value that is not base64";
+    bool is_text = json_is_null(entry, "value") ||
+                   json_object_is_type(json_member(entry, "value"), json_type_string);
+    return is_text && json_decode(value, &item->value) ? NULL : "has a value that is not base64";
 }
 
 // etcd omits empty values, and with --keys-only all values. So if no entry of an export has a

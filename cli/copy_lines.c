@@ -47,6 +47,7 @@ struct json_object *copy_line_of(const struct item *item, const char *path)
 const char *copy_take_line(struct item *item, struct json_object *line)
 {
     struct json_object *stat = json_member(line, "stat");
+    const char *ttl = json_text(line, "ttl_ms");
 
     item->live = json_flag(line, "ephemeral") || !json_is_null(stat, "ephemeralOwner");
     if (item->live || json_flag(line, "denied"))
@@ -59,6 +60,8 @@ const char *copy_take_line(struct item *item, struct json_object *line)
     item->sequence = json_number(line, "next_sequence");
     item->ttl_ms = json_number(line, "ttl_ms");
     item->container = json_flag(line, "container");
+    if (ttl[strspn(ttl, "0123456789")] != '\0') // json-c would read "10m" as 10
+        return "has an invalid ttl_ms";
     if (json_object_object_get_ex(line, "data", NULL))
         item->valued = item->exact = item->typed = true;
     else

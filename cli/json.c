@@ -87,7 +87,8 @@ bool json_decode(const char *text, struct buffer *into)
 
     if (encoded.size == 0)
         return true;
-    if (gnutls_base64_decode2(&encoded, &decoded) != 0)
+    // GnuTLS takes a hyphen for the end of the text, and would truncate URL-safe base64.
+    if (strchr(text, '-') != NULL || gnutls_base64_decode2(&encoded, &decoded) != 0)
         return false;
     buffer_append(into, decoded.data, decoded.size);
     gnutls_free(decoded.data);

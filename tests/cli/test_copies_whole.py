@@ -208,6 +208,9 @@ def test_lines_are_read_in_any_layout_and_get_their_parents(curlew, api, top, te
     (b'{"path":"/a"}\n{"path":"/a/b\\u0000c"}', 74, 'line 2 is not a znode'),
     (b'{"path":"/a"}\n\n{"path":"/a/b","data":"x', 74, 'line 3 is cut off'),
     (b'[{"key":"a","value":"MQ=="},{"key":"a/","value":"Mg=="}]', 74, 'maps to the same znode'),
+    (b'{"path":"/a","data":"YWJj-_8=","encoding":"base64"}', 74, 'line 1 has a value that cannot be read'),
+    (b'{"path":"/a","data":"x","ttl_ms":"10m"}', 74, 'line 1 has an invalid ttl_ms'),
+    (b'[{"key":"a","value":"YWJj-_8="}]', 74, 'not base64'), (b'[{"key":"a","value":20}]', 74, 'not base64'),
     (b'[{"key":"a//b","value":"MQ=="}]', 64, 'cannot be a znode'),
     (b'[{"key":"a","value":"%"}]', 74, 'not base64'), (b'[1]', 74, 'without a key'), (b'[]', 1, 'has no znodes'), (b'', 1, 'has no znodes')])
 def test_invalid_input_changes_nothing(curlew, api, top, text, status, says):
