@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/copy_files.h"
 #include "cli/copy_lines.h"
@@ -19,9 +20,12 @@ static bool is_lasting(const struct item *item)
 static enum status load(const struct merge *merge, struct copy *copy)
 {
     enum status status = copy_load(merge->call, merge->source_top, copy);
+    bool swapped = merge->call->operands.at[1][0] == '/' &&
+                   (merge->source[0] != '/' || access(merge->source, F_OK) == 0);
 
     if (status == STATUS_DONE && copy->count == 0)
-        return complain(STATUS_NO, "%s does not exist", brief(merge->source).text);
+        return complain(STATUS_NO, "%s does not exist%s", brief(merge->source).text,
+                        swapped ? "; the znode comes first" : "");
     for (size_t i = 0; i < copy->count && merge->url[0] != '\0'; i++) {
         if (copy->items[i].left_out != NULL && !copy->items[i].live)
             return complain(STATUS_DENIED,

@@ -2,6 +2,7 @@
 // curlew import: copies files, JSON lines or a subtree of ZooKeeper into a subtree of the cluster.
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli/copy_files.h"
 #include "cli/copy_lines.h"
@@ -11,11 +12,15 @@
 static enum status load(const struct merge *merge, struct copy *copy)
 {
     const char *source = merge->call->operands.at[0];
+    struct stat file;
 
     if (ensemble_is_url(source))
         return ensemble_load(source, copy);
     if (strcmp(source, "-") == 0)
         return copy_read_input(merge->top, copy);
+    if (stat(source, &file) == 0 && S_ISREG(file.st_mode))
+        return complain(STATUS_OUTPUT, "%s is a file; use `curlew import - PATH <FILE`",
+                        brief(source).text);
     return copy_read_directory(source, merge->all_files, copy);
 }
 

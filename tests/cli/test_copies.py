@@ -233,6 +233,19 @@ def test_a_missing_source_is_an_error(curlew, words, status):
     assert curlew.run(*words).returncode == status
 
 
+def test_import_of_a_plain_file_names_the_command_that_reads_it(curlew, top, tmp_path):
+    (tmp_path / 'lines').write_bytes(b'{"path":"/a"}')
+    ended = curlew.run('import', tmp_path / 'lines', top)
+    assert ended.returncode == 74 and '`curlew import - PATH <FILE`' in ended.stderr
+
+
+def test_export_with_swapped_arguments_shows_their_order(curlew, top, tmp_path):
+    for directory in ('conf', '-', tmp_path):
+        ended = curlew.run('export', directory, top)
+        assert ended.returncode == 1 and 'the znode comes first' in ended.stderr
+    assert curlew.run('export', top, tmp_path).stderr == f'curlew: {top} does not exist\n'
+
+
 def test_import_asks_before_it_removes_access_lists(curlew, api, other, top):
     """The source has no access lists, and the target has one."""
     curlew('put', f'{top}/closed', 'x')
