@@ -145,6 +145,17 @@ enum status call_send(struct call *call, const struct request *request, struct r
                                                       : call_fail(call, request, reply);
 }
 
+bool call_send_to_any_release(struct call *call, const struct request *request, struct reply *reply)
+{
+    for (unsigned tried = 1; !client_send(&call->client, request, reply); tried++) {
+        if (tried >= call->settings.node_count ||
+            strcmp(problem_slug(reply).text, "bad-query") != 0)
+            return false;
+        client_next_node(&call->client);
+    }
+    return true;
+}
+
 enum status call_fetch(struct call *call, const char *method, const char *target,
                        struct json_object **answer)
 {

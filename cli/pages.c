@@ -41,7 +41,7 @@ enum status pages_read(struct call *call, const struct pages *pages)
     set_cursor(&target, pages, "");
     while (more) {
         struct request request = {.method = "GET", .target = target_text(&target)};
-        if (!client_send(&call->client, &request, &reply)) {
+        if (!call_send_to_any_release(call, &request, &reply)) {
             bool quiet = pages->explains != NULL && pages->explains(pages->context, &reply);
             status = quiet ? problem_status(&call->client, &request, &reply)
                            : call_fail(call, &request, &reply);

@@ -45,7 +45,7 @@ static bool continues(struct listing *listing)
 
     buffer_printf(&listing->target, "&at=%" PRId64, listing->from);
     const struct request request = {.method = "GET", .target = target_text(&listing->target)};
-    bool known = client_send(&listing->call->client, &request, &reply) || reply.status != 400;
+    bool known = call_send_to_any_release(listing->call, &request, &reply) || reply.status != 400;
     reply_deinit(&reply);
     return known;
 }

@@ -70,7 +70,7 @@ static enum status post(struct call *call, const char *query, bool final,
     target_path(&target, "/v1/history", call->operands.at[0]);
     buffer_printf(&target, "?%s&inexact&limit=%d", query, STEP);
     const struct request request = {.method = "POST", .target = target_text(&target)};
-    bool done = client_send(&call->client, &request, &reply);
+    bool done = call_send_to_any_release(call, &request, &reply);
     *answer = done ? json_read(reply.body.data, reply.body.length) : NULL;
     if (strcmp(problem_slug(&reply).text, "bad-query") == 0)
         status =

@@ -34,6 +34,8 @@ def node_that_replies(reply):
             self.end_headers()
             self.wfile.write(body)
 
+        do_POST = do_GET  # noqa: N815 http.server names it
+
         def log_message(self, *_):
             pass
 
@@ -123,6 +125,18 @@ def test_a_node_of_release_0_2_0_is_reported_as_unable_to_search(tmp_path):
     with node_that_replies(lambda _: (400, problem)) as url:
         ended = Curlew(url, home=tmp_path).run('find', '--text', 'a', '/')
     assert (ended.returncode, ended.stderr) == (69, f'curlew: {url} runs release 0.2.0, which cannot search; upgrade it to use --text\n')
+
+
+def test_find_and_undo_pass_over_a_node_of_release_0_2_0(daemon, curlew, top, tmp_path):
+    problem = {'type': '/v1/problems/bad-query', 'detail': 'there is no query parameter "contains" here; there are: view, match'}
+    for value in ('good', 'needle'):
+        curlew('put', top, value)
+    with node_that_replies(lambda _: (400, problem)) as old:
+        mixed = Curlew(old, f'http://127.0.0.1:{daemon.port}', home=tmp_path)
+        assert paths(mixed('find', '--text', 'needle', top)) == [top]
+        mixed('undo', top)
+        assert Curlew(old, old, home=tmp_path).run('find', '--text', 'a', '/').returncode == 69
+    assert curlew('get', top) == 'good'
 
 
 def test_without_a_path_the_grants_say_where_to_search(site):
