@@ -246,20 +246,22 @@ static enum next resolve_conflict(struct edit *edit, enum status *status)
     return next;
 }
 
-static bool ends_line(const struct buffer *value)
+static bool ends_with(const struct buffer *value, char last)
 {
-    return value->length > 0 && value->data[value->length - 1] == '\n';
+    return value->length > 0 && value->data[value->length - 1] == last;
 }
 
-// Reads the edited file. Drops the final newline, which editors add, if the original value had none
-// and was not empty.
+// Reads the edited file. Drops the final LF or CRLF, which editors add, if the original value had
+// none and was not empty.
 static bool read_back(const struct edit *edit, struct buffer *value)
 {
     buffer_clear(value);
     if (!source_read_file(edit->file, value))
         return false;
-    if (edit->base.length > 0 && !ends_line(&edit->base) && ends_line(value))
+    if (edit->base.length > 0 && !ends_with(&edit->base, '\n') && ends_with(value, '\n')) {
         value->length--;
+        value->length -= ends_with(value, '\r') && !ends_with(&edit->base, '\r');
+    }
     return true;
 }
 

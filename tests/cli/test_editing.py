@@ -36,6 +36,13 @@ def test_a_value_is_edited(curlew, editor, top, tmp_path):
     assert not left_files(tmp_path)
 
 
+def test_a_final_crlf_that_the_editor_adds_is_dropped_whole(curlew, editor, api, top):
+    curlew('put', top, 'a=1\r\nb=1')
+    editor(r'printf "a=2\r\nb=1\r\n" >"$1"')
+    curlew('edit', top)
+    assert api.data(top) == b'a=2\r\nb=1'
+
+
 def test_a_missing_znode_is_created(curlew, editor, top):
     editor('echo new >"$1"')
     curlew('edit', f'{top}/name')
