@@ -7,6 +7,7 @@ const SHOWN = 20; // changes
 const TOLD_MAX = 40000; // characters in both values; longer ones are not compared in a list
 const PIECE_MAX = 200; // characters of an old or new part in a list
 const NAMED = 10; // paths listed when a restore is confirmed
+const ENTRY = /(__(r?lock|READ|WRIT)__|\b(lock|latch|lease|member|slots-\d+)-)\d{10}$/; // as Curlew and ZooKeeper's libraries name them
 
 // ---- Describing a change ----
 
@@ -118,7 +119,7 @@ export async function lookBack({path, at, node, before, known = new Map()}, shel
 
 	// For lasts(): ephemeral znodes and the entries of locks and groups have no old values.
 	const recorded = (each) => kept && each.zxid >= from;
-	const lasts = (each) => recorded(each) || !(node?.stat.ephemeralOwner || /\d{10}$/.test(each.path));
+	const lasts = (each) => recorded(each) || !(node?.stat.ephemeralOwner || ENTRY.test(each.path));
 	const addressOf = (each) => linkTo(each.path) + ((recorded(each) || linked) && lasts(each) ? `?at=${each.event === 'deleted' ? each.zxid - 1 : each.zxid}` : '');
 	const back = (each) => make('button', {'aria-label': `Restore the state ${each.time ? `of ${lately(each.time)}, zxid ${each.zxid}` : 'before these changes'}`,
 		onclick: () => restore(path, each.zxid, shell, done)}, 'Restore');

@@ -111,6 +111,25 @@ def test_a_version_is_restored_where_no_history_is_recorded(api, top, look):
     assert api.data(top) == b'one'
 
 
+def test_a_sequential_znode_is_restored_but_a_lock_entry_is_not(api, top, look):
+    path = f'{top}/block-0000000007'
+    for value in ('one', 'two'):
+        api.put(path, value)
+    tab = look(path)
+    button(tab, 'Restore')
+    tab.wait(shows('1 changed'))
+    tab.run('document.querySelector("dialog .end").click()')
+    tab.wait(shows('Version 2'))
+    assert api.data(path) == b'one'
+
+    token = expect(api.request('POST', f'/v1/locks{top}?ttl=10m', b'me', {'Accept': 'application/json'}), 200).json['token']
+    expect(api.request('DELETE', f'/v1/locks{top}?token={token}'), 204)
+    entries = '[...document.querySelectorAll(".history tr")].filter((row) => row.textContent.includes("__lock__"))'
+    tab = look(top)
+    tab.wait(f'{entries}.length === 2 && {labelled("Restore")}')
+    assert not tab.run(f'{entries}.some((row) => row.querySelector("button"))')
+
+
 def test_a_deleted_subtree_comes_back(api, kept, look):
     api.put(f'{kept}/a/b', 'deep', parents=True)
     api.delete(f'{kept}/a', recursive=True)
