@@ -204,10 +204,13 @@ const PATIENCE_MS = 60000;
 export async function change(method, target, {headers, body} = {}, waits = () => {}) {
 	const begun = Date.now();
 	const keyed = {...headers, 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-')};
-	for (;;) {
+	for (let unsure = false; ;) {
 		try {
 			return await ask(method, target, {headers: keyed, body});
 		} catch (problem) {
+			// Only a stored outcome says what became of an earlier attempt.
+			if (unsure && ![404, 409, 412].includes(problem.status)) problem.outcome = 'unknown';
+			unsure = problem.outcome === 'unknown';
 			if (!passes.has(problem.slug) || Date.now() - begun > PATIENCE_MS) throw problem;
 			waits(problem);
 		}

@@ -333,6 +333,25 @@ def test_taken_lines_that_are_not_shown_are_not_lost(visit, api, top):
     assert api.data(f'{top}/prod').decode() == there
 
 
+def test_a_refused_retry_does_not_say_that_nothing_was_saved(visit, api, top):
+    """The first attempt is applied, but its reply is lost."""
+    tab = compared(visit, api, top, {'': 'one'}, {'': 'two'})
+    take(tab, 'two')
+    tab.run('''(() => {
+        const {fetch} = self;
+        let attempts = 0;
+        self.fetch = async (url, more) => {
+            if (more?.method !== 'POST') return fetch(url, more);
+            if (attempts++) return Response.json({type: '/v1/problems/rate-limited', outcome: 'not_applied', detail: 'slow down'}, {status: 429});
+            await fetch(url, more);
+            throw new TypeError('no answer');
+        };
+    })()''')
+    button(tab, 'Save')
+    tab.wait(shows('slow down'))
+    assert api.data(f'{top}/prod') == b'two' and 'It may have been saved' in tab.text()
+
+
 def test_null_is_not_empty(visit, api, top):
     expect(api.multi({'op': 'create', 'path': f'{top}/staging', 'data': None}), 200)
     tab = compared(visit, api, top, {'': ''}, {})
