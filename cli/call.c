@@ -148,7 +148,8 @@ enum status call_send(struct call *call, const struct request *request, struct r
 bool call_send_to_any_release(struct call *call, const struct request *request, struct reply *reply)
 {
     for (unsigned tried = 1; !client_send(&call->client, request, reply); tried++) {
-        if (tried >= call->settings.node_count ||
+        // A new request has a new key, so it would repeat a change that is in doubt.
+        if (tried >= call->settings.node_count || call->client.in_doubt ||
             strcmp(problem_slug(reply).text, "bad-query") != 0)
             return false;
         client_next_node(&call->client);

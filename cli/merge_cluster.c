@@ -57,7 +57,8 @@ static enum status report_failure(struct merge *merge, const struct request *req
                     error == ERROR_NOT_EMPTY || error == ERROR_PRECONDITION_FAILED ||
                     error == ERROR_BAD_VERSION;
 
-    if (error == ERROR_BAD_JSON && strstr(json_text(problem, "detail"), "\"mzxid\"") != NULL)
+    if (error == ERROR_BAD_JSON && !client->in_doubt &&
+        strstr(json_text(problem, "detail"), "\"mzxid\"") != NULL)
         return complain(
             STATUS_UNAVAILABLE,
             "%s runs 0.2.0 and cannot check what an import replaces: upgrade the nodes first",

@@ -72,7 +72,7 @@ static enum status post(struct call *call, const char *query, bool final,
     const struct request request = {.method = "POST", .target = target_text(&target)};
     bool done = call_send_to_any_release(call, &request, &reply);
     *answer = done ? json_read(reply.body.data, reply.body.length) : NULL;
-    if (strcmp(problem_slug(&reply).text, "bad-query") == 0)
+    if (!call->client.in_doubt && strcmp(problem_slug(&reply).text, "bad-query") == 0)
         status =
             complain(STATUS_UNAVAILABLE, "the node is too old for undo: upgrade the nodes first");
     else if (!done && !final)

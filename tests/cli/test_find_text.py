@@ -8,7 +8,8 @@ import threading
 import pytest
 
 from command import Curlew
-from pace import patience
+from pace import leisure, patience
+from relay import Relay
 from terminal import at_terminal
 from trouble import closed_fixture, site_fixture  # noqa: F401
 
@@ -137,6 +138,20 @@ def test_find_and_undo_pass_over_a_node_of_release_0_2_0(daemon, curlew, top, tm
         mixed('undo', top)
         assert Curlew(old, old, home=tmp_path).run('find', '--text', 'a', '/').returncode == 69
     assert curlew('get', top) == 'good'
+
+
+def test_an_undo_in_doubt_is_not_reported_as_refused_by_an_old_node(daemon, curlew, top, tmp_path):
+    def fail():
+        relay.loses_answers = relay.down = True
+
+    for value in ('first', 'second', 'third'):
+        curlew('put', top, value)
+    relay = Relay(daemon.port)
+    relay.before[f'POST /v1/history{top}?at='.encode()] = fail
+    with node_that_replies(lambda _: (400, {'type': '/v1/problems/bad-query'})) as old:
+        ended = Curlew(relay.url, old, home=tmp_path).run('undo', '--wait', f'{leisure(1000):.0f}ms', top)
+    relay.close()
+    assert (ended.returncode, curlew('get', top)) == (75, 'second'), ended.stderr
 
 
 def test_without_a_path_the_grants_say_where_to_search(site):
