@@ -109,7 +109,8 @@ enum status subcommand_token(struct call *call)
     if (!call_begin(call, rows, 0, 1, &status))
         return status;
     const char *user = call->operands.at[0];
-    if (listed)
-        return list(call, user);
-    return revoked != NULL ? revoke(call, revoked, user) : make(call, user, label, ttl_ms);
+    if (revoked == NULL && !listed)
+        return make(call, user, label, ttl_ms);
+    status = revoked != NULL ? revoke(call, revoked, user) : STATUS_DONE;
+    return status == STATUS_DONE && listed ? list(call, user) : status;
 }

@@ -111,6 +111,13 @@ def test_revoking_the_token_of_another_user_needs_the_name(known):
     assert '`curlew token -l web`' in ops.run('token', '--revoke', number, 'web').stderr
 
 
+def test_a_token_is_revoked_also_with_list(known):
+    by, token = known
+    root = by(token)
+    root('user', 'web', '/web=read')
+    assert root('token', '-l', '--revoke', root('token', '-l', 'web').split('\t')[0], 'web') == ''
+
+
 def test_grants_of_anonymous_apply_without_a_token(known):
     by, token = known
     assert by(token)('user', 'anonymous', '/shared=write') == ''
