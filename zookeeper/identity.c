@@ -123,11 +123,13 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
 
     if (colon == NULL || token_length > TOKEN_TEXT_MAX)
         return add_digest(identity, credential, length);
+    // Read this first, or a token that is replaced during the comparison would stay valid.
+    uint64_t generation = root_token_generation(root);
     if (root_token_is(root, colon + 1, token_length)) {
         if (!is_named(USER_ROOT, credential, name_length) &&
             !is_named(SUPER, credential, name_length))
             return ERROR_OK;
-        identity->root_generation = root_token_generation(root);
+        identity->root_generation = generation;
         return become(identity, view, &(struct requester){.kind = REQUESTER_ROOT});
     }
     token_hash(colon + 1, token_length, hash);
