@@ -171,8 +171,7 @@ def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
 # ---- Faults that clients may notice, and from which the cluster recovers ----
 
 def test_removed_node_refuses_requests_without_waiting(make_cluster):
-    """Otherwise a session would expire while its renewal waits there. Each request allows a longer wait than the
-    timeout of `ask`."""
+    """Otherwise a session would expire while its renewal waits there."""
     cluster = make_cluster(2, initial=1)
     first, = start_founders(cluster)
     spare, = join(cluster, first, 2)
@@ -187,8 +186,9 @@ def test_removed_node_refuses_requests_without_waiting(make_cluster):
             ('GET', '/v1/znodes', {}, 'no-leader'),
             ('GET', '/v1/znodes?consistency=local&min_zxid=1000', {}, 'behind'),
             ('PUT', '/v1/znodes/a', {}, 'no-leader')):
+        began = time.monotonic()
         reply = spare.ask(method, target, None, {'Prefer': 'wait=60', **headers})
-        assert reply is not None, f'{method} {target} was held'
+        assert reply is not None and time.monotonic() - began < 50, f'{method} {target} was held'
         assert (reply.status, reply.json['type']) == (503, f'/problems/{problem}'), reply
     assert first.ask('PUT', f'/v1/sessions/{session["id"]}', None, holder).status == 200
 
