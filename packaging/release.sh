@@ -87,6 +87,7 @@ make_image() {
     base=$(docker/base-image.sh)
     quietly "$scratch/log" docker build --no-cache --force-rm -f "$1/docker/Dockerfile" -t "curlew:$version" \
         --build-arg "BASE=$base" --build-arg "VERSION=$version" "$1"
+    docker image prune -f --filter label=curlew.stage=build >/dev/null
     docker save "curlew:$version" | gzip -n >"$2/curlew-image_${version}_$(dpkg --print-architecture).tar.gz"
 }
 
