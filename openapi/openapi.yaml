@@ -16,7 +16,7 @@ info:
         curl http://127.0.0.1:2181/v1/znodes/greeting
 
     **Paths.** The rest of the URL after `/v1/znodes` is the znode path. Each component is percent-decoded once.
-    `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 500 bytes, or 8,192 with format 19.
+    `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 8,192 bytes, or 500 with format 18.
     The limit on the length of a URL also applies (`--max-url-bytes`). A component must not contain an encoded
     `/` or NUL. ZooKeeper's rules also apply: no empty component, no `.` or `..`, no control characters, and no code
     points from U+D800 to U+F8FF or from U+FFF0 upwards.
@@ -458,7 +458,7 @@ paths:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
-                upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
+                upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: false, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -549,7 +549,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Upgrade'}
-              example: {format: 18, state: waiting, next_format: 19, switch_in_ms: null, preview: true, detail: 'the cluster uses format 18 and cannot switch to 19 yet: node 2 runs 0.2.0, which does not know format 19'}
+              example: {format: 18, state: waiting, next_format: 19, switch_in_ms: null, preview: false, detail: 'the cluster uses format 18 and cannot switch to 19 yet: node 2 runs 0.2.0, which does not know format 19'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -593,7 +593,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Upgrade'}
-              example: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
+              example: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: false, detail: 'the cluster uses format 19, the newest of this release'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -942,7 +942,7 @@ paths:
         - the error code for the failed operation;
         - `RUNTIMEINCONSISTENCY` for later operations, which were not tried.
 
-        With format 19, quotas are checked after the last operation. If one is exceeded, the failed operation is the one
+        Except with format 18, quotas are checked after the last operation. If one is exceeded, the failed operation is the one
         from which the usage stayed too high.
 
         Reads (`get`, `children`) all see the state at the same zxid.
@@ -2785,7 +2785,7 @@ paths:
         A write that would exceed the quota gets `403 quota-exceeded`, for every user. A write that reduces the usage is
         never refused. The znode must exist, and it counts towards its own quota. Only values count as bytes.
 
-        With format 19, only the usage at the end of a multi counts. It may be as high as the limit, or as the usage
+        Only the usage at the end of a multi counts. It may be as high as the limit, or as the usage
         before the multi. With format 18, each operation of a multi must fit.
 
         The cluster first counts the existing subtree, which takes a few seconds for a million znodes. Until then, no

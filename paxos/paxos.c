@@ -494,6 +494,7 @@ void paxos_status(const struct paxos *paxos, struct paxos_status *status)
         .confirmed_decided = paxos->leadership.confirmed_decided,
         .serving = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot != 0 &&
                    paxos->execution.done >= paxos->leadership.start_slot,
+        .began_log = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot == 1,
     };
     if (is_sole_leader(paxos)) {
         status->confirmed_us = paxos->step.now_us;

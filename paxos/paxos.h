@@ -235,7 +235,8 @@ struct paxos_status {
     // decided slot at that time. For a single voter, both are from the latest step.
     uint64_t confirmed_us;
     paxos_slot confirmed_decided;
-    bool serving; // it leads and its first entry is executed: commands and reads are served
+    bool serving;   // it leads and its first entry is executed: commands and reads are served
+    bool began_log; // it leads, and its first entry is the first one of the cluster
 };
 void paxos_status(const struct paxos *paxos, struct paxos_status *status);
 

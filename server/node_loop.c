@@ -164,8 +164,7 @@ static void iterate(struct node *node)
     node->core.due = false;
     process_inbox(node, &inbox);
     run_sessions(node);
-    // A new cluster switches to the newest frozen format before its first write, or together with
-    // it.
+    // A new cluster does not wait for the next tick to switch to the newest frozen format.
     if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
         node_check_upgrade(node);
     end_iteration(node, inbox.stopping);

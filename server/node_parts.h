@@ -105,6 +105,7 @@ struct node {
     struct waiters waiters;
     struct digests digests;
     bool switch_announced; // the coming format switch was logged; core loop only
+    bool switch_opposed;   // a peer has reported an older release or a hold; core loop only
     struct node_metrics metrics;
     atomic_uint_fast64_t zxid;
     atomic_bool draining;

@@ -23,6 +23,13 @@ static void announce(struct node *node, const struct upgrade *upgrade)
     node->switch_announced = scheduled;
 }
 
+// A write can arrive before the first leader has heard all members. That must not make a new
+// cluster wait for --way-back.
+static bool is_new_cluster(const struct node *node)
+{
+    return replica_status(node->replica)->began_log && !node->switch_opposed;
+}
+
 // Returns the format to switch to immediately, or 0 if no switch is due.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
@@ -37,8 +44,10 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
             return member->wish.format;
     }
     upgrade_describe(status, format_frozen(), &upgrade);
+    if (upgrade.state == UPGRADE_SCHEDULED && (upgrade.switch_in_ms == 0 || is_new_cluster(node)))
+        return upgrade.next;
     announce(node, &upgrade);
-    return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0 ? upgrade.next : 0;
+    return 0;
 }
 
 void node_check_upgrade(struct node *node)

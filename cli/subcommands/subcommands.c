@@ -116,8 +116,8 @@ const struct subcommand subcommands[] = {
     {"upgrade", "[FORMAT]", "Show where an upgrade stands, or finish it",
      "With FORMAT, switches the cluster to that format of the state. All nodes must\n"
      "run a release that knows it. Afterwards, older releases cannot come back.\n"
-     "Do not switch to a preview format with data that you need. To prevent an\n"
-     "automatic switch, start a node with CURLEW_WAY_BACK=0s.\n",
+     "A cluster switches by itself 72 hours after an upgrade. To prevent that, start\n"
+     "a node with CURLEW_WAY_BACK=0s.\n",
      subcommand_upgrade},
     {"whoami", "[PATH]", "Show the current user and its grants",
      "With PATH, shows your permission for that path and where it comes from.\n",

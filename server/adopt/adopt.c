@@ -250,8 +250,6 @@ static enum error complete(struct adopt *adopt)
     start->zxid = restart_zxid(adopt->progress.zxid, start->wall_ms);
     start->members = new_cluster_members(adopt->options);
     start->format = format_frozen();
-    if (adopt->progress.sums.long_names > 0 && start->format < FORMAT_19)
-        start->format = FORMAT_19;
     enum error error = view_open(adopt->cluster.state, &view);
     if (error != ERROR_OK)
         return error;
@@ -415,8 +413,6 @@ static void report(const struct adopt *adopt)
     if (adopt->start.orphans > 0)
         printf("deleted: %" PRIu64 " ephemeral znode%s without a session\n", adopt->start.orphans,
                plural(adopt->start.orphans));
-    if (adopt->progress.sums.long_names > 0 && format_frozen() < FORMAT_19)
-        puts("the cluster begins with format 19, because a name has more than 500 bytes");
     if (survey->sasl_lists > 0)
         printf("sasl or x509 is in the access list of %" PRIu64
                " znode%s; such clients need a token\n",

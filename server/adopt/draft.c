@@ -122,13 +122,8 @@ static enum error find(struct draft *draft, struct jute_bytes path, bool summed,
 
 static void count(struct draft *draft, const struct drafted *znode, int times)
 {
-    const char *name = memrchr(znode->row, '/', znode->row_length);
-
-    if (digest_omits(znode->path))
-        return;
-    digest_add(&draft->sums.digest, znode->note.checksums, &znode->fields, times);
-    if (znode->row + znode->row_length - name - 1 > ZNODE_NAME_MAX)
-        draft->sums.long_names += (uint64_t)times;
+    if (!digest_omits(znode->path))
+        digest_add(&draft->sums.digest, znode->note.checksums, &znode->fields, times);
 }
 
 enum error draft_begin(struct draft *draft)

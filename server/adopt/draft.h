@@ -39,8 +39,7 @@ struct note {
 struct draft_sums {
     struct digest digest;
     uint64_t notes;
-    uint64_t root_zxid;  // last record that set the root's value or access list; 0: none
-    uint64_t long_names; // names that can be kept but exceed ZNODE_NAME_MAX bytes
+    uint64_t root_zxid; // last record that set the root's value or access list; 0: none
 };
 
 struct draft {

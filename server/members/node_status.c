@@ -380,6 +380,16 @@ static void explain_replacement(const struct node_facts *facts, const struct cor
                  (unsigned)before->node);
 }
 
+// A new cluster of one is about to switch its format. A client that waits until it is ready must
+// not meet the old rules. A larger cluster does not wait, because the switch needs every member.
+static void explain_first_switch(const struct node_facts *facts, char *reason)
+{
+    if (facts->zxid == 0 && facts->members.count <= 1 && facts->format < facts->release.frozen &&
+        facts->release.way_back_ms != UINT64_MAX)
+        snprintf(reason, NODE_REASON_MAX, "the node is starting: it switches to format %u",
+                 facts->release.frozen);
+}
+
 void node_status_fill(const struct node_facts *facts, const struct core_loop_status *loop,
                       struct node_status *status)
 {
@@ -400,6 +410,8 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
     node_status_reason(facts, loop, status->reason);
     if (status->reason[0] == '\0')
         explain_replacement(facts, loop, status->reason);
+    if (status->reason[0] == '\0')
+        explain_first_switch(facts, status->reason);
     status->serving = status->reason[0] == '\0';
     fill_members(facts, loop, status);
 }

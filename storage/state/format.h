@@ -13,8 +13,8 @@
 #include <stdint.h>
 
 enum {
-    FORMAT_18 = 18, // the first release
-    // 19 changes these rules:
+    FORMAT_18 = 18, // release 0.2.0, the first one
+    // Release 0.3.0. It changes these rules:
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
     // - A multi can set access lists (op_table.h).
     // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as

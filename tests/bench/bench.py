@@ -124,8 +124,7 @@ def live_directories(directory, memory):
 def old_values(directory):
     """Measures the cost of the default history of format 19 when it is full, compared with format 18."""
     for size, connections, keys in ((100, 64, 10000), (4000, 64, 1000), (500000, 4, 10)):
-        servers = [curlewd(f"{directory}/format{number}-{size}") for number in (19, 18)]
-        request(servers[0].port, "PUT", "/v1/cluster/format", '{"format":19}')
+        servers = [curlewd(f"{directory}/format19-{size}"), curlewd(f"{directory}/format18-{size}", "--way-back", "0s")]
 
         def write(server):
             before_s = server.processor_s()

@@ -8,6 +8,7 @@ import pytest
 
 from client import wait_until
 from command import Curlew
+from daemon import IN_FORMAT
 from relay import Relay
 from terminal import Shell
 
@@ -82,7 +83,7 @@ def test_log_warns_if_older_changes_are_gone(start, tmp_path):
 
 
 def test_log_erases_values_or_everything(start, tmp_path):
-    node = start()
+    node = start(*IN_FORMAT[18])
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     curlew('put', '/oops', 'hunter2')
     curlew('rm', '/oops')

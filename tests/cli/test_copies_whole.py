@@ -258,8 +258,8 @@ def test_each_export_in_the_input_says_itself_whether_it_has_values(curlew, api,
     assert read(api, top) == {'': b'', '/a': b'1', '/b': b'stays'}
 
 
-def test_import_below_a_full_quota_checks_its_access_lists_first_in_format_19(start, tmp_path):
-    server = start().switch_format()
+def test_import_below_a_full_quota_checks_its_access_lists_first(start, tmp_path):
+    server = start()
     curlew, api = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path), Client(server.port)
     plant(api, '/q', {'': b'', '/old': b''})
     expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)

@@ -2,21 +2,25 @@
 """`curlew` and names of more than 500 bytes, which format 19 allows."""
 import json
 
+from client import Client
 from command import Curlew
+from daemon import IN_FORMAT
 
 LONG, LONGEST = 'a%2F' * 500, 'n' * 8192
 LINES = ''.join(json.dumps({'path': path, 'data': 'v'}) + '\n'
                 for path in ('/x', '/x/a', f'/x/{LONG}', f'/x/{LONG}/below', f'/x/{LONGEST}')).encode()
 
 
-def test_an_import_under_format_18_changes_nothing(curlew, api, top):
+def test_an_import_under_format_18_changes_nothing(start, tmp_path, top):
+    server = start(*IN_FORMAT[18])
+    curlew = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path)
     ended = curlew.run('import', '-', top, stdin=LINES)
     lines = ended.stderr.splitlines()
     assert ended.returncode == 64 and len(lines) == 3, ended
     for line in lines:
         assert line.startswith(f'curlew: bad path (a component is longer than 500 bytes; format 19 allows 8,192): {top}/') and len(line) < 300
     assert 'a%2F/below cannot be a znode' in lines[1]
-    assert api.get(top).status == 404
+    assert Client(server.port).get(top).status == 404
 
 
 def test_a_name_too_long_for_any_format_gets_no_advice_to_use_format_19(curlew):
@@ -34,7 +38,6 @@ def test_a_long_path_does_not_hide_the_rest_of_a_message(curlew, tmp_path):
 
 def test_long_names_are_read_written_and_copied(start, tmp_path):
     server = start()
-    server.switch_format()
     curlew = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path)
     curlew('import', '-', '/one', stdin=LINES)
     curlew('put', f'/one/{LONG}', 'value')

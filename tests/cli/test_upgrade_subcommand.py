@@ -5,7 +5,15 @@ import json
 import pytest
 
 from command import Curlew
+from daemon import IN_FORMAT, Daemon
 from terminal import at_terminal
+
+
+@pytest.fixture(scope='module')
+def daemon(module_path):
+    server = Daemon(module_path / 'data', *IN_FORMAT[18]).start()
+    yield server
+    server.stop()
 
 
 def format_of(curlew):
@@ -27,18 +35,19 @@ def test_the_node_refuses_unknown_formats_and_members(curlew):
 
 def test_a_dry_run_does_not_switch(curlew):
     ended = curlew.run('upgrade', '--dry-run', '19')
-    assert (ended.returncode, ended.stdout) == (0, b'would switch to format 19, with no way back\n') and 'is a preview' in ended.stderr
+    assert (ended.returncode, ended.stdout, ended.stderr) == (0, b'would switch to format 19, with no way back\n', '')
     assert curlew.run('upgrade', '--dry-run', '19', '--without', 'n9').returncode != 0
     assert format_of(curlew) == 18
 
 
-def test_status_shows_the_upgrade_line_only_at_a_terminal(curlew):
+def test_status_shows_the_upgrade_line_only_at_a_terminal(curlew, start, tmp_path):
     assert 'Upgrade' not in curlew('status')
     assert 'Upgrade: the cluster uses format 18' in at_terminal(curlew.environ, 'status')[1]
+    assert 'Upgrade' not in Curlew(f'http://127.0.0.1:{start().port}', home=tmp_path)('status')
 
 
 def test_upgrade_asks_at_a_terminal_before_the_switch(start, tmp_path):
-    curlew = Curlew(f'http://127.0.0.1:{start().port}', home=tmp_path)
+    curlew = Curlew(f'http://127.0.0.1:{start(*IN_FORMAT[18]).port}', home=tmp_path)
     at_terminal(curlew.environ, 'upgrade', '19', answers=[('[y/N]', 'n\n')])
     assert format_of(curlew) == 18
     at_terminal(curlew.environ, 'upgrade', '19', answers=[('[y/N]', 'y\n')])

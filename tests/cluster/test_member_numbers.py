@@ -33,7 +33,7 @@ def await_members(cluster, expected):
 
 @pytest.mark.long
 def test_initial_members_with_the_highest_numbers_replace_lost_directories(make_cluster):
-    cluster = make_cluster(3)
+    cluster = make_cluster(3, '--way-back', '0s')
     give_highest_numbers(cluster)
     cluster.start()
     assert cluster[1].ask('PUT', '/v1/znodes/before', b'kept').status == 201

@@ -9,6 +9,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
+from daemon import IN_FORMAT
 from hands import button, click, has, labelled, log_in, reach, shows
 from lock_entries import LockEntry
 
@@ -24,13 +25,11 @@ def take(api, path, label='', more=''):
     return expect(api.request('POST', f'/v1/locks{path}?ttl=10m{more}', label.encode(), {'Accept': 'application/json'}), 200).json['token']
 
 
-@pytest.mark.parametrize('new_format', [False, True])
+@pytest.mark.parametrize('state_format', [18, 19])
 @pytest.mark.parametrize('by', ['keys', 'mouse'])
-def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, new_format):
+def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, state_format):
     """Frequent changes of locks, a heartbeat and a queue must not push the one important change off the screen."""
-    node = alone()
-    if new_format:
-        node.switch_format()
+    node = alone(*IN_FORMAT[state_format])
     api = Client(node.port)
     expect(api.put('/config/report/limits', limits(), parents=True), 201)
     expect(api.put('/config/report/limits', limits(backoff_ms=250)), 200)
@@ -199,7 +198,7 @@ def test_an_anonymous_user_with_grants_sees_its_part_and_can_log_in(alone):
 
 
 def test_undo_keeps_later_changes_of_a_value_that_is_too_long_for_the_list(alone):
-    node = alone().switch_format()
+    node = alone()
     api = Client(node.port)
     for value in ('a=1\n-\nb=1', 'a=2\n-\nb=1', 'a=2\n-\nb=2'):
         api.put('/limits', value + '\nx' * 12000)

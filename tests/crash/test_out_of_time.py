@@ -7,6 +7,7 @@ import time
 import pytest
 
 from client import Client, expect
+from daemon import IN_FORMAT
 from powerloss import PowerLoss
 
 FORMAT = '/v1/cluster/format'
@@ -30,8 +31,8 @@ def ask_while_hanging(api, disk, method, url, body=None):
     return reply.json['detail']
 
 
-def test_a_switch_that_is_not_decided_in_time_may_still_happen(node, disk):
-    api = Client(node.port)
+def test_a_switch_that_is_not_decided_in_time_may_still_happen(make, disk):
+    api = Client(make(*IN_FORMAT[18], directory=disk.directory, environ=disk.environment()).start().port)
     expect(api.put('/a'), 201)
     detail = ask_while_hanging(api, disk, 'PUT', FORMAT, b'{"format":19}')
     assert 'has not seen the switch to format 19 in time, and it may still happen' in detail
@@ -39,7 +40,7 @@ def test_a_switch_that_is_not_decided_in_time_may_still_happen(node, disk):
 
 
 def test_an_erasure_that_is_not_decided_in_time_may_still_happen(node, disk):
-    api = Client(node.switch_format().port)
+    api = Client(node.port)
     expect(api.put('/a', 'hunter2'), 201)
     expect(api.put('/a', 'new'), 200)
     assert b'hunter2' in api.request('GET', '/v1/snapshot', check=False).body

@@ -18,6 +18,7 @@ START_DEADLINE_S = patience(20)
 ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
 STOP_DEADLINE_S = patience(20)
+IN_FORMAT = {18: ('--way-back', '0s'), 19: ()}  # the options with which a new node uses a format
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
 # Output that fails a test. Only level=error can be allowed, with `expected_errors`.
 FAULTS = re.compile(
@@ -144,10 +145,10 @@ class Daemon:
             time.sleep(0.005)
         raise TimeoutError(f'not ready ({last}):\n{self.log()}')
 
-    def switch_format(self, number=19, headers=None):
+    def switch_format(self, number=19):
         """Switches the node to this format of the state."""
         connection = http.client.HTTPConnection(self.host, self.port, timeout=START_DEADLINE_S)
-        connection.request('PUT', '/v1/cluster/format', f'{{"format":{number}}}', headers or {})
+        connection.request('PUT', '/v1/cluster/format', f'{{"format":{number}}}')
         reply = connection.getresponse()
         assert reply.status == 200, reply.read()
         connection.close()

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from client import Client, expect, wait_until
+from daemon import IN_FORMAT
 from lock_entries import LockEntry
 from sessions import Session
 from streams import Stream
@@ -14,9 +15,7 @@ SECRET = 'password=hunter2'
 
 @pytest.fixture
 def node(start, tmp_path):
-    server = start('--audit', tmp_path / 'audit.log')
-    server.switch_format()
-    return server
+    return start('--audit', tmp_path / 'audit.log')
 
 
 @pytest.fixture
@@ -42,7 +41,7 @@ def replayed(api, path, count):
 
 @pytest.mark.parametrize('url', ['/v1/old-values/oops', '/v1/old-changes'])
 def test_format_18_refuses_and_format_19_erases_its_rows(start, url):
-    server = start()
+    server = start(*IN_FORMAT[18])
     api = Client(server.port)
     api.put('/oops', SECRET)
     api.delete('/oops')

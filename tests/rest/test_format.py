@@ -6,13 +6,28 @@ import json
 import pytest
 
 from client import Client, expect
+from daemon import IN_FORMAT, Daemon
 
 FORMAT = '/v1/cluster/format'
 
 
-def test_a_new_cluster_keeps_the_released_format(api):
+@pytest.fixture(scope='module')
+def daemon(module_path):
+    server = Daemon(module_path / 'data', *IN_FORMAT[18]).start()
+    yield server
+    server.stop()
+
+
+def test_a_new_node_uses_the_newest_format_as_soon_as_it_is_ready(start):
+    api = Client(start().port)
+    expect(api.put('/' + 'n' * 501), 201)
     upgrade = expect(api.request('GET', FORMAT), 200).json
-    assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'preview': True, 'detail': upgrade['detail']}
+    assert upgrade == {'format': 19, 'state': 'finished', 'next_format': None, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
+
+
+def test_a_new_node_can_hold_the_switch_back(api):
+    upgrade = expect(api.request('GET', FORMAT), 200).json
+    assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
     cluster = expect(api.request('GET', '/v1/cluster'), 200).json
     assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 19)
     assert expect(api.request('PUT', FORMAT, b'{"format":18}'), 200).json == upgrade
@@ -38,7 +53,7 @@ def test_preconditions_do_not_apply(api):
 
 
 def test_the_switch_survives_a_crash_and_cannot_be_undone(start):
-    node = start()
+    node = start(*IN_FORMAT[18])
     api = Client(node.port)
     zxid = expect(api.request('PUT', '/v1/znodes/a', b'1'), 201).json['stat']['mzxid']
     for _ in range(2):

@@ -7,6 +7,7 @@ import threading
 import pytest
 
 from client import Client, expect
+from daemon import IN_FORMAT
 from lock_entries import LockEntry
 from sessions import Session
 
@@ -71,8 +72,6 @@ def test_at_reads_an_earlier_version_of_a_znode(api, kept):
     assert expect(api.get(kept + '/a', at=two.zxid, view='stat'), 200).json['stat'] == two.json['stat']
     for zxid in (one.zxid - 1, gone):
         expect(api.get(kept + '/a', at=zxid), 404, 'no-node')
-    expect(api.get(kept + '/a', at=1), 410, 'history-gone')
-    expect(api.get('/zookeeper', at=gone), 410, 'history-gone')
     for query in ({'view': 'children'}, {'view': 'tree'}, {'wait': '1s'}):
         expect(api.get(kept, at=gone, **query), 400, 'bad-query')
 
@@ -200,7 +199,15 @@ def test_nested_histories_and_invalid_restores_are_refused(api, kept):
     expect(api.request('PUT', f'/v1/history{kept}/a'), 400, 'bad-arguments')
     expect(api.request('DELETE', f'/v1/history{kept}/a'), 410, 'history-gone')
     expect(api.request('POST', f'/v1/history{kept}'), 400, 'bad-query')
-    expect(go_back(api, '/zookeeper', 1), 410, 'history-gone')
+
+
+@pytest.mark.parametrize('number, statuses', [(18, [410, 410, 410]), (19, [404, 200, 200])])
+def test_only_the_default_history_reaches_beyond_a_kept_one(start, number, statuses):
+    api = Client(start(*IN_FORMAT[number]).port)
+    expect(api.put('/kept'), 201)
+    expect(api.request('PUT', '/v1/history/kept'), 201)
+    zxid = expect(api.put('/kept/a'), 201).zxid
+    assert [reply.status for reply in (api.get('/kept/a', at=1), api.get('/zookeeper', at=zxid), go_back(api, '/zookeeper', 1))] == statuses
 
 
 def test_a_kept_history_outlives_a_restart(start):

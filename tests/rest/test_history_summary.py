@@ -9,6 +9,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
+from daemon import IN_FORMAT
 from lock_entries import LockEntry
 from sessions import Session
 
@@ -21,8 +22,7 @@ def state_format(request):
 @pytest.fixture
 def launch(start, state_format):
     def run(*options):
-        server = start('--container-retention', '50ms', *options)
-        return Client((server.switch_format() if state_format == 19 else server).port, timeout_s=60)
+        return Client(start('--container-retention', '50ms', *IN_FORMAT[state_format], *options).port, timeout_s=60)
     return run
 
 
@@ -33,10 +33,7 @@ def api(launch):
 
 @pytest.fixture
 def closed(start, state_format):
-    made = Closed(start('--access', 'closed'))
-    if state_format == 19:
-        made.server.switch_format(headers={'Authorization': made.root.authorization})
-    return made
+    return Closed(start('--access', 'closed', *IN_FORMAT[state_format]))
 
 
 def summary(api, path='', **query):
@@ -143,7 +140,7 @@ def test_from_time_says_how_far_the_histories_of_a_path_go_back(api, state_forma
 
 
 def test_erased_values_are_left_out(start):
-    server = start()
+    server = start(*IN_FORMAT[18])
     api = Client(server.port)
     write(api, '/a', 'secret 1', 'secret 2')
     server.switch_format()
@@ -156,7 +153,7 @@ def test_erased_values_are_left_out(start):
 
 
 def test_a_container_from_before_the_switch_is_known_by_its_later_changes(start):
-    server = start()
+    server = start(*IN_FORMAT[18])
     api = Client(server.port)
     expect(api.multi({'op': 'create', 'path': '/box', 'data': 'v', 'container': True}), 200)
     server.switch_format()
@@ -340,7 +337,7 @@ class Model:
 @pytest.mark.parametrize('seed, steps', enumerate(['record forget_watches switch', 'record switch forget_watches',
                                                    'switch record forget_default forget_watches']))
 def test_random_changes_give_the_summary_of_a_model(start, seed, steps):
-    model = Model(start(), seed)
+    model = Model(start(*IN_FORMAT[18]), seed)
     model.run(40)
     for step in steps.split():
         getattr(model, step)()

@@ -5,7 +5,7 @@ from test_audit import Audit
 
 from client import Client, expect
 from closed import Closed
-from daemon import Daemon
+from daemon import IN_FORMAT, Daemon
 
 ALL = 'world:anyone:cdrwa'
 
@@ -32,7 +32,6 @@ def audit(module_path):
 def closed(module_path, audit):
     server = Daemon(module_path / 'closed', '--access', 'closed', '--audit', audit.path).start()
     made = Closed(server)
-    expect(made.root.request('PUT', '/v1/cluster/format', b'{"format":19}'), 200)
     yield made
     server.stop()
     made.check_log()
@@ -51,7 +50,7 @@ def path(web, request):
 
 
 def test_format_18_refuses_set_acl_and_changes_nothing(start):
-    server = start()
+    server = start(*IN_FORMAT[18])
     api = Client(server.port)
     ops = {'op': 'create', 'path': '/a'}, set_acl('/a', 'world:anyone:r')
     assert expect(api.multi(*ops), 409, 'upgrade-unfinished').json['outcome'] == 'not_applied'
@@ -125,7 +124,6 @@ def test_the_audit_file_names_lists_after_the_first_16_operations(web, path, aud
 
 def test_without_an_audit_file_the_log_names_the_lists(start):
     server = start()
-    server.switch_format()
     api = Client(server.port)
     expect(api.multi({'op': 'create', 'path': '/failed'}, set_acl('/failed', ALL), {'op': 'check', 'path': '/none'}), 404)
     paths = [f'/{i}' for i in range(18)]

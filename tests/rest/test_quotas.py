@@ -6,6 +6,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
+from daemon import IN_FORMAT
 from sessions import session_in_time
 
 
@@ -119,7 +120,7 @@ def test_a_large_subtree_is_counted_and_outlives_a_restart(start):
 @pytest.fixture
 def full(start):
     """A node at format 18 and its client. /q has as many znodes and bytes as its quota allows."""
-    server = start()
+    server = start(*IN_FORMAT[18])
     api = Client(server.port)
     expect(api.multi({'op': 'create', 'path': '/q'}, {'op': 'create', 'path': '/q/old', 'data': 'abc'}), 200)
     expect(limit(api, '/q', max_nodes=2, max_bytes=3), 201)

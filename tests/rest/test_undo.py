@@ -7,16 +7,14 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
+from daemon import IN_FORMAT
 from lock_entries import LockEntry
 from sessions import Session
 
 
 @pytest.fixture
 def node(start, request):
-    server = start()
-    if getattr(request, 'param', 19) == 19:
-        server.switch_format()
-    return server
+    return start(*IN_FORMAT[getattr(request, 'param', 19)])
 
 
 @pytest.fixture
@@ -294,9 +292,8 @@ def test_an_erased_value_cannot_come_back(api, url):
 
 @pytest.mark.parametrize('number', [18, 19])
 def test_a_user_cannot_restore_values_that_were_hidden_from_it(start, number):
-    closed = Closed(start('--access', 'closed'))
+    closed = Closed(start('--access', 'closed', *IN_FORMAT[number]))
     root = closed.root
-    expect(root.request('PUT', '/v1/cluster/format', b'{"format":%d}' % number), 200)
     root.put('/web/early', 'secret', parents=True)
     root.put('/web/early', 'public')
     web = closed.user('web', {'/web': 'write'})

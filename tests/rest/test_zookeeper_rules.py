@@ -3,7 +3,8 @@
 are in test_multi.py."""
 import pytest
 
-from client import expect, target
+from client import Client, expect, target
+from daemon import IN_FORMAT
 
 ILLEGAL = {
     'trailing-slash': '/a/', 'empty-component': '/a//b', 'dot': '/a/./b',
@@ -14,7 +15,6 @@ ILLEGAL = {
     'private-last': '/a/\uf8ff', 'astral': '/a/\U00010000', 'emoji': '/a/\U0001f600',
     'first-special': '/a/\ufff0', 'replacement': '/a/\ufffd', 'last': '/a/\uffff',
     'malformed': b'/a/\xff', 'truncated': b'/a/\xe2\x82', 'overlong': b'/a/\xc0\xae',
-    'name-of-501-bytes': '/a/' + 'x' * 501,
 }
 LEGAL = {
     'dot-first': '/.b', 'dot-last': '/b.', 'three-dots': '/...', 'dots-first': '/..a',
@@ -71,9 +71,12 @@ def test_unusual_but_legal_names_are_accepted(api, top, rule):
     expect(api.delete(top + LEGAL[rule]), 204)
 
 
-def test_the_name_limit_includes_the_digits_of_a_sequential_name(api, top):
-    expect(api.post(top + '/' + 'x' * 490, sequential=True), 201)
-    expect(api.post(top + '/' + 'x' * 491, sequential=True), 400, 'bad-path')
+@pytest.mark.parametrize('number, limit', [(18, 500), (19, 8192)])
+def test_the_name_limit_includes_the_digits_of_a_sequential_name(start, number, limit):
+    api = Client(start(*IN_FORMAT[number]).port)
+    for length, more in ((limit, {}), (limit - 10, {'sequential': True})):
+        expect(api.multi({'op': 'create', 'path': '/' + 'x' * length, **more}), 200)
+        expect(api.multi({'op': 'create', 'path': '/' + 'x' * (length + 1), **more}), 400, 'bad-path')
 
 
 @pytest.mark.parametrize('part', ['%00', 'a%00b', '%2F', 'a%2fb'])

@@ -41,6 +41,11 @@ ACCEPTED = {
                     '/v1/history also takes POST, to undo changes of the whole tree'),
     **{f'rest/test_openapi.py::test_undocumented_parameters_are_unknown[{name}]': 'the history takes `at` for GET, and `limit` for POST'
        for name in ('history_post', 'history_get', 'root_history_get')},
+    **dict.fromkeys([*(f'rest/test_zookeeper_rules.py::test_{method}_refuses_an_illegal_path[name-of-501-bytes]' for method in ('put', 'post', 'multi')),
+                     'rest/test_zookeeper_rules.py::test_sequential_names_count_with_their_digits'],
+                    'format 19 allows names of up to 8,192 bytes'),
+    **dict.fromkeys(['rest/test_history_kept.py::test_a_znode_as_it_was', 'rest/test_history_kept.py::test_histories_are_few_and_none_is_inside_another'],
+                    'the default history of format 19 answers where no kept history does; that was 410 history-gone'),
 }
 
 # These tests expect the parser of libmicrohttpd 0.9. With 1.0 they fail for the released programs too, so they are skipped there.

@@ -2,8 +2,8 @@
 # sources of a release.
 noinst_PROGRAMS += tests/upgrades/replay tests/upgrades/limits
 tests_upgrades_replay_LDADD = $(SERVER_LIBS)
-noinst_PROGRAMS += tests/upgrades/next_release
-tests_upgrades_next_release_SOURCES = tests/upgrades/next_release.c server/main.c
-tests_upgrades_next_release_LDADD = $(curlewd_LDADD)
+noinst_PROGRAMS += tests/upgrades/variant
+tests_upgrades_variant_SOURCES = tests/upgrades/variant.c server/main.c
+tests_upgrades_variant_LDADD = $(curlewd_LDADD)
 # List the files instead of the whole directory, or `make dist` would include what was built in it.
-EXTRA_DIST += tests/upgrades/18 tests/upgrades/reworded.txt $(wildcard $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)
+EXTRA_DIST += tests/upgrades/reworded.txt $(wildcard $(srcdir)/tests/upgrades/[0-9][0-9] $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)

@@ -21,9 +21,9 @@ def new() -> pathlib.Path:
     return pathlib.Path(binary())
 
 
-def next_release() -> pathlib.Path:
-    """Returns today's curlewd, built as if its newest format were frozen; see next_release.c."""
-    return new().parent / 'tests/upgrades/next_release'
+def variant() -> pathlib.Path:
+    """Returns today's curlewd, with the differences that variant.c lists."""
+    return new().parent / 'tests/upgrades/variant'
 
 
 def make(directory: pathlib.Path, programs: list[pathlib.Path], initial: int | None = None) -> Cluster:

@@ -5,6 +5,9 @@ import json
 from daemon import Daemon
 from replies import ask, missing
 
+# Accepted differences for each release.
+ACCEPTED = {'18': ['GET /v1/znodes/a?at=1: status was 410, is 404']}  # the default history of format 19 knows the answer
+
 
 def differences(old, new):
     """Yields a line for a changed status, and for each header or member that only the old reply has."""
@@ -19,7 +22,8 @@ def test_replies_keep_all_their_headers_and_members(release, tmp_path):
     today = ask(node)
     node.stop()
     old = json.loads((release / 'replies.json').read_text(encoding='utf-8'))
-    assert [f'{request}: {line}' for request, reply in old.items() for line in differences(reply, today[request])] == []
+    lines = [f'{request}: {line}' for request, reply in old.items() for line in differences(reply, today[request])]
+    assert lines == ACCEPTED.get(release.name, [])
 
 
 def test_each_kind_of_difference_is_reported():

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Switching the format: when a cluster switches, what happens to nodes that were down, and what operators see when
 it cannot switch."""
+import contextlib
 import json
 import shutil
 import subprocess
+import threading
+import time
 
 import pytest
 
@@ -11,22 +14,24 @@ import mixed
 from command import Curlew
 from daemon import environment
 from http_client import znode
-from mixed import REFUSALS, ask_to_switch, new, next_release, old, restart, wait_logged, wait_upgrade
+from mixed import REFUSALS, ask_to_switch, new, old, restart, variant, wait_logged, wait_upgrade
 from pace import patience
 
 LARGE = b'x' * 900_000
+HOLD = {'CURLEW_WAY_BACK': '0s'}  # the old release ignores the variable
 
 
 @pytest.fixture
 def start(tmp_path):
-    """Returns a function that starts the initial members of a cluster, and writes one znode."""
+    """Returns a function that starts the initial members of a cluster, and writes one znode. By default, the nodes of
+    today's release hold the switch back."""
     made = []
 
-    def started(*programs, initial=None, options=(), write=True):
+    def started(*programs, initial=None, environ=HOLD, write=True):
         cluster = mixed.make(tmp_path, list(programs), initial)
         made.append(cluster)
         for number in cluster.initial:
-            cluster[number].options = list(options)
+            cluster[number].environ = environ
             cluster[number].spawn()
         cluster.wait_ready(cluster[number] for number in cluster.initial)
         if write:
@@ -252,38 +257,103 @@ def test_a_lost_directory_is_replaced_after_the_switch(start):
 
 # ---- Switching automatically ----
 
+@pytest.mark.parametrize('size', [1, 3, 5])
+def test_a_new_cluster_switches_immediately_even_if_a_write_comes_first(tmp_path, size):
+    with contextlib.closing(mixed.make(tmp_path, [new()] * size)) as cluster:
+        for node in cluster:
+            node.spawn()
+        writers = [threading.Thread(target=write_at_once, args=[node]) for node in cluster]
+        for writer in writers:
+            writer.start()
+        for writer in writers:
+            writer.join()
+        for node in cluster:
+            wait_upgrade(node, 'finished')
+        cluster.check_logs()
+
+
+def write_at_once(node):
+    """Sends a write without pause, so that it waits in the node before there is a leader."""
+    limit = time.monotonic() + patience(20)
+    while time.monotonic() < limit and getattr(node.ask('PUT', znode('/early'), b''), 'status', None) not in (200, 201):
+        pass
+
+
 @pytest.mark.parametrize('size', [1, 3])
-def test_an_empty_cluster_switches_immediately(start, size):
-    for node in start(*[next_release()] * size, write=False):
+def test_an_upgraded_cluster_without_writes_switches_immediately(start, size):
+    cluster = start(*[old()] * size, environ={}, write=False)
+    for node in cluster:
+        restart(node, new())
+    for node in cluster:
         wait_upgrade(node, 'finished')
+
+
+def test_a_cluster_created_with_an_old_node_keeps_its_way_back(start):
+    cluster = start(new(), new(), old(), environ={})
+    wait_upgrade(cluster[1], 'waiting', 'node 3 runs 0.2.0')
+    restart(cluster[3], new())
+    expect_way_back(cluster)
+
+
+def test_an_empty_node_that_joins_and_leads_does_not_cause_the_switch(start):
+    cluster = start(old(), old(), old(), environ={})
+    for node in cluster:
+        node.expected_faults = REFUSALS
+    for node in cluster[1], cluster[2]:
+        restart(node, new())
+    cluster[3].kill()
+    shutil.rmtree(cluster[3].directory)
+    restart(cluster[3], new())
+    wish = json.dumps({'id': cluster[3].status()['node']}).encode()
+    cluster.wait(lambda: cluster[3].ask('PUT', '/v1/cluster/leader', wish).status == 200, 'a handover')
+    expect_way_back(cluster, cluster[3])
+
+
+def expect_way_back(cluster, leader=None):
+    """Asserts that the leader has decided to wait for --way-back."""
+    wait_logged(leader or cluster.leader(), 'msg="the cluster will switch its format" next=19')
+    for node in cluster:
+        wait_upgrade(node, 'scheduled', 'in 71 h')
+
+
+def test_a_restored_backup_keeps_its_way_back(start):
+    cluster = start(old(), environ={})
+    node, = cluster
+    backup = node.ask('GET', '/v1/snapshot').body
+    node.terminate()
+    shutil.rmtree(node.directory)
+    subprocess.run([new(), 'restore', '-', '--data-dir', node.directory], input=backup, capture_output=True, check=True)
+    restart(node, new())
+    expect_way_back(cluster)
 
 
 def test_the_cluster_switches_when_way_back_has_passed_on_every_node(start, tmp_path):
     cluster = start(old(), old(), old())
     for node, way_back in zip(cluster, ('1s', '1s', '72h')):
         node.environ = {'CURLEW_WAY_BACK': way_back}
-        restart(node, next_release())
+        restart(node, new())
     upgrade = wait_upgrade(cluster[1], 'scheduled', 'switches from format 18 to 19 in 71 h; until then, a node can go back to 0.2.0')
     assert 71 * 3600_000 < upgrade['switch_in_ms'] <= 72 * 3600_000
     assert upgrade['detail'] in Curlew(mixed.url(cluster[1]), home=tmp_path).run('status').stdout.decode()
     wait_logged(cluster.leader(), 'msg="the cluster will switch its format" next=19')
     metrics = cluster[1].ask('GET', '/metrics').body.decode()
     assert '\ncurlew_format 18\n' in metrics and '\ncurlew_release_format 19\n' in metrics
-    cluster[3].environ = {'CURLEW_WAY_BACK': '0s'}
-    restart(cluster[3], old())  # the old release ignores the variable
+    cluster[3].environ = HOLD
+    restart(cluster[3], old())
     wait_upgrade(cluster[1], 'waiting', 'node 3 runs 0.2.0')
-    restart(cluster[3], next_release())
+    restart(cluster[3], new())
     wait_upgrade(cluster[1], 'held', 'node 3 holds the switch back')
     cluster[3].environ = {'CURLEW_WAY_BACK': '1s'}
-    restart(cluster[3], next_release())
+    restart(cluster[3], new())
     for node in cluster:
         has_switched(node)
 
 
-def test_a_preview_format_becomes_active_only_on_request(start):
-    cluster = start(next_release(), new(), next_release(), options=['--way-back', '1ms'])
+def test_a_preview_format_becomes_active_only_on_request(start, tmp_path):
+    cluster = start(new(), variant(), new(), environ={'CURLEW_WAY_BACK': '1ms', 'PREVIEW': '1'})
     wait_upgrade(cluster[1], 'held', 'node 2 holds the switch back')
-    wait_upgrade(cluster[2], 'held', 'it is a preview')
+    assert wait_upgrade(cluster[2], 'held', 'it is a preview')['preview']
+    assert 'format 19 is a preview' in Curlew(mixed.url(cluster[2]), home=tmp_path).run('upgrade', '--dry-run', '19').stderr
     cluster[1].switch_format()
 
 
@@ -294,8 +364,8 @@ def test_a_changed_rule_is_noticed_and_prevents_the_switch(start, tmp_path):
     odd = cluster[3]
     for node in cluster:
         node.expected_faults = 'a peer has a different state'
-    odd.environ = {'OTHER_RULE': '1'}
-    restart(odd, next_release())
+    odd.environ = {**HOLD, 'OTHER_RULE': '1'}
+    restart(odd, variant())
     for number in range(5):
         put(cluster[1], f'/{number}')
     for node in cluster:

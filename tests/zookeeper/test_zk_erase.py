@@ -10,7 +10,6 @@ ADD_WATCH, RECURSIVE = 106, 1
 
 
 def test_a_persistent_watch_gets_every_event_of_erased_values(daemon, api, top):
-    daemon.switch_format()
     raw = Raw(daemon.port)
     raw.hello()
     assert raw.ask(ADD_WATCH, text(top) + integer(RECURSIVE)).error == 0
@@ -21,8 +20,7 @@ def test_a_persistent_watch_gets_every_event_of_erased_values(daemon, api, top):
     raw.close()
 
 
-def test_watch_and_session_survive_erasing_the_whole_history(daemon, api, zk, top):
-    daemon.switch_format()
+def test_watch_and_session_survive_erasing_the_whole_history(api, zk, top):
     events = queue.Queue()
     zk.create(top + '/mine', ephemeral=True)
     zk.get(top, watch=events.put)

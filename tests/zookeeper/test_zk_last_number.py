@@ -7,11 +7,19 @@ import pytest
 from kazoo.exceptions import LockTimeout
 
 from client import expect, wait_until
+from daemon import IN_FORMAT, Daemon
 from pace import patience
 from lock_entries import LockEntry
 
 JSON = {'Content-Type': 'application/json'}
 LOCK = '/v1/locks/last'
+
+
+@pytest.fixture
+def daemon(tmp_path):
+    server = Daemon(tmp_path / 'data', *IN_FORMAT[18]).start()
+    yield server
+    server.stop()
 
 
 def queue(api):

@@ -12,7 +12,7 @@ from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
 import raw
 from client import Client, expect, target, wait_until
-from daemon import Daemon, binary
+from daemon import IN_FORMAT, Daemon, binary
 from pace import patience
 from streams import Stream
 
@@ -23,14 +23,13 @@ DUBBO = quote(f'dubbo://10.0.73.219:20901/UserService?methods={METHODS}', safe='
 @pytest.fixture(scope='module')
 def daemon(module_path):
     server = Daemon(module_path / 'data').start()
-    server.switch_format()
     yield server
     server.stop()
 
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts nodes that only this test uses, in format 18."""
+    """Starts nodes that only this test uses."""
     started = []
 
     def run(name, *options):
@@ -58,7 +57,7 @@ def pages(api, top, **query):
 
 
 def test_dubbo_registers_after_the_switch(start, connect):
-    server = start('data')
+    server = start('data', *IN_FORMAT[18])
     provider, consumer, api = connect(server.port), connect(server.port), Client(server.port)
     path, events = f'/providers/{DUBBO}', queue.Queue()
     provider.create('/providers')
@@ -89,7 +88,7 @@ def test_names_survive_a_restart_and_a_backup(start, connect, tmp_path):
     def curlewd(*words):
         return subprocess.run([binary(), *words], check=True, capture_output=True, timeout=patience(60)).stdout
 
-    server = start('data')
+    server = start('data', *IN_FORMAT[18])
     zk = connect(server.port)
     names = ['n' * 500, 'n' * 500 + '!', 'n' * 8192, 'o']
     zk.create(f'/d/{names[0]}', b'0', makepath=True)
@@ -181,7 +180,6 @@ def test_the_longest_name_needs_a_multi_or_longer_urls(api, top, start):
     create_all(api, top, ['%' * 8192])
     assert '8,192' in expect(api.multi({'op': 'create', 'path': path + '%'}), 400, 'bad-path').json['detail']
     server = start('data', '--max-url-bytes', '48KiB', '--max-header-bytes', '52KiB')
-    server.switch_format()
     wide = Client(server.port)
     expect(wide.put(path, 'value', parents=True), 201)
     assert wide.data(path) == b'value'

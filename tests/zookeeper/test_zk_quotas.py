@@ -4,11 +4,20 @@ kazoo does not know the quota error."""
 import contextlib
 import struct
 
+import pytest
 from raw import CREATE, DELETE, MULTI, Raw, create, integer, text
 
 from client import expect
+from daemon import IN_FORMAT, Daemon
 
 NOT_TRIED, QUOTA_EXCEEDED = -2, -125
+
+
+@pytest.fixture
+def daemon(tmp_path):
+    server = Daemon(tmp_path / 'data', *IN_FORMAT[18]).start()
+    yield server
+    server.stop()
 
 
 def header(kind, done=False, error=-1):

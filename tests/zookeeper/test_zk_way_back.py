@@ -9,7 +9,7 @@ from kazoo.security import make_acl, make_digest_acl
 
 import ensemble
 from closed import root_token
-from daemon import Daemon, binary, environment
+from daemon import IN_FORMAT, Daemon, binary, environment
 from pace import patience
 
 ALL = make_acl('world', 'anyone', all=True)
@@ -34,8 +34,8 @@ def theirs(old, connect):
 
 
 @pytest.fixture
-def daemon(tmp_path):
-    server = Daemon(tmp_path / 'data').start()
+def daemon(tmp_path, request):
+    server = Daemon(tmp_path / 'data', *IN_FORMAT[getattr(request, 'param', 19)]).start()
     yield server
     server.stop()
 
@@ -63,10 +63,8 @@ def below(client, path):
     return {name + rest for name in client.get_children(path) for rest in ('', *(f'/{more}' for more in below(client, f'{path}/{name}')))}
 
 
-@pytest.mark.parametrize('number', [18, 19])
+@pytest.mark.parametrize('daemon, number', [(18, 18), (19, 19)], indirect=['daemon'])
 def test_names_too_long_for_the_active_format_are_kept(run, daemon, theirs, zk, top, number):
-    if number == 19:
-        daemon.switch_format()
     fits, long, too_long = 'f' * 500, 'l' * 501, 't' * 8193
     zk.create(f'{top}/new')
     for path in (f'gone/{too_long}/child', 'gone/plain', f'{long}/child', fits):

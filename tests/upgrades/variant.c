@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Replaces a few files, to build a curlewd that differs from the real one if a variable is set:
+// - PREVIEW: format 19 is not frozen.
+// - OTHER_RULE: the history is shorter, which simulates a rule that changed without a new format.
+// - NO_UNUSED_NUMBERS: after member number 65535 come the freed numbers at once. A real cluster
+//   needs 65,000 joins to get there.
+#include "config.h"
+
+#include <stdlib.h>
+
+#include "storage/state/format.h"
+#include "storage/state/history.h"
+#include "storage/state/members.h"
+
+uint32_t format_frozen(void)
+{
+    return getenv("PREVIEW") != NULL ? FORMAT_18 : FORMAT_19;
+}
+
+static uint64_t history_zxids_max(void)
+{
+    return getenv("OTHER_RULE") != NULL ? 3 : HISTORY_ZXIDS_MAX;
+}
+
+#define HISTORY_ZXIDS_MAX history_zxids_max()
+#include "storage/state/history.c" // NOLINT(bugprone-suspicious-include)
+
+#define members_unused(...) (getenv("NO_UNUSED_NUMBERS") != NULL ? 0 : members_unused(__VA_ARGS__))
+#include "server/members/registration.c" // NOLINT(bugprone-suspicious-include)
