@@ -9,6 +9,7 @@
 #include "storage/state/grants.h"
 #include "storage/state/history.h"
 #include "storage/state/members.h"
+#include "storage/state/names.h"
 #include "storage/state/path.h"
 #include "storage/state/lock_entries.h"
 #include "storage/state/quota.h"
@@ -54,21 +55,34 @@
     X(PAST_BYTES_MAX)                                                                              \
     X(PAXOS_VOTERS_MAX)                                                                            \
     X(PAXOS_NODES_MAX)                                                                             \
-    X(PAXOS_VALUE_MAX)
+    X(PAXOS_VALUE_MAX)                                                                             \
+    X(ZNODE_LONG_NAME_MAX)                                                                         \
+    X(NAME_PIECE_BYTES)                                                                            \
+    X(PAST_DEFAULT_FACTOR)                                                                         \
+    X(LOCK_ENTRY_NUMBER_MAX)                                                                       \
+    X(MEMBER_NUMBER_MAX)
 
-// Returns the last operation of the first format.
-static int last_operation(void)
+// Returns the last operation that a format has.
+static int last_operation(uint32_t format)
 {
     uint8_t type = OP_LAST;
 
-    while (op_entry(type)->since != FORMAT_FIRST)
+    while (op_entry(type)->since > format)
         type--;
     return type;
 }
 
 int main(void)
 {
-    printf("OP_LAST %d\n", last_operation());
+    printf("OP_LAST %d\n", last_operation(FORMAT_18));
+    printf("OP_LAST_19 %d\n", last_operation(FORMAT_19));
+    for (int type = 1; type <= OP_LAST; type++) {
+        const struct op_entry *entry = op_entry((uint8_t)type);
+        printf("OP_%d_SINCE %d\n", type, entry->since);
+        if (entry->multi_since != OP_ALONE)
+            printf("OP_%d_MULTI_SINCE %d\n", type, entry->multi_since);
+    }
+    printf("FIRST_BOOT_STEP %" PRIu64 "\n", members_first_boot(1));
 #define PRINT(name) printf("%s %" PRId64 "\n", #name, (int64_t)(name));
     LIMITS(PRINT)
 #undef PRINT

@@ -4,14 +4,16 @@
 day of the release. Never change the files afterwards: every later program must open them and give the same answers.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
-  rule. The log comes from the release's own tests of rules, locks, users and quotas, from random requests, and from
-  a second node that joined and left.
+  rule. The log begins with format 18 and contains the switch. It comes from random requests, from new_rules.py, from
+  the release's own tests of rules, locks, users and quotas, and from a second node that joined and left.
 - slots.txt: the output of replay.c for that directory.
+- numbers.tar.xz and numbers.txt: the same for a cluster whose members pass the highest number.
 - limits.txt: the output of limits.c.
 - requests.json: requests with an Idempotency-Key, a session or a token, and the replies to them.
 - replies.json: the statuses, header names and JSON members in the replies of a new node; see replies.py.
 - backup.xz and export.xz: a backup of the first node, and the output of `curlewd export` for it.
-- offer/: the options, routes, problems and metrics of the programs; see offer.py."""
+- offer/: the options, routes, problems and metrics of the programs; see offer.py.
+- commit.txt: the commit, from which tests build the programs."""
 import json
 import lzma
 import os
@@ -20,22 +22,25 @@ import subprocess
 import sys
 import tempfile
 import time
+from unittest import mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / 'lib'), str(HERE.parent / 'rest')]
 
-import random_requests  # noqa: E402
+import new_rules  # noqa: E402
 import offer  # noqa: E402
+import random_requests  # noqa: E402
 import released  # noqa: E402
 import replies  # noqa: E402
 from client import Client, expect, wait_until  # noqa: E402
 from closed import root_token  # noqa: E402
-from daemon import Daemon  # noqa: E402
+from daemon import IN_FORMAT, Daemon  # noqa: E402
 from examples import loopback_address  # noqa: E402
 
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
 NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # these tests need their own data directory
-RANDOM_REQUESTS = 2500
+RANDOM_REQUESTS = {18: 400, 19: 2000}  # for each format
+MEMBERS = '/v1/cluster/members'
 COUNTED_AT_ONCE = 10000  # QUOTA_STEP_NODES of storage/state/quota.h
 OPTIONS = ['--access', 'open', '--key-retention', '168h']
 
@@ -51,14 +56,22 @@ def run_rules(tree, directory):
                  CURLEW_SHARED=str(directory), PYTHONPATH=str(HERE))
 
 
-def send_random_requests(directory):
-    """Sends random requests as an administrator, as a user and without a credential. Then lets many Idempotency-Keys
-    expire at the same time."""
-    node = Daemon(directory, '--access', 'open', '--key-retention', '1s').start()
-    api = Client(node.port)
+def walk_the_formats(directory):
+    """Under each format, sends random requests as an administrator, as a user and without a credential, and then the
+    requests of new_rules.py. Afterwards lets many Idempotency-Keys expire at the same time."""
+    node = Daemon(directory, '--access', 'open', '--key-retention', '1s', *IN_FORMAT[18]).start()
+    api = Client(node.port, timeout_s=60)
     root, user = ({'Authorization': f'Bearer {token}'} for token in (root_token(node), replies.TOKEN))
     expect(api.request('PUT', '/v1/users/chance', as_json(grants={'/r': 'write'}, token=replies.TOKEN), root), 201)
-    random_requests.send(node.port, [root, root, user, {}], RANDOM_REQUESTS)
+    chance = random_requests.Chance(node.port, [root, root, user, {}])
+    chance.send(RANDOM_REQUESTS[18])
+    new_rules.before_the_switch(api)
+    node.switch_format(19)
+    new_rules.after_the_switch(api)
+    chance.send(RANDOM_REQUESTS[19])
+    for path in random_requests.SHORT_PATHS:  # the tests of the release expect none of these
+        for kind in ('quotas', 'history'):
+            api.request('DELETE', f'/v1/{kind}{path}', headers=root)
     for number in range(305):
         if number == 300:
             time.sleep(1.5)
@@ -67,17 +80,60 @@ def send_random_requests(directory):
     node.stop()
 
 
+def member_ids(node):
+    return {member['id'] for member in Client(node.port).request('GET', MEMBERS).json['members']}
+
+
+def join(node, address, port, directory, *options):
+    """Lets a new node join the cluster of `node`, whose peer port is 2281. Returns the new node and its number."""
+    before = member_ids(node)
+    first = Client(node.port).request('GET', '/v1/cluster').json['node']
+    joined = Daemon(directory, '--peers', f'{first}={address}:2281', '--peer-address', f'{address}:{port}', *options).start()
+    number, = member_ids(node) - before
+    return joined, number
+
+
+def remove(node, joined, number):
+    expect(Client(node.port).request('DELETE', f'{MEMBERS}/n{number}'), 204)
+    wait_until(lambda: number not in member_ids(node), what=f'that node {number} has left')
+    joined.kill()
+
+
 def change_members(node, address, directory):
     """Invites a second node, lets it join, changes its role and removes it."""
-    members, api = '/v1/cluster/members', Client(node.port)
-    expect(api.request('POST', members, as_json(peer=f'{address}:2282')), 201)
-    second = Daemon(directory, '--peers', f'1={address}:2281', '--peer-address', f'{address}:2282').start()
-    name, = (f'{members}/n{member["id"]}' for member in api.request('GET', members).json['members'] if member['id'] != 1)
+    expect(Client(node.port).request('POST', MEMBERS, as_json(peer=f'{address}:2282')), 201)
+    second, number = join(node, address, 2282, directory)
     for role in ('spare', 'as-needed'):
-        expect(api.request('PUT', name, as_json(role=role)), 200)
-    expect(api.request('DELETE', name), 204)
-    wait_until(lambda: len(api.request('GET', members).json['members']) == 1, what='that the second node has left')
-    second.kill()
+        expect(Client(node.port).request('PUT', f'{MEMBERS}/n{number}', as_json(role=role)), 200)
+    remove(node, second, number)
+
+
+def pass_the_highest_number(variant, scratch):
+    """Lets nodes join a new cluster until they get unused numbers and then freed ones. Returns its directory."""
+    address, numbers, secret = loopback_address(), [], scratch / 'secret'
+    secret.touch(0o600)
+    secret.write_text(replies.TOKEN, encoding='utf-8')
+    node = Daemon(scratch / 'numbers', '--id', 65534, '--peers', f'65534={address}:2281', '--peer-secret', secret, *OPTIONS).start()
+
+    def new_member(port):
+        joined, number = join(node, address, port, scratch / f'member{len(numbers)}', '--peer-secret', secret)
+        numbers.append(number)
+        expect(Client(node.port).request('PUT', f'{MEMBERS}/n{number}', as_json(role='spare')), 200)
+        return joined, number
+
+    remove(node, *new_member(2282))
+    new_member(2282)[0].kill()
+    successor = new_member(2282)
+    wait_until(lambda: len(member_ids(node)) == 2, what='that the lost node is replaced')
+    node.stop()
+    node.environ = {'NO_UNUSED_NUMBERS': '1'}
+    with mock.patch.dict(os.environ, CURLEWD=str(variant)):
+        node.start()
+    for member in [new_member(2283), new_member(2284), successor]:
+        remove(node, *member)
+    node.stop()
+    assert numbers == [65535, 8, 9, 65535, 8], numbers
+    return node.directory
 
 
 def count_in_steps(api):
@@ -117,7 +173,17 @@ def keyed_requests(session, tag, place):
     yield 'POST', '/v1/locks/keyed/slots?ttl=1h&slots=3', 'me', {}
     yield 'POST', '/v1/groups/keyed/group?ttl=1h', 'me', {}
     yield 'DELETE', f'/v1/locks/keyed/place?token={place}', None, {}
+    yield 'POST', '/v1/multi', '{"ops":[{"op":"set_acl","path":"/keyed/number","acl":["world:anyone:cdrwa"]}]}', {}
+    yield 'POST', '/v1/multi', '{"ops":[{"op":"check","path":"/keyed","mzxid":1}]}', {}  # refused
+    yield 'PUT', f'/v1/znodes/keyed/{"n" * 501}', 'x', {}
     yield 'PUT', '/v1/history/keyed', None, {}
+    for query in ('last', 'last&inexact', f'at={place}', f'at={place}&limit=5', f'last&seen={int(place) + 1000}',
+                  f'time={time.time_ns() // 1000000}'):
+        yield 'PUT', '/v1/znodes/keyed/undone', query, {}
+        yield 'POST', f'/v1/history/keyed/undone?{query}', None, {}
+    yield 'POST', '/v1/history?last', None, {}
+    yield 'DELETE', '/v1/old-values/keyed', None, {}
+    yield 'DELETE', '/v1/old-changes', None, {}
     yield 'DELETE', '/v1/history/keyed', None, {}
     yield 'PUT', '/v1/acl/keyed?version=0', '{"acl":["world:anyone:cdrwa"]}', {}
     yield 'PUT', '/v1/quotas/keyed', '{"max_nodes":100}', {}
@@ -152,7 +218,7 @@ def make_requests(node):
         made = [request for request in made if send(api, request).status != 401]
         expect(root.delete('/keyed', recursive=True), 204)
         repeated += [repeat(api, request) for request in made]
-        assert all(request['replayed'] for request in repeated[-len(made):]), repeated
+        assert not (fresh := [request for request in repeated[-len(made):] if not request['replayed']]), fresh
         repeated.append(repeat(api, ('PUT', f'/v1/sessions/{session.partition(".")[0]}', None, {'Curlew-Session': session, **credential})))
     return [*repeated, repeat(api, ('GET', '/v1/whoami', None, user))]
 
@@ -160,16 +226,13 @@ def make_requests(node):
 # ---- Files ---------------------------------------------------------------------------------------
 
 def build_tools(tree):
-    """Builds replay.c and limits.c with the sources of the release, and returns their directory."""
-    part = tree / 'tests' / 'upgrades'
-    if not part.exists():
-        part.mkdir()
-        for name in ('replay.c', 'limits.c', 'local.mk'):
-            (part / name).write_bytes((HERE / name).read_bytes())
-        with open(tree / 'Makefile.am', 'a', encoding='utf-8') as file:
-            file.write('include $(srcdir)/tests/upgrades/local.mk\n')
-    released.run(tree, 'make', '-s', 'tests/upgrades/replay', 'tests/upgrades/limits')
-    return part
+    """Builds the programs of this folder from the sources of the release, and returns their directory."""
+    released.run(tree, 'make', '-s', *(f'tests/upgrades/{name}' for name in ('replay', 'limits', 'variant')))
+    return tree / 'tests' / 'upgrades'
+
+
+def printed(*command):
+    return subprocess.run(command, capture_output=True, check=True).stdout
 
 
 def write_json(path, value):
@@ -178,6 +241,14 @@ def write_json(path, value):
 
 def write_packed(path, data):
     path.write_bytes(lzma.compress(data, preset=9 | lzma.PRESET_EXTREME))
+
+
+def write_log(replay, directory, packed, slots):
+    """Writes the files of a data directory to `packed`, and the output of `replay` for them to `slots`."""
+    assert not (directory / 'checkpoint').exists(), 'a start from a checkpoint executes no rule'
+    write_packed(packed, printed('tar', 'c', '-C', directory, 'identity', 'identity.copy', 'journal'))
+    with tempfile.TemporaryDirectory() as scratch:
+        slots.write_bytes(printed(replay, directory, scratch))
 
 
 def write_copies(curlewd, node, target):
@@ -192,23 +263,23 @@ def write_copies(curlewd, node, target):
 def main(commit, name):
     tree, target = released.build(commit), HERE / name
     os.environ['CURLEWD'] = str(tree / 'curlewd')
+    tools = build_tools(tree)
     target.mkdir()
+    (target / 'commit.txt').write_text(f'{commit}\n', encoding='utf-8')
+    (target / 'limits.txt').write_bytes(printed(tools / 'limits'))
     with tempfile.TemporaryDirectory() as scratch:
         scratch = pathlib.Path(scratch)
+        write_log(tools / 'replay', pass_the_highest_number(tools / 'variant', scratch), target / 'numbers.tar.xz', target / 'numbers.txt')
+        walk_the_formats(scratch / 'data')
         run_rules(tree, scratch / 'data')
-        send_random_requests(scratch / 'data')
         address = loopback_address()
         node = Daemon(scratch / 'data', '--peer-address', f'{address}:2281', *OPTIONS).start()
         change_members(node, address, scratch / 'second')
         count_in_steps(Client(node.port))
         write_json(target / 'requests.json', make_requests(node))
+        new_rules.leave_rows(Client(node.port))
         node.stop()
-        assert not (scratch / 'data' / 'checkpoint').exists(), 'a start from a checkpoint executes no rule'
-        files = subprocess.run(['tar', 'c', '-C', scratch / 'data', 'identity', 'identity.copy', 'journal'], capture_output=True, check=True).stdout
-        write_packed(target / 'data.tar.xz', files)
-        tools = build_tools(tree)
-        for name, command in (('slots.txt', [tools / 'replay', scratch / 'data', scratch]), ('limits.txt', [tools / 'limits'])):
-            (target / name).write_bytes(subprocess.run(command, capture_output=True, check=True).stdout)
+        write_log(tools / 'replay', scratch / 'data', target / 'data.tar.xz', target / 'slots.txt')
         write_copies(tree / 'curlewd', node, target)
         node = Daemon(scratch / 'new', '--access', 'open').start()
         write_json(target / 'replies.json', replies.ask(node))

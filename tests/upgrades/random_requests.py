@@ -6,7 +6,8 @@ import random
 
 from client import Client
 
-PATHS = ['/r', '/r/a', '/r/b', '/r/a/c', '/r/a/c/d', '/r/b/e']
+SHORT_PATHS = ['/r', '/r/a', '/r/b', '/r/a/c', '/r/a/c/d', '/r/b/e']
+PATHS = [*SHORT_PATHS, '/r/' + 'n' * 501]
 LISTS = [*3 * [['world:anyone:cdrwa']], ['world:anyone:cdra'], ['sasl:chance:cdrw', 'world:anyone:ra'], ['auth::cdrwa']]
 BODIES = ['', '1', 'x', '{"a":1}', '{"a":{"b":null}}', 'y' * 20000]
 
@@ -14,7 +15,7 @@ BODIES = ['', '1', 'x', '{"a":1}', '{"a":{"b":null}}', 'y' * 20000]
 class Chance:
     """Generates random requests. `users` is a list of headers with credentials, and each request uses one of them."""
 
-    def __init__(self, port, users, seed):
+    def __init__(self, port, users, seed=18):
         self.api, self.users, self.random = Client(port, check=False), users, random.Random(seed)
         self.tags, self.places, self.sessions = ['"0"'], [1], []
 
@@ -29,8 +30,10 @@ class Chance:
 
     def operation(self):
         """Returns one operation for a transaction."""
-        kind, path = self.draw('create', 'set', 'delete', 'check'), self.draw(*PATHS)
-        more = {'create': {'data': 'm', 'sequential': self.draw(True, False)}, 'set': {'data': 'n'}}.get(kind, {})
+        kind, path = self.draw('create', 'set', 'delete', 'check', 'set_acl'), self.draw(*PATHS)
+        counter = {'next_sequence': 2 ** 31 - 2} if self.maybe('x') else {}
+        more = {'create': {'data': 'm', 'sequential': self.draw(True, False), **counter}, 'set': {'data': 'n'},
+                'set_acl': {'acl': self.draw(*LISTS)}}.get(kind, {})
         return {'op': kind, 'path': path, **more, **({'version': self.version()} if kind != 'create' and self.maybe('x') else {})}
 
     def request(self):
@@ -48,6 +51,7 @@ class Chance:
             ('PUT', f'/v1/quotas{path}', json.dumps({'max_nodes': self.random.randrange(1, 9), 'max_bytes': self.draw(40, 4000)})),
             ('DELETE', f'/v1/quotas{path}', None),
             (self.draw('PUT', 'DELETE'), f'/v1/history{path}', None),
+            self.draw(('POST', f'/v1/history{path}?last{self.maybe("&inexact")}', None), ('DELETE', f'/v1/old-values{path}', None)),
             ('POST', f'/v1/locks{path}?ttl={self.draw("1s", "1h")}{self.maybe("&shared")}{self.maybe("&slots=2")}', 'me'),
             ('PUT', f'/v1/locks{path}?token={self.draw(*self.places[-5:])}', body),
             ('DELETE', f'/v1/locks{path}?token={self.draw(*self.places[-5:])}', None),
@@ -73,8 +77,6 @@ class Chance:
         if target == '/v1/sessions' and reply.status == 201:
             self.sessions.append(reply.json['credential'])
 
-
-def send(port, users, count, seed=18):
-    chance = Chance(port, users, seed)
-    for _ in range(count):
-        chance.send_one()
+    def send(self, count):
+        for _ in range(count):
+            self.send_one()

@@ -44,6 +44,20 @@ PUT /v1/znodes/a third
 GET /v1/history
 GET /v1/history/a
 GET /v1/znodes/a?at=1
+GET /v1/znodes/?view=tree&contains=third
+GET /v1/history/a?summary
+GET /v1/history?summary&since=1h
+GET /v1/history/a?at=5
+GET /v1/history/a?summary&time=1
+POST /v1/history/a?last&dry
+POST /v1/history/a?last&dry&inexact&limit=10
+POST /v1/history?at=2&dry
+POST /v1/history/a?last&seen=1
+POST /v1/history/a?last
+DELETE /v1/old-values/a
+POST /v1/history/a?last&dry&inexact
+POST /v1/multi {"ops":[{"op":"set_acl","path":"/a","acl":["world:anyone:cdrwa"]}]}
+POST /v1/multi {"ops":[{"op":"check","path":"/a","mzxid":1}]}
 GET /v1/acl/a
 PUT /v1/acl/a {"acl":["world:anyone:cdrwa"]}
 PUT /v1/quotas/a {"max_nodes":100,"max_bytes":100000}
@@ -52,6 +66,9 @@ GET /v1/quotas/a
 POST /v1/sessions {"timeout_ms":3600000,"name":"s"}
 GET /v1/sessions
 GET /v1/cluster
+GET /v1/cluster/format
+PUT /v1/cluster/format?dry {"format":19}
+PUT /v1/cluster/format {"format":19,"without":[]}
 GET /v1/cluster/members
 GET /v1/cluster/members/n1
 DELETE /v1/cluster/members/n1
@@ -65,10 +82,21 @@ GET /v1/tokens
 DELETE /v1/users/u
 DELETE /v1/znodes/a
 DELETE /v1/znodes/a?recursive&limit=10
+DELETE /v1/old-changes
 POST /v1/login
 DELETE /v1/login
 GET /livez
 GET /readyz?verbose
+GET /commands/monitor
+GET /commands/server_stats
+GET /commands/stats
+GET /commands/connections
+GET /commands/configuration
+GET /commands/environment
+GET /commands/is_read_only
+GET /commands/leader
+GET /commands/ruok
+GET /commands/none
 GET /problems/no-node
 GET /
 GET /none

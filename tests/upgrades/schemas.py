@@ -12,7 +12,7 @@ OPTION = re.compile(r'^  (?:(-\w), |    )?(--\S+)(?: (\S+))? +(.*)$', re.M)
 TAIL = re.compile(r'(?:[(\[]([^()\[\]]+)[)\]]|default: (.*?))?(?: (\$\w+))?$')
 REFUSAL = re.compile(r'curlewd: (--\S+) is .*; it must be (?:between (\d+) and (\d+)|(.*))')
 DAEMON_WORD = re.compile(r'^   or: curlewd (\w+)|\[(--[\w-]+)', re.M)
-OPEN_LABELS = ('peer', 'version')  # the values of these labels differ between clusters or releases
+OPEN_LABELS = ('peer', 'version', 'cluster_id')  # the values of these labels differ between clusters or releases
 
 
 def group(members, required=(), **more):

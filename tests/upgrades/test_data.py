@@ -14,15 +14,20 @@ from command import Curlew
 from daemon import Daemon, binary, environment
 
 NEW_EACH_TIME = {'request_id', 'detail', 'title'}
+LOGS = [(packed, packed.with_name(slots)) for name, slots in (('data.tar.xz', 'slots.txt'), ('numbers.tar.xz', 'numbers.txt'))
+        for packed in sorted(pathlib.Path(__file__).parent.glob(f'*/{name}'))]
+
+
+def extract(packed, place):
+    place.mkdir()
+    subprocess.run(['tar', 'xJ', '-C', place, '-f', packed], check=True)
+    return place
 
 
 @pytest.fixture
 def directory(release, tmp_path):
     """A copy of the release's data directory."""
-    place = tmp_path / 'data'
-    place.mkdir()
-    subprocess.run(['tar', 'xJ', '-C', place, '-f', release / 'data.tar.xz'], check=True)
-    return place
+    return extract(release / 'data.tar.xz', tmp_path / 'data')
 
 
 def unpacked(path):
@@ -50,12 +55,13 @@ def keeps(old, new):
     return old == new and isinstance(old, bool) == isinstance(new, bool)
 
 
-def test_the_log_gives_the_same_state_at_each_slot(release, directory, tmp_path):
+@pytest.mark.parametrize('packed, slots', LOGS, ids=lambda path: f'{path.parent.name}/{path.name}')
+def test_the_log_gives_the_same_state_at_each_slot(packed, slots, tmp_path):
     """During an upgrade, nodes of two releases execute the same log."""
-    old = (release / 'slots.txt').read_text(encoding='utf-8').splitlines()
-    new = printed_by('replay', directory, tmp_path)
+    old = slots.read_text(encoding='utf-8').splitlines()
+    new = printed_by('replay', extract(packed, tmp_path / 'data'), tmp_path)
     different = next(((a, b) for a, b in itertools.zip_longest(old, new) if a != b), None)
-    assert different is None, f"""a rule, constant or row of the state has changed, so nodes of release {release.name} and of today
+    assert different is None, f"""a rule, constant or row of the state has changed, so nodes of release {slots.parent.name} and of today
 would have different states: docs/architecture.md, "What must stay the same". The first difference, as slot, zxid, hash of the state,
 hash of the results, types of operations (storage/state/command.h):
 was {different[0]}
@@ -120,7 +126,7 @@ def what_an_import_makes(lines):
     their sessions."""
     znodes = [json.loads(line) for line in lines.splitlines()]
     return {znode['path']: {name: value for name, value in znode.items() if name != 'stat'}
-            for znode in znodes if znode.get('stat', {}).get('ephemeralOwner') is None and not znode['path'].startswith('/zookeeper')}
+            for znode in znodes if not znode.get('ephemeral') and not znode['path'].startswith('/zookeeper')}
 
 
 def test_an_export_can_be_imported(release, tmp_path):

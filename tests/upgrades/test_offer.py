@@ -9,8 +9,8 @@ import offer
 from comparison import differences
 from daemon import binary
 
-HERE = pathlib.Path(__file__).parent
-# Accepted differences. Maps a part of the reported line to the reason.
+RELEASES = sorted(offered.parent for offered in pathlib.Path(__file__).parent.glob('*/offer'))
+# Accepted differences from release 18. Maps a part of the reported line to the reason.
 ACCEPTED = dict.fromkeys([
     ', is live/ in the data directory',
     ', is open if only this machine can reach the node, judged by --published, or else by --listen, --peers and --peer-address',
@@ -32,9 +32,10 @@ def unexpected(lines, accepted):
 
 def test_everything_that_a_release_offered_still_exists(tmp_path):
     offer.write(tmp_path, pathlib.Path(binary()).parent)
-    released = sorted(HERE.glob('*/offer'))
-    lines = [f'{directory.parent.name}: {line}' for directory in released for line in differences(directory, tmp_path)]
-    assert released and not unexpected(lines, ACCEPTED), '\n'.join(unexpected(lines, ACCEPTED))
+    assert RELEASES
+    for release in RELEASES:
+        lines = unexpected(differences(release / 'offer', tmp_path), ACCEPTED if release.name == '18' else {})
+        assert not lines, '\n'.join([f'differences from release {release.name}:', *lines])
 
 
 # ---- The comparison itself ---------------------------------------------------------------------------------------
@@ -217,5 +218,5 @@ def test_compatible_changes_are_not_reported(tmp_path, old, new):
 
 def test_an_accepted_difference_must_occur():
     accepted = {'limit: is gone': 'Nobody could use it.'}
-    assert not unexpected(['18: query limit: is gone'], accepted)
-    assert unexpected(['18: query view: is gone'], accepted) == ['18: query view: is gone', 'accepted, but not there: limit: is gone']
+    assert not unexpected(['query limit: is gone'], accepted)
+    assert unexpected(['query view: is gone'], accepted) == ['query view: is gone', 'accepted, but not there: limit: is gone']

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Export and import between the first release and today's programs."""
+"""Export and import between earlier releases and today's programs."""
 import pytest
 
 import released
@@ -18,13 +18,14 @@ def node(tmp_path):
     made.stop()
 
 
-def commands(node, home):
-    """Returns the `curlew` of the first release and today's."""
-    return [Curlew(f'127.0.0.1:{node.port}', home=home, program=program) for program in (released.build() / 'curlew', None)]
+def commands(node, home, commit=released.FIRST):
+    """Returns the `curlew` of a release and today's."""
+    return [Curlew(f'127.0.0.1:{node.port}', home=home, program=program) for program in (released.build(commit) / 'curlew', None)]
 
 
-def test_exports_of_the_first_release_are_imported_whole(node, tmp_path):
-    (old, new), api = commands(node, tmp_path), Client(node.port)
+def test_exports_of_each_release_are_imported_whole(release, node, tmp_path):
+    commit = released.FIRST if release.name == '18' else (release / 'commit.txt').read_text(encoding='utf-8').strip()
+    (old, new), api = commands(node, tmp_path, commit), Client(node.port)
     plant(api, '/from', TREE)
     old('export', '/from', tmp_path / 'out')
     new('import', '--all', tmp_path / 'out', '/files')
