@@ -35,6 +35,7 @@ RUN apt-get update -qq && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \
     install -d -m 0700 -o curlew -g curlew /data
 COPY --from=build /src/curlewd /src/curlew /usr/bin/
+COPY LICENSE /usr/share/doc/curlew/
 USER 2180:2180
 VOLUME /data
 # A node in a container cannot see which machines can reach it. CURLEW_PUBLISHED gives it the published address. Without
