@@ -410,7 +410,7 @@ run_test() {
     require_packages "${build_packages[@]}" "${test_packages[@]}" "${zookeeper_packages[@]}"
     unpack_promtool
     [ "${1:-}" != --long ] || { long=yes; export CURLEW_LONG=1; }
-    measure_machine "$([ $long = no ] && echo 'About 20 minutes' || echo Hours)"
+    measure_machine "$([ $long = no ] && echo 'About 35 minutes' || echo Hours)"
     build_stage
     in_background computing_stages
     in_background cluster_stages
