@@ -246,7 +246,7 @@ static enum next resolve_conflict(struct edit *edit, enum status *status)
     return next;
 }
 
-static bool ends_with(const struct buffer *value, char last)
+static bool ends_with(const struct buffer *value, uint8_t last)
 {
     return value->length > 0 && value->data[value->length - 1] == last;
 }
