@@ -116,6 +116,11 @@ def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
         engine.docker('image', 'rm', project.image, check=False)
 
 
+def in_first_release(command):
+    """Returns a command of the manual as it was typed with 0.2.0."""
+    return command.replace('curlewd token', 'curlewd token --data-dir /var/lib/curlew').replace('--token-file ', '>')
+
+
 def check_load(reader):
     """Stops the clients of LOAD. No write has failed, the lock was never lost, and each write was reported once."""
     reader.type('touch stop; wait $writer || { cat put.log; false; }')
@@ -134,7 +139,7 @@ def test_a_cluster_of_the_first_release_is_upgraded_under_load(machines, files, 
     reader = Reader(machines, old_packages, tmp_path)
     machines.boot(*HOSTS)
     for command, _ in blocks(FIRST):
-        reader.type(command)  # 0.2.0 prints other words
+        reader.type(in_first_release(command))  # without the expected output, because 0.2.0 prints other words
     reader.type(LOAD)
     reader.type(MORE_WRITES)
     reader.type('rm ~/curlew/build/packages/*')
