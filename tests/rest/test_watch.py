@@ -521,6 +521,7 @@ def test_a_position_older_than_the_history_is_a_reset(start):
     idle.close()
 
 
+@pytest.mark.optimised
 def test_a_slow_reader_gets_a_reset_and_costs_no_memory(start):
     daemon = start()
     api = Client(daemon.port, timeout_s=60)
