@@ -37,14 +37,15 @@ def files():
 
 
 @pytest.fixture
-def old_packages(tmp_path):
-    """The packages of the first release, which its own `./dev package` builds once."""
-    kept = released.tree().with_suffix('.packages')
+def old_packages(release, tmp_path):
+    """The packages of a release, which its own `./dev package` builds once."""
+    commit = released.commit_of(release)
+    kept = released.tree(commit).with_suffix('.packages')
     if not kept.exists():
-        released.require(released.FIRST)
+        released.require(commit)
         clone = tmp_path / 'old'
         engine.run('git', 'clone', '-q', '--no-checkout', str(engine.SOURCE), str(clone))
-        engine.run('git', '-C', str(clone), 'checkout', '-q', released.FIRST)
+        engine.run('git', '-C', str(clone), 'checkout', '-q', commit)
         engine.run(str(clone / 'dev'), 'package')
         shutil.copytree(clone / 'build/packages', kept)
     return list(kept.glob('*.deb'))
@@ -117,7 +118,7 @@ def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
 
 
 def in_first_release(command):
-    """Returns a command of the manual as it was typed with 0.2.0."""
+    """Returns a command of the manual in the form that every release understands."""
     return command.replace('curlewd token', 'curlewd token --data-dir /var/lib/curlew').replace('--token-file ', '>')
 
 
@@ -135,7 +136,8 @@ def check_load(reader):
 
 
 @pytest.mark.long(900)
-def test_a_cluster_of_the_first_release_is_upgraded_under_load(machines, files, old_packages, tmp_path):
+@pytest.mark.parametrize('release', released.RELEASES, ids=lambda release: release.name)
+def test_a_cluster_of_each_release_is_upgraded_under_load(machines, files, release, old_packages, tmp_path):
     reader = Reader(machines, old_packages, tmp_path)
     machines.boot(*HOSTS)
     for command, _ in blocks(FIRST):
@@ -148,9 +150,11 @@ def test_a_cluster_of_the_first_release_is_upgraded_under_load(machines, files, 
     reader.follow(UPGRADES, 'Upgrade a cluster')
     reader.type(MORE_WRITES)
     reader.await_voters(3)
-    reader.type('curlew upgrade', ['Upgrade: the cluster switches from format 18 to ...'])
-    newest = json.loads(reader.shell.run('curlew api GET /v1/cluster/format'))['next_format']
-    reader.type(f'curlew upgrade --yes {newest}', ['Upgrade: ... the newest of this release.'])
+    upgrade = json.loads(reader.shell.run('curlew api GET /v1/cluster/format'))
+    assert upgrade['format'] == int(release.name.partition('-')[0]), 'the cluster has switched without a request'
+    if upgrade['state'] != 'finished':
+        reader.type(f'curlew upgrade --yes {upgrade["next_format"]}')
+    reader.type('curlew upgrade', ['Upgrade: ... the newest of this release.'])
     reader.type(MORE_WRITES)
     check_load(reader)
     reader.type('CURLEW_TOKEN_FILE=web.token curlew get /web/colour', ['green'])

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the programs of a release from this repository's history, once, in build/released/COMMIT."""
+"""The releases that tests/upgrades/ records. Builds their programs from the git history, once, in build/released/COMMIT.
+Run as a program, this file builds all of them."""
 import fcntl
 import os
 import pathlib
@@ -7,7 +8,11 @@ import shutil
 import subprocess
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-FIRST = 'dfacb33'  # 0.2.0, the oldest supported release; format 18
+RELEASES = sorted(file.parent for file in SOURCE.glob('tests/upgrades/*/commit.txt'))
+
+
+def commit_of(release):
+    return (release / 'commit.txt').read_text(encoding='utf-8').strip()
 
 
 def require(commit):
@@ -17,7 +22,7 @@ def require(commit):
         raise LookupError(f'this clone lacks the released commit {commit}: git fetch --unshallow')
 
 
-def tree(commit=FIRST):
+def tree(commit):
     """Returns the directory with the sources of a release and, after build(), its programs."""
     return SOURCE / 'build' / 'released' / commit
 
@@ -37,7 +42,7 @@ def unpack(commit, directory):
         subprocess.run(['tar', 'x', '-C', directory], stdin=archive.stdout, check=True)
 
 
-def build(commit=FIRST):
+def build(commit):
     """Builds curlewd and curlew of a release if they are missing, and returns their directory. Several processes may
     call this concurrently."""
     directory = tree(commit)
@@ -49,6 +54,16 @@ def build(commit=FIRST):
         shutil.rmtree(directory, ignore_errors=True)
         unpack(commit, directory)
         run(directory, 'autoreconf', '-fi')
-        run(directory, './configure', '-q', 'CFLAGS=-O2 -g')
+        run(directory, './configure', '-q', '--disable-dependency-tracking', 'CFLAGS=-O1')
         run(directory, 'make', '-s', f'-j{os.cpu_count()}', 'curlewd', 'curlew')
     return directory
+
+
+def programs(release):
+    """Returns the directory with curlewd and curlew of one of the RELEASES."""
+    return build(commit_of(release))
+
+
+if __name__ == '__main__':
+    for each in RELEASES:
+        print(programs(each))

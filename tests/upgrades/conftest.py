@@ -5,12 +5,12 @@ import sys
 
 import pytest
 
+from released import RELEASES
+
 TESTS = pathlib.Path(__file__).parents[1]
 sys.path.insert(0, str(TESTS / 'rest'))
 # Append these, because other folders have modules with the same names and must find their own first.
 sys.path += [str(TESTS / folder) for folder in ('upgrades', 'cli', 'cluster/lib')]
-
-RELEASES = sorted(file.parent for file in pathlib.Path(__file__).parent.glob('*/slots.txt'))
 
 
 @pytest.fixture(params=RELEASES, ids=lambda release: release.name)

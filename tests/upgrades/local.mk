@@ -6,4 +6,4 @@ noinst_PROGRAMS += tests/upgrades/variant
 tests_upgrades_variant_SOURCES = tests/upgrades/variant.c server/main.c
 tests_upgrades_variant_LDADD = $(curlewd_LDADD)
 # List the files instead of the whole directory, or `make dist` would include what was built in it.
-EXTRA_DIST += tests/upgrades/reworded.txt $(wildcard $(srcdir)/tests/upgrades/[0-9]* $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)
+EXTRA_DIST += $(wildcard $(srcdir)/tests/upgrades/[0-9]* $(srcdir)/tests/upgrades/*.py)

@@ -261,6 +261,7 @@ def write_copies(curlewd, node, target):
 
 
 def main(commit, name):
+    commit = printed('git', '-C', HERE, 'rev-parse', '--verify', f'{commit}^{{commit}}').decode().strip()
     tree, target = released.build(commit), HERE / name
     os.environ['CURLEWD'] = str(tree / 'curlewd')
     tools = build_tools(tree)

@@ -14,7 +14,8 @@ REFUSALS = 'this node (is not accepted by|does not accept) another one'  # log l
 
 
 def old() -> pathlib.Path:
-    return released.build() / 'curlewd'
+    """Returns the curlewd that knows only format 18, for the tests of the switch to 19."""
+    return released.programs(pathlib.Path(__file__).with_name('18')) / 'curlewd'
 
 
 def new() -> pathlib.Path:
@@ -47,8 +48,8 @@ def restart(node: Node, program: pathlib.Path) -> None:
     node.cluster.wait_ready([node])
 
 
-def ask_to_switch(node: Node, **more: list[int]) -> Reply:
-    return node.ask('PUT', FORMAT, json.dumps({'format': 19, **more}).encode())
+def ask_to_switch(node: Node, number: int = 19, **more: list[int]) -> Reply:
+    return node.ask('PUT', FORMAT, json.dumps({'format': number, **more}).encode())
 
 
 def wait_upgrade(node: Node, state: str, words: str = '') -> dict:

@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Selects the REST, command and ZooKeeper tests of the first release that have changed since. `./dev test` runs them
-with today's programs. The unchanged ones run anyway, as today's tests.
+"""Selects the REST, command and ZooKeeper tests of a release that have changed since. `./dev ci upgrades` runs them with
+today's programs. The unchanged ones run anyway, as today's tests.
 
-A test has changed if no test in today's file has its code, or if something that it uses has changed: a function,
-fixture or constant of a test file, a data file in its folder, or an example in a document. The test's name,
-comments, docstrings and the marks `long` and `optimised` do not count. Helper modules and conftest.py do not count
-either, because they send requests and do not define the expected replies.
+A test has changed if none of today's tests has its code, or if something that it uses has changed: a function, fixture
+or constant of a test file, a data file in its folder, or an example in a document. The test's file, name, comments,
+docstrings and the marks that choose its job do not count. Helper modules and conftest.py do not count either, because
+they send requests and do not define the expected replies.
 
-Two kinds of tests are left out: those that are or were long, and those that start no program of Curlew. The latter
-only compare old files with each other.
+Two kinds of tests are left out: those that are long in the release, and those that start no program of Curlew. The
+latter only compare old files with each other.
 
-Run as a program, this file unpacks the old tests and prints the selected ones as arguments of pytest.
-corrections.patch corrects faults of the old tests themselves. reworded.txt updates the messages that they quote.
-accepted.py lists accepted differences between the programs."""
+`old_tests.py RELEASE` unpacks the tests of the release with that directory, applies its tests.patch, and prints the
+selected tests as arguments of pytest."""
 import ast
 import pathlib
 import re
@@ -23,14 +22,6 @@ from typing import NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
-RENAMED = {  # today's name of a file, and its name in the release
-    'cli/test_cluster_subcommands.py': 'cli/test_cluster_words.py',
-    'cli/test_lock_subcommand.py': 'cli/test_lock_word.py',
-    'cli/test_user_subcommands.py': 'cli/test_user_words.py',
-    'rest/test_access_mode.py': 'rest/test_entrance.py',
-    'zookeeper/test_zk_fake_server.py': 'zookeeper/test_zk_liar.py',
-    'zookeeper/test_zk_four_letter.py': 'zookeeper/test_zk_words.py',
-}
 PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Curlew uses this
 
 
@@ -61,7 +52,7 @@ def read_code(statement, folder, files):
         if isinstance(part, ast.Constant) and isinstance(part.value, str):
             contents += file_named(part.value, folder)
         if isinstance(part, (ast.FunctionDef, ast.ClassDef)):
-            marks += [mark for mark in part.decorator_list if re.match(r'pytest\.mark\.(long\b|optimised\b|skipif.*CURLEW_LONG)', ast.unparse(mark))]
+            marks += [mark for mark in part.decorator_list if re.match(r'pytest\.mark\.(long\b|optimised\b|timed\b|skipif.*CURLEW_LONG)', ast.unparse(mark))]
             part.decorator_list = [mark for mark in part.decorator_list if mark not in marks]
             if ast.get_docstring(part) is not None:
                 del part.body[0]
@@ -77,10 +68,10 @@ def names_of(statement):
     return {part.id for part in ast.walk(statement) if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store)}
 
 
-def read_suites(tests):
-    """Returns the top-level definitions of the SUITES in the directory `tests`, as {(file, name): Code}."""
+def read_suites(tests, suites):
+    """Returns the top-level definitions of some folders in the directory `tests`, as {(file, name): Code}."""
     found = {}
-    for path in sorted(path for suite in SUITES for path in (tests / suite).glob('*.py')):
+    for path in sorted(path for suite in suites for path in tests.glob(f'{suite}/*.py')):
         file, tree = str(path.relative_to(tests)), ast.parse(path.read_bytes())
         modules = {name.name for part in ast.walk(tree) if isinstance(part, ast.Import) for name in part.names}
         modules |= {part.module for part in ast.walk(tree) if isinstance(part, ast.ImportFrom)}
@@ -97,39 +88,31 @@ def with_users(found, suites):
     return found
 
 
+def has_changed(key, code, now, texts):
+    """A definition that is still in its file is compared there, because another file may have an equal constant."""
+    return now[key].text != code.text if key in now else code.text not in texts
+
+
 def select(old, today):
     """Returns the selected tests of the directory `old`, as FILE::FUNCTION."""
-    before = read_suites(old)
-    now = {(RENAMED.get(file, file), name): code for (file, name), code in read_suites(today).items()}
-    kept = {(file, code.text) for (file, _), code in now.items()}
-    changed = {(file, name) for (file, name), code in before.items()
-               if pathlib.Path(file).name.startswith('test_') and (file, code.text) not in kept}
+    before, now = read_suites(old, SUITES), read_suites(today, ['**'])
+    texts = {code.text for code in now.values()}
+    changed = {key for key, code in before.items() if pathlib.Path(key[0]).name.startswith('test_') and has_changed(key, code, now, texts)}
     chosen = with_users(changed, before) & with_users({PROGRAM}, before)
-    long = {(file, known) for (file, name), code in [*before.items(), *now.items()] if code.long for known in (name, code.text)}
-    return sorted(f'{file}::{name}' for file, name in chosen
-                  if name.startswith('test_') and long.isdisjoint({(file, name), (file, before[file, name].text)}))
+    return sorted(f'{file}::{name}' for file, name in chosen if name.startswith('test_') and not before[file, name].long)
 
 
-def reword(tree):
-    """Replaces the quoted messages that reworded.txt lists."""
-    lines = (HERE / 'reworded.txt').read_text(encoding='utf-8').splitlines()
-    for path in [*tree.glob('docs/*.md'), *(path for suite in SUITES for path in tree.glob(f'tests/{suite}/*.py'))]:
-        text = path.read_text(encoding='utf-8')
-        for old, new in (line.split(' => ') for line in lines if not line.startswith('#')):
-            text = text.replace(old, new)
-        path.write_text(text, encoding='utf-8')
-
-
-def main():
+def main(release):
     sys.path.insert(0, str(HERE.parent / 'lib'))
     import released
-    tree = released.tree().with_suffix('.tests')
+    commit = released.commit_of(release)
+    tree = released.tree(commit).with_suffix('.tests')
     shutil.rmtree(tree, ignore_errors=True)
-    released.unpack(released.FIRST, tree)
-    subprocess.run(['patch', '-s', '-p1', '-d', tree, '-i', HERE / 'corrections.patch'], check=True)
-    reword(tree)
+    released.unpack(commit, tree)
+    if (release / 'tests.patch').exists():
+        subprocess.run(['patch', '-s', '-p1', '-d', tree, '-i', release / 'tests.patch'], stdout=sys.stderr, check=True)
     print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent)), sep='\n')
 
 
 if __name__ == '__main__':
-    main()
+    main(pathlib.Path(sys.argv[1]).resolve())

@@ -5,23 +5,10 @@ import pathlib
 
 import pytest
 
+import accepted
 import offer
 from comparison import differences
 from daemon import binary
-
-RELEASES = sorted(offered.parent for offered in pathlib.Path(__file__).parent.glob('*/offer'))
-# Accepted differences from release 18. Maps a part of the reported line to the reason.
-ACCEPTED = dict.fromkeys([
-    ', is live/ in the data directory',
-    ', is open if only this machine can reach the node, judged by --published, or else by --listen, --peers and --peer-address',
-    ', is a cluster of one',
-    ", is this node's entry in --peers, or else the host name",
-    ', is 10000, or as many as fit into a quarter of the memory if that is fewer',
-    ", is an eighth of the process's memory limit, from 4MiB to 1GiB",
-], '`curlewd --help` describes the same default in other words')
-ACCEPTED["op: enum was ['check', 'create', 'set', 'delete', 'get', 'children'], is ['check', 'create', 'set', 'delete', 'set_acl', 'get',"] = \
-    'a result repeats the operation of the request, so a client sees `set_acl` only if it has sent it'
-ACCEPTED['reply 200 application/json: can be HistorySummary now'] = 'only a client that sends `summary` gets it'
 
 
 def unexpected(lines, accepted):
@@ -30,12 +17,10 @@ def unexpected(lines, accepted):
         [f'accepted, but not there: {part}' for part in accepted if not any(part in line for line in lines)]
 
 
-def test_everything_that_a_release_offered_still_exists(tmp_path):
+def test_everything_that_a_release_offered_still_exists(release, tmp_path):
     offer.write(tmp_path, pathlib.Path(binary()).parent)
-    assert RELEASES
-    for release in RELEASES:
-        lines = unexpected(differences(release / 'offer', tmp_path), ACCEPTED if release.name == '18' else {})
-        assert not lines, '\n'.join([f'differences from release {release.name}:', *lines])
+    lines = unexpected(differences(release / 'offer', tmp_path), accepted.read(release, 'offer'))
+    assert not lines, '\n'.join([f'differences from release {release.name}:', *lines])
 
 
 # ---- The comparison itself ---------------------------------------------------------------------------------------

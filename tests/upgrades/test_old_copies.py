@@ -2,6 +2,7 @@
 """Export and import between earlier releases and today's programs."""
 import pytest
 
+import mixed
 import released
 from client import Client
 from command import Curlew
@@ -18,14 +19,12 @@ def node(tmp_path):
     made.stop()
 
 
-def commands(node, home, commit=released.FIRST):
-    """Returns the `curlew` of a release and today's."""
-    return [Curlew(f'127.0.0.1:{node.port}', home=home, program=program) for program in (released.build(commit) / 'curlew', None)]
+def command(node, home, program=None):
+    return Curlew(f'127.0.0.1:{node.port}', home=home, program=program)
 
 
 def test_exports_of_each_release_are_imported_whole(release, node, tmp_path):
-    commit = released.FIRST if release.name == '18' else (release / 'commit.txt').read_text(encoding='utf-8').strip()
-    (old, new), api = commands(node, tmp_path, commit), Client(node.port)
+    old, new, api = command(node, tmp_path, released.programs(release) / 'curlew'), command(node, tmp_path), Client(node.port)
     plant(api, '/from', TREE)
     old('export', '/from', tmp_path / 'out')
     new('import', '--all', tmp_path / 'out', '/files')
@@ -37,10 +36,10 @@ def test_exports_of_each_release_are_imported_whole(release, node, tmp_path):
 
 def test_a_node_of_the_first_release_is_read_but_nothing_is_replaced_there(tmp_path, monkeypatch):
     with monkeypatch.context() as patch:
-        patch.setenv('CURLEWD', str(released.build() / 'curlewd'))
+        patch.setenv('CURLEWD', str(mixed.old()))
         node = Daemon(tmp_path / 'data').start()
     try:
-        (_, new), api = commands(node, tmp_path), Client(node.port, check=False)
+        new, api = command(node, tmp_path), Client(node.port, check=False)
         plant(api, '/from', TREE)
         new('export', '/from', tmp_path / 'out')
         # Change only an ASCII name: with json-c 0.18, the old node refuses other text in JSON.

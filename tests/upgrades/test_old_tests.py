@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+import accepted
 from old_tests import select
 
 HERE = pathlib.Path(__file__).parent
@@ -49,7 +50,7 @@ def write(root, text, names='first', guide=GUIDE):
     ('test_values(node, value)', 'test_other_values(node, value, more)', ['test_values']),
     (TEST, '', ['test_files', 'test_values']),
     ('def test_values(node, value):', '@pytest.mark.optimised\ndef test_values(node, value):\n    """More."""  # and more', []),
-    (TEST, '@pytest.mark.long(30)\ndef test_values():\n    pass', ['test_files']),
+    (TEST, '@pytest.mark.long(30)\ndef test_values():\n    pass', ['test_files', 'test_values']),
 ])
 def test_a_test_has_changed_with_its_code_and_what_it_uses(tmp_path, before, after, changed):
     today = write(tmp_path / 'today', TEST.replace(before, after))
@@ -65,6 +66,18 @@ def test_a_test_has_changed_with_the_files_that_it_reads(tmp_path, files, change
     assert select(write(tmp_path / 'old', TEST), write(tmp_path / 'today', TEST, **files)) == changed
 
 
+def test_a_moved_test_has_not_changed(tmp_path):
+    today = write(tmp_path / 'today', TEST)
+    (today / 'rest').rename(today / 'manual')
+    assert not select(write(tmp_path / 'old', TEST), today)
+
+
+def test_an_equal_constant_in_another_file_hides_no_change(tmp_path):
+    today = write(tmp_path / 'today', TEST.replace('LIMIT = 3', 'LIMIT = 4'))
+    (today / 'rest' / 'test_other.py').write_text('LIMIT = 3')
+    assert select(write(tmp_path / 'old', TEST), today) == ['rest/test_sample.py::test_values']
+
+
 def test_a_shared_module_changes_no_test(tmp_path):
     today = write(tmp_path / 'today', TEST)
     (today / 'rest' / 'daemon.py').write_text('def binary():\n    return 1\n')
@@ -78,11 +91,18 @@ def test_a_test_that_starts_no_program_is_left_out(tmp_path):
 @pytest.mark.parametrize('test, passes, says', [
     ('def test_it(): assert False', True, '1 xfailed'),
     ('def test_it(): pass', False, 'XPASS(strict)'),
-    ('def test_other(): pass', False, 'names what is no changed test'),
+    ('def test_other(): pass', False, 'names tests that have not changed'),
 ])
 def test_an_accepted_test_must_fail(tmp_path, test, passes, says):
     (tmp_path / 'test_sample.py').write_text(test)
-    (tmp_path / 'table.py').write_text('import accepted\naccepted.ACCEPTED = {"test_sample.py::test_it": "a reason"}\n')
-    done = subprocess.run([sys.executable, '-m', 'pytest', '-n', '1', '-p', 'accepted', '-p', 'table', 'test_sample.py'], cwd=tmp_path,
-                          env={'PYTHONPATH': f'{HERE}:{tmp_path}'}, capture_output=True, text=True, check=False)
+    (tmp_path / 'accepted.txt').write_text('# A reason.\ntest test_sample.py::test_it\n')
+    done = subprocess.run([sys.executable, '-m', 'pytest', '-n', '1', '-p', 'accepted', '--release=.', 'test_sample.py'], cwd=tmp_path,
+                          env={'PYTHONPATH': HERE}, capture_output=True, text=True, check=False)
     assert (done.returncode == 0) == passes and says in done.stdout
+
+
+@pytest.mark.parametrize('text', ['# A reason.\n\ntest a', '\n# A reason.\ntests a', '\n# A reason.\noffer '])
+def test_a_difference_needs_a_reason_a_kind_and_a_text(tmp_path, text):
+    (tmp_path / 'accepted.txt').write_text(text)
+    with pytest.raises(ValueError, match='accepted.txt:3: expected'):
+        accepted.read(tmp_path, 'test')

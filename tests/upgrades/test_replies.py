@@ -2,11 +2,9 @@
 """Replies have every member and header that they had in each release."""
 import json
 
+import accepted
 from daemon import Daemon
 from replies import ask, missing
-
-# Accepted differences for each release.
-ACCEPTED = {'18': ['GET /v1/znodes/a?at=1: status was 410, is 404']}  # the default history of format 19 knows the answer
 
 
 def differences(old, new):
@@ -23,7 +21,7 @@ def test_replies_keep_all_their_headers_and_members(release, tmp_path):
     node.stop()
     old = json.loads((release / 'replies.json').read_text(encoding='utf-8'))
     lines = [f'{request}: {line}' for request, reply in old.items() for line in differences(reply, today[request])]
-    assert lines == ACCEPTED.get(release.name, [])
+    assert lines == list(accepted.read(release, 'reply'))
 
 
 def test_each_kind_of_difference_is_reported():

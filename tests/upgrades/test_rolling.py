@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of the first release are upgraded one by one, downgraded, upgraded again and switched to the new
-format. All kinds of clients keep working throughout, and none may notice."""
+"""Three nodes of each release are upgraded one by one, downgraded, upgraded again and switched to the newest format.
+All kinds of clients keep working throughout, with the `curlew` of that release too, and none may notice."""
 import contextlib
 import math
 import threading
@@ -20,9 +20,15 @@ REPORTS_S = 0.06  # about how long the leader needs to hear of a request to swit
 
 
 @pytest.fixture
-def cluster(tmp_path):
-    """Three nodes of the first release."""
-    with contextlib.closing(mixed.make(tmp_path, [mixed.old()] * 3)) as made:
+def old(release):
+    """The directory with the programs of a release."""
+    return released.programs(release)
+
+
+@pytest.fixture
+def cluster(old, tmp_path):
+    """Three nodes of the release."""
+    with contextlib.closing(mixed.make(tmp_path, [old / 'curlewd'] * 3)) as made:
         yield made.start()
 
 
@@ -54,26 +60,27 @@ def switch(cluster, end):
     switch. Yields each node when it has switched."""
     leader = cluster.leader()
     asked = cluster.others(leader)[0]
-    asking = threading.Thread(target=mixed.ask_to_switch, args=[asked])
+    newest = max(member.get('newest_format') or 0 for member in asked.status()['members'])
+    asking = threading.Thread(target=mixed.ask_to_switch, args=[asked, newest])
     asking.start()
     asking.join(REPORTS_S)
     end(leader)
     leader.spawn()
     cluster.wait_ready()
     asking.join()
-    asked.switch_format()
+    asked.switch_format(newest)
     for node in cluster:
         mixed.wait_upgrade(node, 'finished')
         yield node
 
 
 @pytest.mark.parametrize('end', [Node.terminate, Node.kill], ids=['stopped', 'killed'])
-def test_no_client_notices_an_upgrade_a_downgrade_or_the_switch(cluster, tmp_path, end):
+def test_no_client_notices_an_upgrade_a_downgrade_or_the_switch(cluster, old, tmp_path, end):
     crowd, urls = persistent_crowd(cluster), [mixed.url(node) for node in cluster]
-    curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (released.build() / 'curlew', command())]
+    curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (old / 'curlew', command())]
     short = [ShortCommands(cluster, curlew, tmp_path) for curlew in curlews]
     repeater, lasting = Repeater(cluster), []
-    for step in (*(replace(cluster, program, end) for program in (mixed.new(), mixed.old(), mixed.new())), switch(cluster, end)):
+    for step in (*(replace(cluster, program, end) for program in (mixed.new(), old / 'curlewd', mixed.new())), switch(cluster, end)):
         lasting += [Kazoo(cluster), *(LongCommand(cluster, curlew) for curlew in curlews)]
         for node in step:
             crowd.workload.forgive(node)
