@@ -73,16 +73,6 @@ AS_IF([test "x$enable_fuzzers" = xyes], [
   STRICT_CFLAGS="$STRICT_CFLAGS -fsanitize=fuzzer-no-link"
   STRICT_LDFLAGS="$STRICT_LDFLAGS -fsanitize=fuzzer-no-link"
 ])
-# Packed relocations make `curlew` 12 KB smaller. Both the linker and the C library must support them.
-PACKED_LDFLAGS=-Wl,-z,pack-relative-relocs
-saved_LDFLAGS=$LDFLAGS
-LDFLAGS="$LDFLAGS $PACKED_LDFLAGS -Wl,--fatal-warnings"
-AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <features.h>
-#if !__GLIBC_PREREQ(2, 36)
-#error
-#endif]])], [], [PACKED_LDFLAGS=])
-LDFLAGS=$saved_LDFLAGS
-AC_SUBST([PACKED_LDFLAGS])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 AC_SUBST([STRICT_CFLAGS])
 AC_SUBST([STRICT_LDFLAGS])

@@ -66,18 +66,7 @@ curlew_SOURCES = \
 	cli/subcommands/who.c cli/subcommands/who.h \
 	cli/subcommands/whoami.c \
 	cli/subcommands/subcommands.c cli/subcommands/subcommands.h
-curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS) -Wl,--gc-sections
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
-
-# Optimise for size, because the command mostly waits for the network. Omit the unwind tables: only a debugger needs
-# them, and it finds them in the debug information. GCC supports -Oz since version 12.
-SMALLEST := $(shell $(CC) -Oz -E - </dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
-$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,$(SMALLEST) -fno-asynchronous-unwind-tables,$(CFLAGS))
-
-# The command uses only some functions of these objects. One section per function lets the linker drop the others.
-BORROWED_OBJECTS = $(base_libbase_a_OBJECTS) storage/state/path.$(OBJEXT)
-$(BORROWED_OBJECTS): AM_CFLAGS += -ffunction-sections -fdata-sections
-$(BORROWED_OBJECTS): $(srcdir)/cli/local.mk
 
 dist_man_MANS += cli/curlew.1
 

@@ -6,7 +6,6 @@ import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
 
 const OTHERS_MS = 1000; // delay before preloading
-const PRELOADED = ['cluster', 'edit', 'events', 'locks', 'sessions']; // so that they work when the node is down
 const SILENT_MS = 10000; // without a leader; then a node that answers counts as silent
 const screens = ['cluster', 'compare', 'events', 'locks', 'sessions', 'share']; // one module each; the default is 'tree'
 // The content policy forbids generated icons, so the tab's title shows the cluster's colour.
@@ -293,4 +292,5 @@ receiveDrafts().then(() => {
 	go();
 });
 showUser();
-setTimeout(() => PRELOADED.forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
+// Load the other modules in advance, so that they work when the node is down.
+setTimeout(() => [...screens, 'edit'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);

@@ -238,12 +238,6 @@ def test_a_closed_output_is_an_error(curlew, top):
     assert ended.returncode == 74 and b'the output cannot be written' in ended.stderr
 
 
-@pytest.mark.optimised
-def test_the_program_is_small(tmp_path):
-    subprocess.run(['strip', '-o', tmp_path / 'stripped', command()], check=True)
-    assert (tmp_path / 'stripped').stat().st_size < 200000
-
-
 # ---- At a terminal
 
 def test_a_terminal_gets_columns_and_a_final_newline(curlew, top):

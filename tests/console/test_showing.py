@@ -9,7 +9,10 @@ import pytest
 
 from client import Client, expect, wait_until
 from closed import Closed
+from daemon import SOURCE
 from hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
+
+MODULES = [file.name for file in SOURCE.glob('console/*.js') if file.name != 'worker.js']
 
 ROWS = '[...document.querySelectorAll("[role=treeitem]")]'
 
@@ -186,11 +189,19 @@ def test_back_asks_once_and_keeps_the_history_of_the_browser(api, top, look):
     tab.wait(shows('value b'))
 
 
-def test_the_modules_for_comparing_are_loaded_only_on_demand(top, look):
-    loaded = 'performance.getEntriesByType("resource").map(({name}) => name.split("/console/")[1]).join()'
+def test_a_value_shows_with_only_the_modules_that_the_page_names(api, top, look):
+    """Each further module would cost a round trip."""
+    expect(api.put(top, 'the first value'), 200)
+    page = (SOURCE / 'console/index.html').read_text(encoding='utf-8')
+    later = {name for name in MODULES if f'"{name}"' not in page}
+    assert later >= {'check.js', 'cluster.js', 'compare.js', 'edit.js', 'events.js', 'locks.js', 'sessions.js', 'share.js'}
+    look(top, blocked=[f'*/{name}' for name in later]).wait(shows('the first value'))
+
+
+def test_all_other_modules_are_loaded_in_advance(top, look):
+    loaded = 'performance.getEntriesByType("resource").map(({name}) => name.split("/console/")[1])'
     tab = look(top)
-    tab.wait(f'/check.js/.test({loaded}) && /sessions.js/.test({loaded})')
-    assert not tab.run(f'/compare.js|share.js/.test({loaded})')
+    tab.wait(f'{json.dumps(MODULES)}.every((name) => {loaded}.includes(name))')
     button(tab, 'Compare')
     tab.wait(shows('Compare with'))
 

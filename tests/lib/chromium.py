@@ -97,15 +97,18 @@ class Browser:
         message, _, self.rest = self.rest.partition(b'\0')
         return json.loads(message)
 
-    def open(self, url, width=1440, height=900, window=False, context=None):
+    def open(self, url, width=1440, height=900, window=False, context=None, blocked=()):
         """Opens a tab, which hides the other tabs of its window, or a new window. Each browser context has its own
-        cache and connections."""
+        cache and connections. Requests for the URL patterns in `blocked` fail."""
         where = {'browserContextId': context} if context else {}
         target = self.call('Target.createTarget', url='about:blank', newWindow=window, **where)['targetId']
         session = self.call('Target.attachToTarget', targetId=target, flatten=True)['sessionId']
         tab = self.tabs[session] = Tab(self, target, session)
         for domain in ('Runtime', 'Log', 'Page'):
             tab.call(f'{domain}.enable')
+        if blocked:
+            tab.call('Network.enable')
+            tab.call('Network.setBlockedURLs', urls=blocked)
         tab.resize(width, height)
         tab.call('Page.navigate', url=url)
         return tab

@@ -12,13 +12,6 @@ FILES = sorted((SOURCE / 'console').iterdir())
 BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'}
 
 
-def test_compressed_console_stays_within_its_size_limit(api):
-    """A browser gets the files for comparing only if the user opens that screen: see tests/console/test_showing.py."""
-    sizes = {file.name: len(api.request('GET', f'/console/{file.name}', headers={'Accept-Encoding': 'gzip'}).body) for file in FILES}
-    comparing = sum(sizes[name] for name in ('compare.js', 'share.js'))
-    assert sum(sizes.values()) - comparing < 70_000 and comparing < 10_000
-
-
 @pytest.mark.parametrize('file', FILES, ids=lambda file: file.name)
 def test_each_file_is_served_under_the_policy(api, file):
     reply = expect(api.request('GET', f'/console/{file.name}'), 200)
