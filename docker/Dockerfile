@@ -30,7 +30,7 @@ COPY --from=build /src/libraries /usr/share/curlew/libraries
 # Create /data here, so that a new volume belongs to the user curlew and needs no chown at startup.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive xargs -a /usr/share/curlew/libraries \
-        apt-get install -qq -y --no-install-recommends >/dev/null && \
+        apt-get install -qq -y --no-install-recommends ca-certificates >/dev/null && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \
     install -d -m 0700 -o curlew -g curlew /data

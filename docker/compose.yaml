@@ -9,9 +9,6 @@
 # Port 2190, for connections between nodes, is not published.
 x-node: &node
   image: ${CURLEW_IMAGE:-curlew}
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
   environment:
     CURLEW_PEERS: n1,n2,n3
     CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
@@ -30,6 +27,10 @@ x-node: &node
 services:
   n1:
     <<: *node
+    # Only this node builds the image. Compose would give each node another one, under the same name.
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     hostname: n1
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2181:2181"]
     volumes: ["n1:/data"]

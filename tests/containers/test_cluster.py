@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests of docker/compose.yaml: the first start, the published ports, persistence, and failures."""
+import shutil
 import time
 
 import pytest
@@ -8,7 +9,7 @@ import yaml
 import engine
 from client import Wire, wait_until
 from pace import patience
-from project import DEADLINE_S, NODES
+from project import DEADLINE_S, FILE, NODES, Project
 
 UP_S = 15
 STOP_S = 5
@@ -24,6 +25,23 @@ def test_first_up_creates_a_working_cluster(running):
     for node in NODES:
         assert [running.client(node).data(f'/n{other}') for other in NODES] == [b'1', b'2', b'3']
         assert running.health(node) == 'ready'
+
+
+def test_one_build_gives_all_nodes_their_image(image, tmp_path):
+    """A short Dockerfile stands in for the real one, whose base image needs a registry."""
+    (tmp_path / 'docker').mkdir()
+    (tmp_path / 'docker/Dockerfile').write_text(f'FROM {image}\nLABEL built=again\n', encoding='utf-8')
+    project = Project(f'curlew-test-built:{engine.TAG}', shutil.copy(FILE, tmp_path / 'docker'))
+    assert [name for name, service in yaml.safe_load(FILE.read_bytes())['services'].items() if 'build' in service] == ['n1']
+    try:
+        project.compose('up', '--no-start', '--build')
+        containers = [project.container(node) for node in NODES]
+        assert {engine.inspect(container)['Image'] for container in containers} == {engine.inspect(project.image)['Id']}
+        project.compose('up', '--no-start', '--build')
+        assert [project.container(node) for node in NODES] == containers
+    finally:
+        project.close()
+        engine.docker('image', 'rm', project.image, check=False)
 
 
 def test_all_nodes_have_the_same_settings(cluster):

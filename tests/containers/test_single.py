@@ -42,10 +42,16 @@ def test_image_is_small_and_runs_unprivileged(image):
     assert told['User'] == '2180:2180'
     assert told['Healthcheck']['Test'] == ['CMD', '/usr/bin/curlewd', 'health']
     assert list(told['Volumes']) == ['/data'] and told['Entrypoint'] == ['/usr/bin/curlewd']
-    assert engine.size_of(image) - engine.size_of(engine.base_image()) < 16e6
+    assert engine.size_of(image) - engine.size_of(engine.base_image()) < 28e6
     assert engine.docker('run', '--rm', image, '--version').startswith('curlewd ')
     found = engine.docker('run', '--rm', '--entrypoint', 'sh', image, '-c', 'ls -A /src /tmp /var/lib/apt/lists 2>&1; id -u')
     assert found.endswith('2180') and 'configure.ac' not in found
+
+
+def test_the_image_trusts_the_public_certificate_authorities(image):
+    """Debian's libcurl reads this file, unless CURLEW_AUTHORITY names another."""
+    bundle = engine.docker('run', '--rm', '--entrypoint', 'cat', image, '/etc/ssl/certs/ca-certificates.crt')
+    assert bundle.count('BEGIN CERTIFICATE') > 50
 
 
 def test_a_backup_is_read_from_standard_input(single, image):

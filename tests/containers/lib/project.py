@@ -13,16 +13,16 @@ DEADLINE_S = 30
 
 
 class Project:
-    def __init__(self, image):
+    def __init__(self, image, file=FILE):
         self.name, self.address = f'curlewtest{uuid.uuid4().hex[:8]}', loopback_address()
-        self.image = image
+        self.image, self.file = image, file
         self.printed = {}  # logs by container, kept after the container is removed
 
     # ---- Compose ----
 
     def compose(self, *arguments, address=None):
         environ = {'CURLEW_IMAGE': self.image, 'CURLEW_ADDRESS': address or self.address}
-        return engine.run(*engine.compose_command(), '-f', str(FILE), '-p', self.name, *arguments, environ=environ)
+        return engine.run(*engine.compose_command(), '-f', str(self.file), '-p', self.name, *arguments, environ=environ)
 
     def up(self, *arguments):
         self.keep_logs()
