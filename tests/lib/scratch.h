@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Temporary directories for the files of one test: in /dev/shm if it has enough space, otherwise in
-// /tmp. $TMPDIR overrides both.
+// /tmp. $TMPDIR overrides both, unless its path is too long for the buffers of the tests.
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -28,11 +29,12 @@ static inline bool scratch_fits(const char *directory)
 // Creates an empty directory and stores its name in `path`. The caller must remove it.
 static inline void scratch_make(char path[static SCRATCH_PATH_MAX])
 {
+    static const char name[] = "/curlew-test-XXXXXX";
     const char *top = getenv("TMPDIR");
 
-    if (top == NULL || top[0] == '\0')
+    if (top == NULL || top[0] == '\0' || strlen(top) + sizeof name > SCRATCH_PATH_MAX)
         top = scratch_fits("/dev/shm") ? "/dev/shm" : "/tmp";
-    int length = snprintf(path, SCRATCH_PATH_MAX, "%s/curlew-test-XXXXXX", top);
+    int length = snprintf(path, SCRATCH_PATH_MAX, "%s%s", top, name);
     ASSERT(length > 0 && length < SCRATCH_PATH_MAX);
     ASSERT(mkdtemp(path) != NULL);
 }

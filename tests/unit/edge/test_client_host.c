@@ -120,8 +120,11 @@ static void host_that_is_gone_is_noticed_in_time(void **state)
         struct pair pair;
         open_pair(&pair);
         wait_for_end(&pair, pauses * 2 * PATIENCE_MS, true);
-        assert_int_equal(
-            setsockopt(pair.client, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+        if (setsockopt(pair.client, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) != 0) {
+            assert_int_equal(errno, EPERM); // some kernels demand CAP_NET_ADMIN
+            close_pair(&pair);
+            skip();
+        }
         assert_in_range(wait_for_end(&pair, LONG_MS, true), PATIENCE_MS / 4, 3 * PATIENCE_MS);
         close_pair(&pair);
     }
