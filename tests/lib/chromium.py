@@ -18,7 +18,10 @@ from pace import patience
 
 PROGRAMS = ('chromium', 'chromium-browser', 'google-chrome')
 OPTIONS = ('--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-dev-shm-usage',
-           '--disable-background-networking', '--disable-extensions')
+           '--disable-background-networking', '--disable-extensions',
+           # These start processes for the browser's own pages, which no test shows.
+           '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton,'
+           'PreloadTopChromeWebUI,SpareRendererForSitePerProcess')
 DEADLINE_S = 10
 KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp': (38, ''), 'Tab': (9, ''),
         'End': (35, ''), 'ArrowRight': (39, '')}
