@@ -12,11 +12,12 @@ bin_PROGRAMS =
 noinst_PROGRAMS =
 noinst_LIBRARIES =
 check_PROGRAMS =
+EXTRA_PROGRAMS =
 check_LIBRARIES =
 dist_man_MANS =
 BUILT_SOURCES =
 CLEANFILES =
-EXTRA_DIST = README.md CHANGELOG.md LICENSE SECURITY.md dev .clang-format .ci .dockerignore .gitignore m4/.keep debian docker docs packaging
+EXTRA_DIST = README.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md dev .clang-format .ci .github .dockerignore .gitignore m4/.keep debian docker docs packaging
 TESTS =
 
 include $(srcdir)/base/local.mk
@@ -29,6 +30,15 @@ include $(srcdir)/zookeeper/local.mk
 include $(srcdir)/server/local.mk
 include $(srcdir)/cli/local.mk
 include $(srcdir)/tests/local.mk
+
+# The compiler's command for each source file, for editors and clang-tidy.
+CLEANFILES += compile_commands.json
+compile_commands.json: Makefile
+	$(AM_V_GEN)quote() { printf '%s\n' "$$@" | sed 's/[\\"]/\\&/g; s/.*/"&"/' | paste -sd, -; }; \
+	command=`quote $(COMPILE) -c`; directory=`quote "$$PWD"`; before='['; \
+	{ for file in $(addprefix $(srcdir)/,$(sort $(filter %.c,$(DIST_SOURCES)))); do \
+	    printf '%s{"directory":%s,"file":"%s","arguments":[%s,"%s"]}\n' "$$before" "$$directory" $$file "$$command" $$file; before=,; \
+	done; echo ']'; } >$@
 
 # The environment of every test.
 AM_TESTS_ENVIRONMENT = CURLEW_SOURCE='$(abs_srcdir)'; export CURLEW_SOURCE;

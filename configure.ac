@@ -29,9 +29,12 @@ CURLEW_LIBRARY([ZLIB], [zlib >= 1.2.11], [zlib1g-dev])
 CURLEW_LIBRARY([NGHTTP2], [libnghttp2 >= 1.52], [libnghttp2-dev])
 CURLEW_LIBRARY([GNUTLS], [gnutls >= 3.7], [libgnutls28-dev])
 CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
-CURLEW_LIBRARY([CMOCKA], [cmocka >= 1.1.5], [libcmocka-dev])
 AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
+
+# Only `make check` needs cmocka.
+PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
+AM_CONDITIONAL([CMOCKA], [test "x$have_cmocka" = xyes])
 
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
@@ -66,7 +69,7 @@ AS_IF([test "x$enable_sanitizers" != xno], [
   STRICT_LDFLAGS="$STRICT_LDFLAGS $SANITIZER_FLAGS"
 ])
 AS_IF([test "x$enable_coverage" = xyes], [
-  STRICT_CFLAGS="$STRICT_CFLAGS --coverage -O0"
+  STRICT_CFLAGS="$STRICT_CFLAGS --coverage -fprofile-update=atomic -O0"
   STRICT_LDFLAGS="$STRICT_LDFLAGS --coverage"
 ])
 AS_IF([test "x$enable_fuzzers" = xyes], [

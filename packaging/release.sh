@@ -52,7 +52,8 @@ run_package() {
     begin_scratch
     echo './dev: building the packages, which takes about two minutes'
     copy_source "$scratch/curlew"
-    make_packages "$scratch/curlew" build/packages
+    # This command is for installing. A release, like a plain dpkg-buildpackage, runs `make check`.
+    DEB_BUILD_OPTIONS="nocheck ${DEB_BUILD_OPTIONS:-}" DEB_BUILD_PROFILES=nocheck make_packages "$scratch/curlew" build/packages
     ls -sh "$PWD"/build/packages/*.deb
 }
 
@@ -104,8 +105,8 @@ run_release() {
     print_changes "$scratch/commit" >"$out/$tree-changes.md"
     docker version >/dev/null 2>&1 ||
         { echo './dev release: Docker does not answer; install docker.io, and run this as root or in the group docker' >&2; exit 69; }
-    require_packages "${build_packages[@]}" "${package_packages[@]}" mmdebstrap
-    echo "./dev: building $tree from commit $(git rev-parse --short HEAD), which takes about five minutes"
+    require_packages "${build_packages[@]}" "${test_packages[@]}" "${package_packages[@]}" mmdebstrap
+    echo "./dev: building $tree from commit $(git rev-parse --short HEAD), which takes about eight minutes"
     make_tarball "$scratch/commit" "$out"
     tar x -C "$scratch" -f "$out/$tree.tar.xz"
     make_image "$scratch/$tree" "$out"

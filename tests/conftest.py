@@ -20,7 +20,7 @@ signal.signal(signal.SIGQUIT, signal.SIG_DFL)
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
-SLICE_S = 300  # total duration of the tests in a slice; several of them run in parallel
+SLICE_S = 200  # total duration of the tests in a slice; several of them run in parallel
 USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 
 

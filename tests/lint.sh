@@ -27,15 +27,11 @@ files_for() {
     esac <"$scratch/files"
 }
 
-# The compiler flags are those of configure.ac, so clang's own warnings are findings, too.
+# The compiler flags are those of the build, so clang's own warnings are findings, too.
 run_clang_tidy() {
-    local flags
-    [ -f build/config.h ] || { echo 'build/config.h is missing: run ./dev build'; return 1; }
-    read -ra flags <<<"$(sed -n 's/^STRICT_CFLAGS="\(-std.*\)"$/\1/p' configure.ac) $(pkg-config --cflags json-c)"
-    printf '%s\n' "${flags[@]}" -D_GNU_SOURCE -DHAVE_CONFIG_H "-I$PWD" "-I$PWD/build" "-I$PWD/tests/lib" \
-        >"$scratch/compile_flags.txt"
-    xargs -d '\n' -P "$(nproc)" -n 16 clang-tidy --quiet --config-file=tests/lint/clang-tidy.yaml -p "$scratch" |
-        sed '/: note: /d'
+    [ -f build/compile_commands.json ] || { echo 'build/compile_commands.json is missing: run ./dev build'; return 1; }
+    xargs -d '\n' -P "$(nproc)" -n 16 clang-tidy --quiet --config-file=tests/lint/clang-tidy.yaml -p build --extra-arg=-O0 |
+        sed -E "/: note: /d; s|^($PWD/build/)?\.\./||"
 }
 
 # Reads names of files and prints findings as FILE:LINE:TEXT.

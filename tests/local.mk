@@ -7,7 +7,49 @@ EDGE_LIBS = edge/libedge.a $(STORAGE_LIBS)
 API_LIBS = api/libapi.a $(EDGE_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(EDGE_LIBS) $(GNUTLS_LIBS)
 SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(NGHTTP2_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
-TESTS += $(check_PROGRAMS)
+
+# `make check` runs the test programs, and these files of tests with real nodes. They need no root, git, network, browser
+# or Java. Their tests that depend on the clock have the mark `timed`, and run only in ./dev ci.
+QUICK_TESTS = \
+	tests/cli/test_copies.py \
+	tests/cli/test_lock_fence.py \
+	tests/cli/test_values.py \
+	tests/rest/test_access.py \
+	tests/rest/test_acl.py \
+	tests/rest/test_bound_sessions.py \
+	tests/rest/test_errors.py \
+	tests/rest/test_history.py \
+	tests/rest/test_idempotency.py \
+	tests/rest/test_locks.py \
+	tests/rest/test_long_poll.py \
+	tests/rest/test_multi.py \
+	tests/rest/test_openapi.py \
+	tests/rest/test_patch.py \
+	tests/rest/test_preconditions.py \
+	tests/rest/test_service.py \
+	tests/rest/test_sessions.py \
+	tests/rest/test_undo.py \
+	tests/rest/test_watch.py \
+	tests/rest/test_watch_table.py \
+	tests/rest/test_znodes.py \
+	tests/upgrades/test_data.py \
+	tests/upgrades/test_offer.py \
+	tests/upgrades/test_replies.py \
+	tests/zookeeper/test_zk_acl.py \
+	tests/zookeeper/test_zk_cluster.py \
+	tests/zookeeper/test_zk_recipes.py \
+	tests/zookeeper/test_zk_watches.py \
+	tests/zookeeper/test_zk_znodes.py
+TESTS += $(check_PROGRAMS) $(QUICK_TESTS)
+TEST_EXTENSIONS = .py
+PY_LOG_COMPILER = $(srcdir)/tests/suite/quick.sh
+if !CMOCKA
+# The variable hides the target from automake, which would drop its own rule.
+NEEDS_CMOCKA = check-am
+$(NEEDS_CMOCKA): no-cmocka
+no-cmocka:
+	@echo 'The tests need cmocka 1.1.5: install it (libcmocka-dev), and run configure again.' >&2; exit 1
+endif
 
 include $(srcdir)/tests/unit/base/local.mk
 include $(srcdir)/tests/unit/paxos/local.mk
@@ -24,10 +66,9 @@ include $(srcdir)/tests/fuzz/local.mk
 include $(srcdir)/tests/sim/marks.mk
 include $(srcdir)/tests/mutants/local.mk
 include $(srcdir)/tests/upgrades/local.mk
-# ./dev test runs REPLAYS (of the fuzz corpora, which do not depend on time) and UNIT_TESTS with ASan and UBSan, and
-# THREADED_TESTS with TSan. Add every new test that starts threads to THREADED_TESTS.
-REPLAYS = $(filter tests/fuzz/%,$(check_PROGRAMS))
-UNIT_TESTS = $(filter tests/unit/%,$(check_PROGRAMS))
+# ./dev ci runs UNIT_TESTS with ASan and UBSan, and THREADED_TESTS with TSan. Add every new test that starts threads to
+# THREADED_TESTS.
+UNIT_TESTS = $(filter tests/unit/% tests/fuzz/%,$(check_PROGRAMS))
 THREADED_TESTS = \
 	tests/unit/api/http/test_http \
 	tests/unit/api/resources/test_entry_stream \
@@ -48,8 +89,13 @@ THREADED_TESTS = \
 	tests/unit/storage/durable/test_journal_read \
 	tests/unit/storage/state/test_view
 .PHONY: all-tests threaded-tests
-all-tests: $(check_PROGRAMS)
-threaded-tests: $(THREADED_TESTS)
+all-tests: $(bin_PROGRAMS) $(check_PROGRAMS) $(check_DATA) $(TIMED_TESTS)
+threaded-tests: $(bin_PROGRAMS) $(THREADED_TESTS)
 
 EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tests/cluster tests/containers tests/conftest.py tests/pytest.ini \
 	tests/suite tests/tidy.sh tests/circles.py tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h $(wildcard $(srcdir)/tests/lib/*.py)
+
+# Running the tests leaves these files in the folders above.
+dist-hook:
+	chmod -R u+w $(distdir)/tests
+	find $(distdir)/tests \( -name __pycache__ -o -name 'test_*.log' -o -name 'test_*.trs' \) -prune -exec rm -r {} +

@@ -63,25 +63,6 @@ report "$(find $folders -name '*.c' -exec awk '
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/rest/examples.py'
 report "$(grep -rnE '^.{101}' $folders tests --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
-# Phrases that show that a sentence is not plain English, each with what to write instead. Files that hold or quote the text of a
-# release are left out, as are rows of the changelog that list its messages.
-texts=$({ git ls-files 2>/dev/null || find $folders console debian docker docs openapi tests dev ./*.md -type f; } |
-    grep -vE '^(LICENSE|tests/tidy\.sh|tests/fuzz/corpus/.*|tests/upgrades/([0-9]+/.*|reworded\.txt|corrections\.patch))$')
-while IFS=: read -r phrase instead; do
-    report "$(grep -snwIE "$phrase" $texts | grep -v '^CHANGELOG.md:[0-9]*:| `' | cut -c1-200)" "write $instead"
-done <<'END'
-[Ww]hoever|Who (is|has|[a-z]+s) [^?|]*[.,]:"a client that", "a node that" or "if you"
-[Hh]e|[Hh]is|him|himself:"it" for programs, "they" for people, "you" for the reader
-stands? in (the|line):"is in the", "waits"
-behind (zxid|the reply|a write):"after"
-anew|[Ll]ikewise:"again", "in the same way"
-in clear:"unencrypted", "without TLS"
-founders?|founds|founded:"initial member", "create the cluster"
-blank (node|director|cluster)[a-z]*:"empty", "new"
-[Tt]he way back:"going back to an earlier state"
-[Aa]lso (if|where):"even if", "even where"
-(is|are) told:the subject and what it does, such as "the node replies"
-END
 report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'

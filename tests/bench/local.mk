@@ -1,5 +1,5 @@
 # The programs that ./dev bench runs; built on demand.
-EXTRA_PROGRAMS = tests/bench/baseline tests/bench/load tests/bench/streams tests/bench/callers tests/bench/zk_load tests/bench/limit
+EXTRA_PROGRAMS += tests/bench/baseline tests/bench/load tests/bench/streams tests/bench/callers tests/bench/zk_load tests/bench/limit
 tests_bench_baseline_LDADD = $(MHD_LIBS)
 tests_bench_load_SOURCES = tests/bench/load.c tests/bench/figures.c tests/bench/figures.h
 tests_bench_callers_LDADD = $(GNUTLS_LIBS)

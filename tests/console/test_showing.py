@@ -17,6 +17,7 @@ MODULES = [file.name for file in SOURCE.glob('console/*.js') if file.name != 'wo
 ROWS = '[...document.querySelectorAll("[role=treeitem]")]'
 
 
+@pytest.mark.long(60)
 def test_each_of_twenty_tabs_is_current_when_it_comes_to_the_front(alone, browser):
     """All tabs read at the same zxid, because no other client writes."""
     node = alone()

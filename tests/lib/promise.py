@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Failures that a busy machine cannot explain. `./dev test` retries a failed test once, but not after a
-BrokenPromise."""
+"""Failures that a busy machine cannot explain. They fail `./dev ci` even in a test that it would retry or only report."""
 import contextlib
 
 

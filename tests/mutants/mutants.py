@@ -24,7 +24,7 @@ from pace import patience  # noqa: E402
 
 E, S = 'expression', 'statement'
 TIMEOUT_S = 600  # for one mutant; far more than any needs
-SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev test --long`
+SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev ci --long`
 
 # (name, file, kind, original text, replacement). The original must occur exactly once in the file. If the replacement
 # is None, both texts come from WHOLE.

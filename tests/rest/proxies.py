@@ -14,6 +14,7 @@ from examples import loopback_address
 from pace import patience
 
 DEADLINE_S = patience(20)
+PATH = f'{os.environ["PATH"]}:/usr/sbin:{SOURCE}/build'  # ./dev unpacks the proxies into build/
 NAMES = ('a.example', 'b.example', 'c.example')
 
 
@@ -29,7 +30,7 @@ class Proxy:
     """A proxy that runs in the foreground, listens on its own loopback address and forwards to `nodes`."""
 
     def __init__(self, directory, program, arguments, text, nodes):
-        if shutil.which(program, path=f'{os.environ["PATH"]}:/usr/sbin') is None:
+        if shutil.which(program, path=PATH) is None:
             pytest.skip(f'there is no {program} here')
         self.host, self.port = loopback_address(), 8080
         for name, node in zip(NAMES, nodes):
@@ -39,7 +40,7 @@ class Proxy:
         self.file.write_text(text, encoding='utf-8')
         self.process = subprocess.Popen(
             [program, *arguments, str(self.file)], cwd=directory, stdin=subprocess.DEVNULL,
-            env={**os.environ, 'PATH': f'{os.environ["PATH"]}:/usr/sbin'})
+            env={**os.environ, 'PATH': PATH})
         self._wait()
 
     def _wait(self):

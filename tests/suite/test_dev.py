@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The quick checks of building and releasing. tests/containers/test_release.py tries the files of a release."""
+import json
 import os
 import pathlib
 import re
@@ -56,7 +57,7 @@ def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
     named = re.search('sudo apt install (.*)', done.stderr)[1].split()
     for name in ('docs/install.md', 'dev', 'debian/control', 'docker/Dockerfile'):
         listed = re.findall(r'\b(?:lib|zlib)[\w-]+-dev\b', (SOURCE / name).read_text(encoding='utf-8'))
-        assert set(listed) - {'libc6-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
+        assert set(listed) - {'libc6-dev', 'libcmocka-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
 
 
 def test_a_warning_does_not_end_dev_build(tmp_path):
@@ -66,3 +67,28 @@ def test_a_warning_does_not_end_dev_build(tmp_path):
     strict = run(tmp_path / 'make', '-C', 'build', 'V=1').stdout
     lenient = run('./dev', 'build', PATH=f'{tmp_path}:{os.environ["PATH"]}').stdout
     assert '-Werror' in strict and '-Wall' in lenient and '-Werror' not in lenient
+
+
+def test_editors_find_the_command_for_a_file():
+    commands = {entry['file']: entry for entry in json.loads((SOURCE / 'build/compile_commands.json').read_bytes())}
+    for name in ('../cli/main.c', '../tests/unit/base/test_map.c'):
+        done = run(*commands[name]['arguments'], '-fsyntax-only', cwd=commands[name]['directory'])
+        assert done.returncode == 0, done.stderr
+
+
+def test_the_flags_of_a_packager_reach_the_compiler():
+    printed = run('make', '-n', '-C', 'build', '-W', '../cli/main.c', 'V=1', 'cli/main.o').stdout
+    assert ' -O2 ' in printed and 'unwind' not in printed
+
+
+def test_an_unknown_job_is_refused_with_the_jobs_that_the_workflow_runs():
+    done = run('./dev', 'ci', 'sanitise')
+    workflow = (SOURCE / '.github/workflows/ci.yml').read_text(encoding='utf-8')
+    assert done.returncode == 64
+    assert done.stderr.partition('the jobs are: ')[2].split() == [*re.search(r'job: \[(.*)\]', workflow)[1].split(', '), 'release']
+
+
+def test_every_folder_of_tests_belongs_to_a_job():
+    script = """. tests/suite/jobs.sh; stage() { echo "${@:2}"; }; for job in "${usual_jobs[@]}"; do "job_$job"; done"""
+    folders = {f'tests/{file.relative_to(SOURCE).parts[1]}' for file in SOURCE.glob('tests/**/test_*.py')}
+    assert folders and folders <= set(run('bash', '-c', script).stdout.split())

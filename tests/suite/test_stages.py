@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests which failures fail a run of `./dev test`, and which are only reported."""
+"""Tests which failures fail a run of `./dev ci`, and which are only reported."""
 import pathlib
 import re
 import subprocess
@@ -31,10 +31,10 @@ from promise import promised
 @pytest.fixture
 def judge(tmp_path):
     """Returns a function that runs a test in a stage, and returns whether the run passes and its output."""
-    def run(kind, test, options=''):
+    def run(kind, test, options='', unsteady='test_it'):
         path = tmp_path / 'test_sample.py'
         path.write_text(test, encoding='utf-8')
-        script = f'''python=/usr/bin/python3; . tests/suite/stages.sh; begin_run
+        script = f'''python=/usr/bin/python3; . tests/suite/stages.sh; begin_run; unsteady_tests={unsteady}
             stage sample {kind} $python -m pytest -q -rfE -n 1 {options} --rootdir {tmp_path} {path}; summary'''
         done = subprocess.run(['bash', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False,
                               env={'PATH': '/usr/bin:/bin', 'CURLEW_SEED': '7', 'TMPDIR': str(tmp_path)})
@@ -45,6 +45,11 @@ def judge(tmp_path):
 def test_a_test_that_passes_the_second_time_is_unsteady(judge):
     passes, printed = judge('second_chance', ONCE)
     assert passes and re.search(r'^UNSTEADY: \S*test_sample.py::test_it', printed, re.M) and '1 passed, 0 failed' in printed
+
+
+def test_only_a_listed_test_is_retried(judge):
+    passes, printed = judge('second_chance', ONCE, unsteady='test_another')
+    assert not passes and 'UNSTEADY' not in printed and printed.endswith('\n0 passed, 1 failed\n')
 
 
 def test_retry_runs_only_the_failed_test_of_a_group(judge, tmp_path):
@@ -62,7 +67,7 @@ def test_other():
 @pytest.mark.parametrize('kind, test', [('second_chance', NEVER), ('second_chance', PROMISE), ('only_promises', PROMISE)])
 def test_repeated_failure_or_broken_promise_fails_the_run(judge, kind, test):
     passes, printed = judge(kind, test)
-    assert not passes and '0 passed, 1 failed' in printed and re.search(r'^failed: sample\n  FAILED \S*::test_it', printed, re.M)
+    assert not passes and '0 passed, 1 failed' in printed and re.search(r'^failed: sample\n(  UNSTEADY.*\n)?  FAILED \S*::test_it', printed, re.M)
 
 
 def test_mentioning_broken_promise_does_not_fail_the_run(judge):
@@ -81,9 +86,15 @@ def test_failure_of_a_long_test_is_only_reported(judge):
     assert passes and re.search(r"^REPORTED: CURLEW_SEED=7 /usr/bin/python3 -m pytest -m '' '\S*test_sample.py::test_it\[two words\]'", printed, re.M)
 
 
-def test_a_stage_in_the_background_that_dies_fails_the_run():
-    script = """. tests/suite/stages.sh; begin_run
-        lane() { run_stage first true; exit 0; }
-        in_background lane; report_stage first; report_stage second; summary"""
-    done = subprocess.run(['bash', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False, timeout=60)
-    assert done.returncode == 1 and '1 passed, 1 failed' in done.stdout and 'failed: second' in done.stdout
+@pytest.mark.parametrize('make, counts', [
+    ('echo PASS: a; echo PASS: b.py', '4 passed, 0 failed'),
+    ('echo FAIL: a; echo PASS: b.py; false', '3 passed, 1 failed'),
+    ('echo SKIP: a', 'skipped: 1\n0 passed, 0 failed'),
+    ('false', '0 passed, 1 failed'),
+])
+def test_the_results_of_make_check_are_counted(tmp_path, make, counts):
+    (tmp_path / 'a.log').write_text('7 passed\n', encoding='utf-8')
+    (tmp_path / 'b.log').write_text('3 passed, 1 deselected in 1s\n', encoding='utf-8')
+    script = f'. tests/suite/stages.sh; begin_run; build_tree() {{ {make}; }}; stage sample make_check {tmp_path}; summary'
+    done = subprocess.run(['bash', '-euo', 'pipefail', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False)
+    assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')

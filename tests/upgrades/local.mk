@@ -1,8 +1,11 @@
 # `replay` and `limits` print results that must stay the same in every release. make.py also builds them with the
 # sources of a release.
-noinst_PROGRAMS += tests/upgrades/replay tests/upgrades/limits
+UPGRADE_TOOLS = tests/upgrades/replay tests/upgrades/limits tests/upgrades/variant
+EXTRA_PROGRAMS += $(UPGRADE_TOOLS)
+check_DATA = $(UPGRADE_TOOLS)
+.PHONY: upgrade-tools
+upgrade-tools: $(UPGRADE_TOOLS)
 tests_upgrades_replay_LDADD = $(SERVER_LIBS)
-noinst_PROGRAMS += tests/upgrades/variant
 tests_upgrades_variant_SOURCES = tests/upgrades/variant.c server/main.c
 tests_upgrades_variant_LDADD = $(curlewd_LDADD)
 # List the files instead of the whole directory, or `make dist` would include what was built in it.

@@ -74,7 +74,7 @@ def switch(cluster, end):
         yield node
 
 
-@pytest.mark.parametrize('end', [Node.terminate, Node.kill], ids=['stopped', 'killed'])
+@pytest.mark.parametrize('end', [Node.terminate, pytest.param(Node.kill, marks=pytest.mark.long(40))], ids=['stopped', 'killed'])
 def test_no_client_notices_an_upgrade_a_downgrade_or_the_switch(cluster, old, tmp_path, end):
     crowd, urls = persistent_crowd(cluster), [mixed.url(node) for node in cluster]
     curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (old / 'curlew', command())]

@@ -58,6 +58,7 @@ def last_records(server):
 
 
 @pytest.mark.parametrize('zeros', [0, 1000])
+@pytest.mark.long(15)
 def test_log_truncated_at_any_byte_keeps_its_complete_records(server, zeros):
     summaries = last_records(server)
     whole = server.log.read_bytes()

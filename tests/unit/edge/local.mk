@@ -15,7 +15,9 @@ check_PROGRAMS += tests/unit/edge/test_client_address
 tests_unit_edge_test_client_address_SOURCES = tests/unit/edge/test_client_address.c tests/unit/api/check.h
 tests_unit_edge_test_client_address_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/edge/test_client_host
+# This program measures the kernel's timeouts, so `./dev ci timed` runs it, and `make check` does not.
+TIMED_TESTS = tests/unit/edge/test_client_host
+EXTRA_PROGRAMS += $(TIMED_TESTS)
 tests_unit_edge_test_client_host_SOURCES = tests/unit/edge/test_client_host.c tests/unit/api/check.h
 tests_unit_edge_test_client_host_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 

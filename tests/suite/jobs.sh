@@ -1,0 +1,302 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # `dev`, which sources this file, has $python and the lists of packages
+# What `./dev test`, `./dev check`, `./dev coverage` and the jobs of `./dev ci` run.
+source tests/suite/stages.sh
+
+usual_jobs=(build sim sanitize cluster system upgrades timed containers rotate)
+# Minutes on two idle cores. A job that takes longer does not fail.
+declare -A budgets=([build]=3 [sim]=2 [sanitize]=7 [cluster]=2 [system]=2 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=1 [release]=45)
+
+long=no # yes: run the long tests too, and many tests for longer
+api_suites=(tests/rest tests/cli tests/zookeeper)
+# The long tests of these files build packages, which takes longer than a whole slice.
+release_files=(tests/containers/test_{machines,packages,release,takeover}.py)
+
+# ---- Builds and style ----------------------------------------------------------------------------
+
+build_gcc() { configure_release && build_tree build && build_tree build upgrade-tools compile_commands.json; }
+
+# Compiles everything again, because `./dev test` accepts warnings. With the same flags, ccache repeats them quickly.
+build_without_warnings() {
+    configure_release && find build -name released -prune -o -name '*.o' -exec rm {} + &&
+        build_tree build all-tests compile_commands.json WERROR= 2>&1 | tee "$results/warnings" &&
+        ! grep -E '\[-W[a-z]|: warning: ' "$results/warnings" | grep -v '^make'
+}
+
+build_asan() {
+    configure_tree build-asan CC=clang CFLAGS='-O1 -g' -- --enable-werror --enable-sanitizers=address,undefined &&
+        build_tree build-asan all-tests
+}
+
+build_tsan() {
+    configure_tree build-tsan CFLAGS='-O1 -g' -- --enable-werror --enable-sanitizers=thread && build_tree build-tsan threaded-tests
+}
+
+sanitized() {
+    ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:${ASAN_OPTIONS:-} UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1 "$@"
+}
+
+# Looking for leaks is half the cost of each call of `curlew`. ASan replaces %b with the name of the program.
+ignoring_leaks_of_curlew() {
+    echo detect_leaks=0 >"$results/curlew.asan"
+    ASAN_OPTIONS=include_if_exists=$results/%b.asan "$@"
+}
+
+check_format() { git ls-files '*.c' '*.h' | xargs clang-format --dry-run -Werror; }
+
+# Each version of clang-format and of the linters finds different faults, so only those of Debian 12 are used.
+style_stages() {
+    stage 'tidy: layering, sizes, marks' sh tests/tidy.sh
+    stage 'circles between files' "$python" tests/circles.py build
+    if [[ $(clang-format --version) == *'version 14.'* ]]; then
+        stage 'format' check_format
+        stage 'linters' tests/lint.sh
+    else
+        stage 'format, linters' printf 'SKIPPED: format and linters need the versions of Debian 12 (clang 14)\n2 skipped\n'
+    fi
+}
+
+check_tarball() {
+    build_tree build distdir distdir=packed || return
+    git ls-files | sort | comm -13 <(find build/packed -type f -printf '%P\n' | sort) - >"$results/forgotten"
+    rm -rf build/packed
+    sed 's/$/: not in the tarball/' "$results/forgotten"
+    [ ! -s "$results/forgotten" ]
+}
+
+# ---- Tests with real processes -------------------------------------------------------------------
+
+# Measures how slow the machine is, once before all stages, because they load the machine themselves.
+measure_machine() {
+    TESTS_SLOWNESS=$("$python" tests/lib/pace.py)
+    export TESTS_SLOWNESS
+    echo "Timeouts are $TESTS_SLOWNESS times those for an idle machine."
+}
+
+# pytest_with BUILD MARKS ARGUMENT...: runs several tests in parallel, each with its own daemons.
+pytest_with() {
+    local build=$1 marks=$2
+    shift 2
+    [ $long = yes ] || marks="not long${marks:+ and $marks}"
+    CURLEWD=$PWD/$build/curlewd keep_files "$python" -m pytest -q -rsfE -m "$marks" -n 4 --dist loadfile "$@"
+}
+
+# old_tests RELEASE: runs those tests of a release that have changed since, with today's programs.
+old_tests() {
+    local found tests
+    found=$("$python" tests/upgrades/old_tests.py "$1") || return
+    [ -n "$found" ] || return 0
+    mapfile -t tests <<<"$found"
+    PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" "${tests[@]}"
+}
+
+# Runs real clusters in network namespaces. For a user other than root, it first enters a user namespace.
+cluster_tests() {
+    local inside=()
+    [ "$(id -u)" -eq 0 ] || ! unshare --user --map-root-user true 2>/dev/null ||
+        inside=(unshare --user --map-root-user --mount --net --pid --fork --kill-child --mount-proc
+            sh -c 'ip link set lo up && exec "$@"' sh)
+    CURLEWD=$PWD/build/curlewd "$1" "${inside[@]}" "$python" -m pytest -q -rsfE -n 4 --dist loadgroup "${@:2}"
+}
+
+# Derives a number from the commit's hash, so that each commit is tested with new seeds.
+commit_seed() { echo $((0x$(git rev-parse HEAD 2>/dev/null | cut -c1-12 || echo 1))); }
+
+# Runs one slice of the long tests and of the tests with a seed. Slice and seed depend on the commit.
+slice_tests() {
+    local files
+    mapfile -t files < <(grep -rlE 'mark\.long|def test.*\bseed\b' tests --include='test_*.py' |
+        grep -vxF "$(printf '%s\n' "${release_files[@]}")" | sort)
+    CURLEW_SEED=$(($(commit_seed) % 1000000)) cluster_tests only_promises -m '' --slice "$(git rev-list --count HEAD)" "${files[@]}"
+}
+
+# ---- The simulator -------------------------------------------------------------------------------
+
+only_stood_still=12 # SIM_LIVENESS of tests/sim/world.h
+
+# simulate_mode MODE SECONDS: runs the seeds of this commit. A cluster that makes no progress breaks no promise, so here
+# that is only reported. With the fixed seeds of `make check` it is a failure.
+simulate_mode() {
+    local status=0
+    build/tests/sim/sim --mode "$1" --seed "$(commit_seed)" --seconds "$2" || status=$?
+    [ $status -eq $only_stood_still ] || return $status
+    echo "REPORTED: a simulated cluster made no progress in mode $1; the line with FAIL has the command that repeats it"
+}
+
+# simulate SECONDS: runs all four modes, two at a time.
+simulate() {
+    build_tree build tests/sim/sim || return
+    export -f simulate_mode commit_seed
+    export only_stood_still
+    printf '%s\n' safety liveness power quiet | xargs -P 2 -I MODE bash -c "simulate_mode MODE $1"
+}
+
+mutants() {
+    build_tree build tests/mutants/sim &&
+        "$python" tests/mutants/mutants.py run build/tests/mutants/sim "$@"
+}
+
+# Lists the lines of the core and the driver that the simulator does not reach with a fixed set of seeds.
+find_marks() {
+    build_tree build tests/sim/marks &&
+        "$python" tests/sim/marks.py build "$@"
+}
+
+# ---- The jobs ------------------------------------------------------------------------------------
+
+job_build() {
+    stage 'gcc, without warnings' build_without_warnings
+    style_stages
+    stage 'the tarball is complete' check_tarball
+    build_stage 'clang, with ASan and UBSan' build_asan
+    build_stage 'gcc, with TSan' build_tsan
+}
+
+job_sim() {
+    stage 'every line of the core and the driver' find_marks
+    if [ $long = no ]; then stage 'mutants' mutants; else stage 'mutants' mutants "$(commit_seed)"; fi
+    stage 'fresh seeds' simulate "$([ $long = no ] && echo 15 || echo 600)"
+}
+
+job_sanitize() {
+    local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
+    # Threads interact in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
+    local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch,export}.py tests/zookeeper/test_zk_order.py)
+    [ $long = no ] || { leak_checked=(tests/cli); threaded=(tests/rest); }
+    build_stage 'ASan: build' build_asan
+    stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS 'TESTS=$(UNIT_TESTS)'
+    stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --seconds 15
+    stage 'ASan: leaks of curlew' sanitized pytest_with build-asan 'not optimised' "${leak_checked[@]}"
+    # The slowest files are in tests/zookeeper, so it comes first.
+    stage 'ASan: REST, command, ZooKeeper' ignoring_leaks_of_curlew sanitized pytest_with build-asan 'not optimised' -n 6 \
+        tests/{zookeeper,cli,rest} "${leak_checked[@]/#/--ignore=}"
+    build_stage 'TSan: build' build_tsan
+    stage 'TSan: unit tests' sanitized make_check build-tsan check-TESTS 'TESTS=$(THREADED_TESTS)'
+    stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' "${threaded[@]}"
+}
+
+job_cluster() { stage 'clusters with faults' cluster_tests second_chance -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }
+
+job_system() {
+    stage 'console' pytest_with build '' -n 3 tests/console
+    stage 'crashes, and the suite itself' pytest_with build '' tests/crash tests/suite
+}
+
+job_upgrades() {
+    local file
+    build_stage 'build the releases' "$python" tests/lib/released.py
+    stage 'old data, mixed clusters' pytest_with build '' tests/upgrades
+    for file in tests/upgrades/*/commit.txt; do stage "changed tests of ${file%/*}" old_tests "${file%/*}"; done
+}
+
+job_timed() {
+    build_stage 'ASan: build' build_asan
+    stage "the kernel's timeouts" sanitized build-asan/tests/unit/edge/test_client_host
+    stage 'time and memory' pytest_with build optimised -n 2 "${api_suites[@]}"
+}
+
+# Keeps the image, because the next slice may need it.
+job_containers() { CURLEW_KEEP_IMAGE=yes long=no stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers; }
+
+job_rotate() { stage 'a slice of the long tests' slice_tests; }
+
+job_release() {
+    stage 'distcheck' build_tree build distcheck
+    long=yes stage 'packages, whole machines, long tests of containers' pytest_with build long -n 0 tests/containers
+}
+
+# ---- The commands --------------------------------------------------------------------------------
+
+run_job() {
+    local began=$SECONDS budget=", budget ${budgets[$1]}:00"
+    [ $long = no ] || budget=
+    echo "== $1"
+    "job_$1"
+    echo "== $1: $(clock $((SECONDS - began)))$budget" | tee -a "$results/summary"
+}
+
+run_ci() {
+    local word chosen=()
+    for word in "$@"; do
+        if [ "$word" = --long ]; then
+            long=yes
+            export CURLEW_LONG=1
+        elif [[ $word =~ ^[a-z]+$ && -v budgets[$word] ]]; then
+            chosen+=("$word")
+        else
+            echo "./dev ci: there is no job \"$word\"; the jobs are: ${usual_jobs[*]} release" >&2
+            exit 64
+        fi
+    done
+    [ ${#chosen[@]} -gt 0 ] || [ $long = no ] || chosen=("${usual_jobs[@]/rotate/release}")
+    [ ${#chosen[@]} -gt 0 ] || chosen=("${usual_jobs[@]}")
+    require_git
+    require_ci_packages "${zookeeper_packages[@]}"
+    if docker version >/dev/null 2>&1; then
+        require_packages mmdebstrap
+        docker compose version >/dev/null 2>&1 || require_packages docker-compose
+    fi
+    begin_run
+    measure_machine
+    build_stage 'the programs' build_gcc
+    for word in "${chosen[@]}"; do run_job "$word"; done
+    summary
+}
+
+# quick_tests BUILD: builds and runs `make check`, and shows each result as it comes.
+quick_tests() {
+    local status=0
+    echo './dev: building the tests'
+    make --no-print-directory -C "$1" -j"$(nproc)" all-tests WERROR= | sed -un 's/^ *CCLD */built /p'
+    make_check "$1" check WERROR= 2>&1 | tee "$results/quick.log" | sed -u '/^check: /d' || status=$?
+    record "make check; the logs are in $1/test-suite.log" $status "$results/quick.log"
+}
+
+run_test() {
+    [[ $* == '' || $* == --long ]] || { usage >&2; exit 64; }
+    [ $# -eq 0 ] || { require_git; ./dev test; exec ./dev ci --long; }
+    require_packages "${build_packages[@]}" "${test_packages[@]}"
+    build_release
+    begin_run
+    quick_tests build
+    summary
+}
+
+run_coverage() {
+    [ $# -eq 0 ] || { usage >&2; exit 64; }
+    require_packages "${build_packages[@]}" "${test_packages[@]}" gcovr
+    configure_tree build-coverage CFLAGS='-O1 -g' -- --enable-coverage
+    find build-coverage -name '*.gcda' -delete
+    begin_run
+    quick_tests build-coverage
+    mkdir -p build-coverage/html
+    (cd build-coverage && gcovr --root .. --exclude '\.\./tests/' --print-summary --html-details html/index.html .)
+    echo "The report is $PWD/build-coverage/html/index.html"
+    summary
+}
+
+# check_choice PYTEST...: exits if the arguments select no test, because parallel pytest does not report an unknown
+# name.
+check_choice() {
+    local found
+    found=$("$python" -m pytest --collect-only -q -o addopts= "$@" 2>&1) || {
+        tail -n 5 <<<"$found"
+        echo './dev check: no test matches; tests marked long or optimised are left out' >&2
+        exit 64
+    }
+}
+
+run_check() {
+    require_git
+    require_ci_packages
+    # Leave out the slow files: the failure tests in test_operations.py take a minute, and so does building the releases.
+    [[ " $*" == *tests/* ]] || set -- "${api_suites[@]}" tests/upgrades --ignore=tests/{rest/test_operations,upgrades/test_{rolling,switch,old_copies}}.py "$@"
+    begin_run
+    measure_machine
+    build_stage 'the programs' build_gcc
+    check_choice -m 'not long and not optimised' "$@" # after the build, because collecting some tests needs the programs
+    style_stages
+    stage 'unit tests, fuzz corpora, simulator' make_check build check-TESTS 'TESTS=$(check_PROGRAMS)'
+    stage 'REST, command, ZooKeeper' pytest_with build 'not optimised' -n 6 "$@"
+    summary
+}

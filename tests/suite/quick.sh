@@ -1,0 +1,12 @@
+#!/bin/sh
+# Runs one file of QUICK_TESTS for `make check`, in the build directory. Status 77 means that it was skipped.
+python=${PYTHON:-/usr/bin/python3}
+if ! command -v curl >/dev/null || ! "$python" -c 'import importlib.util, sys
+sys.exit(not all(map(importlib.util.find_spec, ("pytest", "yaml", "jsonschema", "kazoo"))))'; then
+    echo "This test needs curl, and $python with pytest, yaml, jsonschema and kazoo."
+    exit 77
+fi
+# The longest deadlines, because these tests measure nothing. No plugin or proxy of this machine may interfere.
+export TESTS_SLOWNESS=12 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 no_proxy='*' CURLEWD="$PWD/curlewd"
+files=$(mktemp -d "${TMPDIR:-/tmp}/curlew-failed-XXXX") || exit 99
+"$python" -m pytest -q -rsfE --maxfail 3 --basetemp "$files" -m 'not (long or optimised or timed)' "$@" && rm -rf "$files"
