@@ -52,7 +52,7 @@ run_package() {
     begin_scratch
     echo './dev: building the packages, which takes about two minutes'
     copy_source "$scratch/curlew"
-    # This command is for installing. A release, like a plain dpkg-buildpackage, runs `make check`.
+    # This command is for installing. A release runs `make check`.
     DEB_BUILD_OPTIONS="nocheck ${DEB_BUILD_OPTIONS:-}" DEB_BUILD_PROFILES=nocheck make_packages "$scratch/curlew" build/packages
     ls -sh "$PWD"/build/packages/*.deb
 }

@@ -9,7 +9,7 @@ ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(EDGE_LIBS) $(GNUTLS_LIBS)
 SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(NGHTTP2_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
 
 # `make check` runs the test programs, and these files of tests with real nodes. They need no root, git, network, browser
-# or Java. Their tests that depend on the clock have the mark `timed`, and run only in ./dev ci.
+# or Java. Their tests with the mark `real_time` are left out.
 QUICK_TESTS = \
 	tests/cli/test_copies.py \
 	tests/cli/test_lock_fence.py \
@@ -43,6 +43,7 @@ QUICK_TESTS = \
 TESTS += $(check_PROGRAMS) $(QUICK_TESTS)
 TEST_EXTENSIONS = .py
 PY_LOG_COMPILER = $(srcdir)/tests/suite/quick.sh
+$(QUICK_TESTS:.py=.log): $(bin_PROGRAMS) $(UPGRADE_TOOLS)
 if !CMOCKA
 # The variable hides the target from automake, which would drop its own rule.
 NEEDS_CMOCKA = check-am

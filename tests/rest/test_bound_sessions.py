@@ -134,7 +134,7 @@ def test_session_streams_are_counted_separately(start):
 
 # ---- Keeping a session alive ---------------------------------------------------------------------
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @pytest.mark.parametrize('lines', [False, True])
 @again_if_held_up
 def test_a_session_lives_while_its_stream_is_open(api, top, bind, lines):
@@ -154,7 +154,7 @@ def test_a_session_lives_while_its_stream_is_open(api, top, bind, lines):
         raise HeldUp(f'{stream.comments} heartbeats')
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_stopped_process_keeps_its_session_and_a_killed_one_loses_it(daemon, api, top):
     """The kernel still acknowledges the TCP data of a stopped process."""
     with contextlib.ExitStack() as held:
@@ -169,7 +169,7 @@ def test_stopped_process_keeps_its_session_and_a_killed_one_loses_it(daemon, api
         wait_gone(api, top + '/e', AT_ONCE_S)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, top):
     """The client's receive buffer holds about a kilobyte, which a few replies and continued heartbeats would fill."""
     filling = 2 * 'OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\n'
@@ -201,7 +201,7 @@ def silence(sock):
         pytest.skip(f'NO FILTERS ON SOCKETS: a silent network was not tested ({error})')
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @again_if_held_up
 def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
     def begin(session):
@@ -222,7 +222,7 @@ def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
         raise HeldUp(f'{lasted} s of {session.timeout_s}')
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_tcp_timeout_of_the_stream_does_not_end_the_session(api, bind):
     """The client keeps renewing over another connection."""
     def outlast(session):
@@ -256,7 +256,7 @@ def holder(port, session):
             process.kill()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_watchers_get_an_event_when_the_owning_process_dies(daemon, api, session, top):
     expect(session.ephemeral(top + '/e', 'x'), 201)
     with Stream(daemon.port, top, recursive=True) as watch, holder(daemon.port, session) as process:
@@ -332,7 +332,7 @@ def test_heartbeats_come_every_second_however_long_the_timeout(session, bind):
         assert stream.next_or_comment() is None
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_session_outlives_its_stream_by_the_grace_period(api, session, top, bind):
     expect(session.ephemeral(top + '/e'), 201)
     stream = bind(session, grace='700ms')
@@ -343,7 +343,7 @@ def test_session_outlives_its_stream_by_the_grace_period(api, session, top, bind
     assert time.monotonic() - left >= 0.7
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_client_that_reconnects_within_the_grace_keeps_its_session(api, top, bind):
     def come_back(grace_s):
         session, path = Session(api, LONG_MS), f'{top}/{grace_s}'
@@ -361,7 +361,7 @@ def test_client_that_reconnects_within_the_grace_keeps_its_session(api, top, bin
     wait_gone(api, path, AT_ONCE_S)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_renewal_within_the_grace_does_not_keep_the_session(session, bind):
     """Only a new stream keeps it."""
     stream = bind(session, grace='1s')
@@ -464,7 +464,7 @@ def test_session_survives_draining_and_a_restart(start):
     again.close()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_after_a_crash_the_session_ends_only_by_its_timeout(start):
     daemon = start()
     api = Client(daemon.port)
@@ -486,7 +486,7 @@ def test_after_a_crash_the_session_ends_only_by_its_timeout(start):
     again.close()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_draining_does_not_wait_for_a_grace(start):
     daemon = start()
     api = Client(daemon.port)

@@ -187,7 +187,7 @@ def test_a_replay_works_after_a_restart(start, end):
     assert api.stat('/a')['version'] == 0
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_full_table_is_429_and_clears_by_itself(start):
     api = Client(start('--key-capacity', 3, '--key-retention', '1s').port)
     api.put('/n')
@@ -214,7 +214,7 @@ def test_a_stored_key_is_replayed_even_while_the_table_is_full(start):
         assert_replayed(before, api.put('/n', 'x', headers=h))
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_key_is_forgotten_after_its_retention(start):
     api = Client(start('--key-retention', '1s').port)
     headers = keyed()

@@ -81,7 +81,7 @@ def test_a_wait_that_times_out_returns_no_token(api, lock):
         assert place.token()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_time_to_live_needs_no_connection(api, lock):
     taken = expect(api.request('POST', lock + '?ttl=1h', b'nightly', {'Accept': 'application/json'}), 200).json
     assert taken['ttl_ms'] == 3600000
@@ -301,7 +301,7 @@ class Renewals:
         return expect(reply, 200).json
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @again_if_held_up
 def test_a_renewing_client_keeps_the_lock_without_a_connection(api, lock):
     """With a grace period as long as the timeout, each renewal lasts for the whole timeout, even after the
@@ -367,7 +367,7 @@ def test_waiting_client_that_renews_gets_the_lock(api, lock):
             expect(api.request('DELETE', f'{lock}?token={token}'), 204)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_renewal_while_waiting_gives_the_full_timeout_after_reconnects(api, lock):
     """The client's full timeout applies, although the timeout was limited to 10 s while it waited."""
     key = {'Idempotency-Key': lock}
@@ -403,7 +403,7 @@ def test_deleting_a_renewed_entry_without_a_connection_ends_its_session(api, loc
     wait_until(lambda: api.request('GET', f'/v1/sessions/{token:#x}').status == 410)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @again_if_held_up
 def test_a_lock_with_a_ttl_lasts_as_long_as_it_is_renewed(api, lock):
     ttl_s = leisure(1.5)

@@ -129,7 +129,7 @@ def test_no_since_means_from_now(api, daemon, top):
     expect(absent.result(), 200)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_timeout_is_204_with_the_zxid_to_continue_from(api, top):
     before = position(api, top)
     began = time.monotonic()
@@ -141,7 +141,7 @@ def test_a_timeout_is_204_with_the_zxid_to_continue_from(api, top):
     expect(api.get(top + '/absent', wait='10ms'), 204)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_wait_that_outlives_the_history_ends_with_204(api, daemon, top):
     """The node has seen that the znode was absent the whole time, although the writes exceed the history's 32 MiB."""
     poll = Poll(daemon.port, top + '/absent', wait=f'{leisure(3):.0f}s')
@@ -219,7 +219,7 @@ def test_the_connection_of_a_poll_can_be_used_again(api, top, wire):
     assert connection.response().status == 200
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_draining_ends_polls_immediately(start):
     daemon = start()
     Client(daemon.port).put('/a')
@@ -233,7 +233,7 @@ def test_draining_ends_polls_immediately(start):
         assert (reply.zxid, reply.headers['Connection']) == (1, 'close')
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @pytest.mark.parametrize('reset', [True, False])
 def test_a_client_that_goes_away_frees_its_connection(start, reset):
     """After the clients of waiting polls disconnect, the node no longer counts their connections."""

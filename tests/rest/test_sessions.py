@@ -367,7 +367,7 @@ def test_a_conflict_with_an_ephemeral_names_its_owner(api, top, session):
 
 # ---- Time ----------------------------------------------------------------------------------------
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_silent_session_expires_soon_after_its_timeout(api, top):
     """As in ZooKeeper: not before the timeout, and not much later."""
     def begin(session):
@@ -385,7 +385,7 @@ def test_a_silent_session_expires_soon_after_its_timeout(api, top):
     assert session.id not in listed(api)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_the_ephemerals_of_an_expired_session_go_at_one_zxid(api, top):
     def begin(session):
         for name in 'abcde':
@@ -414,7 +414,7 @@ RENEWALS = {
 }
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @pytest.mark.parametrize('kind', RENEWALS)
 def test_any_request_with_the_credential_renews(api, top, kind):
     """ZooKeeper does the same."""
@@ -431,7 +431,7 @@ def test_any_request_with_the_credential_renews(api, top, kind):
     expect(session.close(), 204)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_wrong_secret_does_not_renew(api, top):
     session, _ = session_in_time(api, 500, lambda session: expect(session.ephemeral(top + '/e'), 201))
     wrong = {'Curlew-Session': session.id + '.' + '0' * 32}
@@ -444,7 +444,7 @@ def test_a_wrong_secret_does_not_renew(api, top):
     assert time.monotonic() - began < session.timeout_s + LATE_S
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_suspended_server_ends_no_session_early(start):
     """A session whose client keeps renewing survives, however long the server was stopped."""
     server = start()
@@ -466,7 +466,7 @@ def test_a_suspended_server_ends_no_session_early(start):
     api.close()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
 def test_a_restart_gives_sessions_their_full_timeout_again(start, end):
     """ZooKeeper does the same."""
@@ -525,7 +525,7 @@ def test_sessions_that_expire_together_do_not_delay_writes(start):
     api.close()
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_znode_with_a_ttl_expires(api, top):
     began = time.monotonic()
     expect(api.post(top + '/t', ttl='700ms'), 201)
@@ -542,7 +542,7 @@ def test_many_ttl_znodes_expire_together(api, top):
     wait_until(lambda: api.stat(top)['numChildren'] == 0, 10)
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_set_starts_the_time_to_live_again(api, top):
     def begin(ttl_s):
         path = f'{top}/{ttl_s}'
@@ -556,7 +556,7 @@ def test_a_set_starts_the_time_to_live_again(api, top):
     assert time.monotonic() >= due
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_children_keep_a_znode_with_a_time_to_live(api, top):
     def begin(ttl_s):
         path, ttl = f'{top}/{ttl_s}', f'{ttl_s * 1000:.0f}ms'
@@ -580,7 +580,7 @@ def test_a_container_is_deleted_after_its_last_child(api, top):
     assert api.children(top) == ['never']
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_times_to_live_survive_a_restart(start):
     server = start()
     api = Client(server.port)

@@ -77,7 +77,7 @@ def test_bookmarks_come_while_nothing_happens(watch, top):
     assert second.kind == 'bookmark' and second.zxid >= first.zxid
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_bookmark_that_is_due_follows_the_pending_events(start):
     """Busy streams need bookmarks too: after 10 s without one, a client must assume that its copy is stale. The
     reader pauses until a bookmark is due."""
@@ -319,7 +319,7 @@ def test_a_path_that_does_not_exist_waits_for_created(api, watch, top):
     assert tags([stream.change()]) == [('created', top + '/a')]
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_change_after_a_snapshot_is_sent_immediately(api, watch, top):
     """It must not wait for the next bookmark, which would take 2.5 s on average."""
     api.put(top + '/a')
@@ -449,7 +449,7 @@ def test_a_stream_resumes_across_a_restart(start):
 
 # ---- Feeds for people: `since` as a duration, and `sample` ---------------------------------------
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_since_can_be_a_duration(start):
     daemon = start()
     api = Client(daemon.port)
@@ -469,7 +469,7 @@ def test_since_can_be_a_duration(start):
     expect(api.request('GET', '/v1/watch/a?since=0s'), 400, 'bad-query')
 
 
-@pytest.mark.timed
+@pytest.mark.real_time
 def test_a_sample_counts_what_it_leaves_out(api, watch, top):
     feed, all_ = watch(top, recursive=True, sample=5), watch(top, recursive=True)
     feed.next()

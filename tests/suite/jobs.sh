@@ -162,7 +162,7 @@ job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
     # Threads interact in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
     local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch,export}.py tests/zookeeper/test_zk_order.py)
-    [ $long = no ] || { leak_checked=(tests/cli); threaded=(tests/rest); }
+    [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS 'TESTS=$(UNIT_TESTS)'
     stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --seconds 15
@@ -221,6 +221,9 @@ run_ci() {
         if [ "$word" = --long ]; then
             long=yes
             export CURLEW_LONG=1
+        elif [[ $word == -h || $word == --help ]]; then
+            usage
+            exit
         elif [[ $word =~ ^[a-z]+$ && -v budgets[$word] ]]; then
             chosen+=("$word")
         else
@@ -248,7 +251,7 @@ quick_tests() {
     local status=0
     echo './dev: building the tests'
     make --no-print-directory -C "$1" -j"$(nproc)" all-tests WERROR= | sed -un 's/^ *CCLD */built /p'
-    make_check "$1" check WERROR= 2>&1 | tee "$results/quick.log" | sed -u '/^check: /d' || status=$?
+    PYTHON=$python make_check "$1" check WERROR= 2>&1 | tee "$results/quick.log" | sed -u '/^check: /d' || status=$?
     record "make check; the logs are in $1/test-suite.log" $status "$results/quick.log"
 }
 

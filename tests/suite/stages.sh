@@ -72,9 +72,9 @@ summary() {
 # program as one test, and each file of pytest by its tests. Many tests mostly wait, so two run on each processor.
 make_check() {
     local log=$results/make.log status=0 result name
-    build_tree "$1" -j$((2 * $(nproc))) "${@:2}" 2>&1 | tee "$log" | sed -uE '/^(=+$|# [A-Z]+:|Testsuite summary)/d' || status=$?
+    build_tree "$1" -j$((2 * $(nproc))) "${@:2}" 2>&1 | tee "$log" | sed -uE '/^(=+$|# [A-Z]+:|Testsuite summary|See \.)/d' || status=$?
     while IFS=': ' read -r result name; do
-        [ "$result" = PASS ] || tail -n 60 "$1/${name%.py}.log" | sed "s|^|  $name: |" >&2
+        [ "$result" = PASS ] || tail -n 60 "$1/${name%.py}.log" | sed -E '/^(FAILED|ERROR) /!s/^/    /' >&2
         [[ $name == *.py ]] && grep -aE '^[0-9]+ (passed|failed|skipped|error)' "$1/${name%.py}.log" && continue
         case $result in PASS) echo '1 passed' ;; SKIP) echo '1 skipped' ;; *) echo '1 failed' ;; esac
     done < <(grep -aE '^(PASS|SKIP|FAIL|ERROR): ' "$log") >"$log.counts"
@@ -124,7 +124,7 @@ only_promises() {
     local log status=0
     log=$(mktemp -p "$results")
     keep_files "$@" >"$log" 2>&1 || status=$?
-    if [ "$status" -ne 1 ] || grep -qE "$broken_promise" "$log"; then
+    if [ "$status" -ne 1 ] || ! grep -qE '^(FAILED|ERROR) ' "$log" || grep -qE "$broken_promise" "$log"; then
         cat "$log"
         return $status
     fi

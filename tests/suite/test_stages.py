@@ -81,6 +81,11 @@ def test_it():
     assert passes and 'DID NOT RAISE' in printed
 
 
+def test_a_slice_that_cannot_start_fails_the_run(judge):
+    passes, printed = judge('only_promises false', NEVER)
+    assert not passes and '0 passed, 1 failed' in printed
+
+
 def test_failure_of_a_long_test_is_only_reported(judge):
     passes, printed = judge('only_promises', NEVER)
     assert passes and re.search(r"^REPORTED: CURLEW_SEED=7 /usr/bin/python3 -m pytest -m '' '\S*test_sample.py::test_it\[two words\]'", printed, re.M)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """make.py COMMIT NAME: records the data and the interfaces of a release in tests/upgrades/NAME. Run it once, on the
-day of the release. Never change the files afterwards: every later program must open them and give the same answers.
+day of the release. Never change the records later: every later program must open them and give the same answers.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
   rule. The log begins with format 18 and contains the switch. It comes from random requests, from new_rules.py, from
