@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Exports (view=tree&detail=data): all that is needed to recreate a subtree, in pages or as JSON lines."""
 import base64
+import contextlib
 import http.client
 import json
 import os
@@ -237,7 +238,11 @@ def test_scratch_files_are_closed_when_readers_disconnect(start):
         expect(api.put(f'/n{number:02d}', os.urandom(700000)), 201)
 
     def files():
-        return [file for file in pathlib.Path(f'/proc/{server.process.pid}/fd').iterdir() if '/scratch-' in str(file.resolve())]
+        names = []
+        for descriptor in pathlib.Path(f'/proc/{server.process.pid}/fd').iterdir():
+            with contextlib.suppress(FileNotFoundError):  # it has just been closed
+                names.append(os.readlink(descriptor))
+        return [name for name in names if '/scratch-' in name]
     held = [begin(server.port) for _ in range(8)]
     assert len(files()) == 8 and len(lines(api, '/n00')) == 1  # a small export needs no file
     for connection, reply in held:
