@@ -148,6 +148,7 @@ def check_passwords(clients, switch, admin):
     with pytest.raises(NoAuthError):
         stranger.get('/secret')
     admin.set_acls('/secret', [make_digest_acl('ann', 'secret', all=True), make_acl('world', 'anyone', read=True)])
+    stranger.sync('/secret')  # it may be connected to another node
     assert stranger.get('/secret')[0] == b'hidden'
 
 
