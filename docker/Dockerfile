@@ -33,7 +33,6 @@ RUN apt-get update -qq && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \
     install -d -m 0700 -o curlew -g curlew /data
-COPY --from=build /src/curlewd /src/curlew /usr/bin/
 COPY LICENSE /usr/share/doc/curlew/
 USER 2180:2180
 VOLUME /data
@@ -51,3 +50,5 @@ LABEL org.opencontainers.image.title=curlew \
       org.opencontainers.image.description="A coordination service that you talk to with curl" \
       org.opencontainers.image.licenses=Apache-2.0 \
       org.opencontainers.image.version=$VERSION
+# The programs come last, so that a change of the source repeats only this step of the stage.
+COPY --from=build /src/curlewd /src/curlew /usr/bin/

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures of the container tests. Everything that they create has unique names and addresses. It is removed
-afterwards, except for images that contain only Debian packages."""
+afterwards, except for images that the next run can use."""
 import pathlib
 import sys
 import uuid
@@ -35,7 +35,7 @@ def image():
     made = engine.Image()
     built.append(made)
     yield made.name
-    made.remove()
+    made.remove_outdated()
 
 
 @pytest.fixture(scope='session')

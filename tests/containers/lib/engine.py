@@ -69,11 +69,12 @@ def build(name, *arguments):
 
 
 class Image:
-    """The image of this checkout. The layers with Debian's packages are kept from run to run."""
+    """The image of this checkout. It is kept, so that the next run builds only the layers that have changed."""
 
     def __init__(self):
         self.base = base_image()
         build(f'curlew-test-packages:{TAG}', '--target', 'packages')
+        self.previous = docker('image', 'ls', '-q', f'curlew-test:{TAG}')
         started = time.monotonic()
         self.name = build(f'curlew-test:{TAG}')
         self.seconds = time.monotonic() - started
@@ -83,13 +84,11 @@ class Image:
         return (f'image: {self.size / 1e6:.1f} MB, {(self.size - self.base_size) / 1e6:.1f} MB above {self.base}; '
                 f'built in {self.seconds:.0f} s, without the packages of the compiler')
 
-    def remove(self):
-        """Removes the images, unless CURLEW_KEEP_IMAGE says that a later stage of the run needs them."""
-        if os.environ.get('CURLEW_KEEP_IMAGE'):
-            return
-        for name in (self.name, f'curlew-test-next:{TAG}'):
-            docker('image', 'rm', '-f', name, check=False)
-        docker('image', 'prune', '-f', '--filter', STAGE, check=False)
+    def remove_outdated(self):
+        docker('image', 'rm', '-f', f'curlew-test-next:{TAG}', check=False)
+        if docker('image', 'inspect', '-f', '{{len .RepoTags}}', self.previous, check=False) == '0':
+            docker('image', 'rm', self.previous, check=False)
+        docker('image', 'prune', '-f', '--filter', STAGE, '--filter', 'until=24h', check=False)
 
 
 def inspect(container):
