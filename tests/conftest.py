@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Setup for all suites: timeouts that fit the machine, slices of the long tests, and removal of the files of passed
-tests."""
+"""Setup for all suites: timeouts that fit the machine, turns, slices of the long tests, and removal of the files of
+passed tests."""
 import contextlib
 import pathlib
 import shutil
@@ -27,6 +27,7 @@ USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 def pytest_addoption(parser):
     parser.addoption('--slice', type=int, metavar='N',
                      help='run slice N of the long tests and the tests with a seed; consecutive values of N cover all of them')
+    parser.addoption('--turn', default='1/1', metavar='K/N', help='of the tests with the mark takes_turns, run only part K of N')
 
 
 def slices(items):
@@ -43,14 +44,23 @@ def slices(items):
     return parts
 
 
+def outside_slice(items, number):
+    parts = slices([item for item in items if item.get_closest_marker('long') or 'seed' in item.fixturenames])
+    return set(items) - set(parts[number % len(parts)])
+
+
+def outside_turn(items, turn):
+    """Neighbours get different turns, so that each turn has some tests of each file."""
+    part, parts = map(int, turn.split('/'))
+    marked = [item for item in items if item.get_closest_marker('takes_turns') and not item.get_closest_marker('long')]
+    return set(marked) - set(marked[part - 1::parts])
+
+
 def pytest_collection_modifyitems(config, items):
     number = config.getoption('slice')
-    if number is None:
-        return
-    parts = slices([item for item in items if item.get_closest_marker('long') or 'seed' in item.fixturenames])
-    chosen = set(parts[number % len(parts)])
-    config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
-    items[:] = [item for item in items if item in chosen]
+    left_out = outside_turn(items, config.getoption('turn')) if number is None else outside_slice(items, number)
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
 
 
 def pytest_report_header():

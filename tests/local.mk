@@ -9,8 +9,9 @@ ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(EDGE_LIBS) $(GNUTLS_LIBS)
 SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(NGHTTP2_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
 
 # `make check` runs the test programs, and these files of tests with real nodes. They need no root, git, network, browser
-# or Java. Their tests with the mark `real_time` are left out.
+# or Java. Their tests with the mark `real_time` are left out. The slowest file comes first.
 QUICK_TESTS = \
+	tests/rest/test_watch_table.py \
 	tests/cli/test_copies.py \
 	tests/cli/test_lock_fence.py \
 	tests/cli/test_values.py \
@@ -30,7 +31,6 @@ QUICK_TESTS = \
 	tests/rest/test_sessions.py \
 	tests/rest/test_undo.py \
 	tests/rest/test_watch.py \
-	tests/rest/test_watch_table.py \
 	tests/rest/test_znodes.py \
 	tests/upgrades/test_data.py \
 	tests/upgrades/test_offer.py \
@@ -69,7 +69,7 @@ include $(srcdir)/tests/mutants/local.mk
 include $(srcdir)/tests/upgrades/local.mk
 # ./dev ci runs UNIT_TESTS with ASan and UBSan, and THREADED_TESTS with TSan. Add every new test that starts threads to
 # THREADED_TESTS.
-UNIT_TESTS = $(filter tests/unit/% tests/fuzz/%,$(check_PROGRAMS))
+UNIT_TESTS = $(FUZZ_TARGETS) $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \
 	tests/unit/api/http/test_http \
 	tests/unit/api/resources/test_entry_stream \

@@ -33,7 +33,7 @@ jobs:
         with:
           fetch-depth: 0
       - run: sudo git config --system safe.directory "$PWD"
-      - run: sudo ./dev ci ${{ matrix.job }} ${{ github.event_name == 'schedule' && '--long' || '' }}
+      - run: sudo ./dev ci ${{ matrix.job }} ${{ github.event_name == 'schedule' && '--long' || '--all' }}
 
   release:
     if: github.event_name == 'schedule'

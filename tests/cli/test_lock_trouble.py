@@ -237,6 +237,7 @@ def test_a_waiting_lock_outlasts_the_404_of_a_proxy(site, top):
 
 
 @pytest.mark.parametrize('words', ['lock', 'lock -n', 'lock -s', 'elect'])
+@pytest.mark.takes_turns
 def test_a_holder_keeps_its_one_entry_with_the_token_of_another_user(site, top, words):
     timeout_s = leisure(3)
     process = site.curlew.start(*words.split(), '-t', f'{timeout_s * 1000:.0f}ms', top, '--', *WAITS)

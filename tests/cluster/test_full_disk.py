@@ -187,6 +187,7 @@ def test_nodes_with_full_disks_survive_the_restart_of_a_peer(cluster, disks):
     cluster.check_logs()
 
 
+@pytest.mark.takes_turns
 def test_checkpoint_is_refused_without_space_for_its_database(make_cluster, disks):
     """A node that is far behind keeps running, and catches up when there is space."""
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', MIB)

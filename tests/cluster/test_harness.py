@@ -10,6 +10,8 @@ from nemesis import killed, paused, restarting, terminated
 from power import Power
 from workload import Workload
 
+pytestmark = pytest.mark.takes_turns
+
 
 @pytest.fixture
 def one(make_cluster, seed):

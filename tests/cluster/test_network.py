@@ -7,6 +7,8 @@ import pytest
 
 from pace import patience
 
+pytestmark = pytest.mark.takes_turns
+
 PORT = 7000
 
 

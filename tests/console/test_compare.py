@@ -11,6 +11,8 @@ from closed import Closed
 from daemon import Daemon
 from hands import button, has, labelled, log_in, reach, shows
 
+pytestmark = pytest.mark.takes_turns
+
 STATUS = has('.compare [role=status]')
 
 

@@ -15,6 +15,8 @@ from daemon import Daemon
 from hands import button, has, hold, reach, shows, write
 from pace import patience
 
+pytestmark = pytest.mark.takes_turns
+
 FIELD = has('textarea.field')
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': ['oncall', 'a, b: c'], 'review_above': 11000}
 DRAFTS = 'Object.keys(sessionStorage).filter((key) => key.startsWith("draft")).length'

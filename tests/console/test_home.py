@@ -13,6 +13,8 @@ from daemon import IN_FORMAT
 from hands import button, click, has, labelled, log_in, reach, shows
 from lock_entries import LockEntry
 
+pytestmark = pytest.mark.takes_turns
+
 LIMITS = {'attempts': 4, 'backoff_ms': 200, 'daily': 100}
 CHANGES = '[...document.querySelectorAll(".changes .what")].map((each) => each.textContent)'
 

@@ -12,6 +12,8 @@ from closed import Closed
 from daemon import SOURCE
 from hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
 
+pytestmark = pytest.mark.takes_turns
+
 MODULES = [file.name for file in SOURCE.glob('console/*.js') if file.name != 'worker.js']
 
 ROWS = '[...document.querySelectorAll("[role=treeitem]")]'

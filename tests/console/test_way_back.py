@@ -9,6 +9,8 @@ from client import expect
 from daemon import binary, environment
 from hands import button, has, labelled, shows
 
+pytestmark = pytest.mark.takes_turns
+
 
 @pytest.fixture
 def kept(api, top):

@@ -27,6 +27,7 @@ def test_first_up_creates_a_working_cluster(running):
         assert running.health(node) == 'ready'
 
 
+@pytest.mark.takes_turns
 def test_one_build_gives_all_nodes_their_image(image, tmp_path):
     """A short Dockerfile stands in for the real one, whose base image needs a registry."""
     (tmp_path / 'docker').mkdir()
@@ -60,6 +61,7 @@ def test_all_nodes_have_the_same_settings(cluster):
         assert 'name=--peers value="n1,n2,n3" from=CURLEW_PEERS' in cluster.log(node)
 
 
+@pytest.mark.takes_turns
 def test_one_variable_sets_the_published_address_of_ports_and_nodes(cluster):
     for address in cluster.address, '0.0.0.0':
         nodes = yaml.safe_load(cluster.compose('config', address=address))['services']
@@ -130,6 +132,7 @@ def test_disconnected_leader_is_unhealthy_and_recovers(cluster):
     assert cluster.client(leader).data('/disconnected') == b'x'
 
 
+@pytest.mark.takes_turns
 def test_nodes_find_each_other_after_their_addresses_change(cluster):
     """n1 and n2 restart with each other's address. n3 finds them by their names."""
     before = {node: cluster.ip(node) for node in NODES}
@@ -181,6 +184,7 @@ def test_three_nodes_become_five_and_three_again(cluster):
     assert [each['role'] for each in members(cluster)] == ['voter'] * 3
 
 
+@pytest.mark.takes_turns
 def test_stop_is_quick_despite_open_connections(cluster):
     idle = [cluster.client(1) for _ in range(5)]
     assert [client.request('GET', '/livez').status for client in idle] == [200] * 5

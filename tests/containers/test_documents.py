@@ -11,6 +11,8 @@ from daemon import environment
 from examples import Shell, examples, execute, page, section
 from project import FILE, Project
 
+pytestmark = pytest.mark.takes_turns
+
 ADDRESS = '127.0.0.1'
 COMPOSE = 'docker compose -f docker/compose.yaml'
 

@@ -3,10 +3,14 @@
 import json
 import re
 
+import pytest
+
 import engine
 from client import Client
 from examples import loopback_address
 from pace import patience
+
+pytestmark = pytest.mark.takes_turns
 
 PEERS = ('-e', 'CURLEW_PEERS=n1,n2,n3')
 
@@ -42,7 +46,7 @@ def test_image_is_small_and_runs_unprivileged(image):
     assert told['User'] == '2180:2180'
     assert told['Healthcheck']['Test'] == ['CMD', '/usr/bin/curlewd', 'health']
     assert list(told['Volumes']) == ['/data'] and told['Entrypoint'] == ['/usr/bin/curlewd']
-    assert engine.size_of(image) - engine.size_of(engine.base_image()) < 28e6
+    assert engine.size_of(image) - engine.size_of(engine.base_image()) < 21e6
     assert engine.docker('run', '--rm', image, '--version').startswith('curlewd ')
     found = engine.docker('run', '--rm', '--entrypoint', 'sh', image, '-c', 'ls -A /src /tmp /var/lib/apt/lists 2>&1; id -u')
     assert found.endswith('2180') and 'configure.ac' not in found

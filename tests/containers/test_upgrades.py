@@ -84,6 +84,7 @@ class Queue(threading.Thread):
             self.open = None
 
 
+@pytest.mark.takes_turns
 def test_stopping_node_answers_the_requests_that_it_has_received(cluster):
     """At most the last request of each client gets no reply. Retried at another node, it takes effect once."""
     node = cluster.leader()

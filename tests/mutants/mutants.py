@@ -8,7 +8,8 @@ CURLEW_MUTANT selects one at startup, so one binary contains them all. None of t
   mutants.py generate SRC OUT     writes the mutated copies into OUT, with '_' for each '/' in their names
   mutants.py run SIM [SEED]       runs the simulator on each mutant until it finds the bug, and fails if a
                                   mutant survives its budget of seeds, counted from SEED. Without SEED,
-                                  mutants with a budget above SEEDS_MAX are skipped"""
+                                  mutants with a budget above SEEDS_MAX are skipped
+  mutants.py turn SIM K/N         the same as `run SIM`, for part K of N of the mutants"""
 import concurrent.futures
 import math
 import os
@@ -438,10 +439,10 @@ def chase(simulator, number, first_seed):
     return name, cause
 
 
-def run(simulator, first_seed, most_seeds):
+def run(simulator, first_seed, most_seeds, part=1, parts=1):
     started = time.monotonic()
     hunted = [number for number, mutant in enumerate(MUTANTS, 1)
-              if BUDGETS.get(mutant[0], USUAL)[0] <= most_seeds]
+              if BUDGETS.get(mutant[0], USUAL)[0] <= most_seeds][part - 1::parts]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda number: chase(simulator, number, first_seed), hunted))
     alive = [name for name, cause in results if cause is None]
@@ -459,6 +460,8 @@ def main():
     elif command[0] == 'run':
         fresh = len(command) > 2
         sys.exit(run(command[1], int(command[2]) if fresh else 1, math.inf if fresh else SEEDS_MAX))
+    elif command[0] == 'turn':
+        sys.exit(run(command[1], 1, SEEDS_MAX, *map(int, command[2].split('/'))))
     else:
         sys.exit(__doc__)
 

@@ -13,6 +13,8 @@ from client import Client, expect
 from sessions import Session
 from streams import Stream
 
+pytestmark = pytest.mark.takes_turns
+
 TIMEOUT_MS = 1000
 PIECE = 900_000  # four such values almost fill the largest page
 

@@ -5,6 +5,8 @@ import pytest
 from client import Client, expect
 from daemon import Daemon
 
+pytestmark = pytest.mark.takes_turns
+
 MB = 1000000
 VALUES = 100
 

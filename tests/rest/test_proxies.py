@@ -109,6 +109,7 @@ def restart_all(nodes, load):
 
 
 @pytest.mark.parametrize('make, repeats', [(proxies.nginx, False), (proxies.haproxy, False), (proxies.caddy, True)])
+@pytest.mark.takes_turns
 def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
     """Only Caddy's clients have to repeat writes, with their keys."""
     proxy = make(tmp_path, nodes)

@@ -8,9 +8,11 @@ usual_jobs=(build sim sanitize cluster system upgrades timed containers rotate)
 declare -A budgets=([build]=3 [sim]=2 [sanitize]=7 [cluster]=2 [system]=2 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=1 [release]=45)
 
 long=no # yes: run the long tests too, and many tests for longer
+turns=4
+turn= # K/N: run only this part of the tests that take turns
 api_suites=(tests/rest tests/cli tests/zookeeper)
-# The long tests of these files build packages, which takes longer than a whole slice.
-release_files=(tests/containers/test_{machines,packages,release,takeover}.py)
+# The long tests of these files build packages or machines, which takes longer than a whole slice.
+release_files=(tests/containers/test_{machines,newcomer,packages,release,takeover}.py)
 
 # ---- Builds and style ----------------------------------------------------------------------------
 
@@ -78,16 +80,16 @@ pytest_with() {
     local build=$1 marks=$2
     shift 2
     [ $long = yes ] || marks="not long${marks:+ and $marks}"
-    CURLEWD=$PWD/$build/curlewd keep_files "$python" -m pytest -q -rsfE -m "$marks" -n 4 --dist loadfile "$@"
+    CURLEWD=$PWD/$build/curlewd keep_files "$python" -m pytest -q -rsfE -m "$marks" ${turn:+"--turn=$turn"} -n 4 --dist loadfile "$@"
 }
 
-# old_tests RELEASE: runs those tests of a release that have changed since, with today's programs.
+# old_tests RELEASE [TURN]: runs those tests of a release that have changed since, with today's programs.
 old_tests() {
-    local found tests
-    found=$("$python" tests/upgrades/old_tests.py "$1") || return
+    local part=${2:-1/1} found tests
+    found=$("$python" tests/upgrades/old_tests.py "$1" | split -n "r/$part") || return
     [ -n "$found" ] || return 0
     mapfile -t tests <<<"$found"
-    PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" "${tests[@]}"
+    turn='' PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" ${2:+--partial} "${tests[@]}"
 }
 
 # Runs real clusters in network namespaces. For a user other than root, it first enters a user namespace.
@@ -96,7 +98,7 @@ cluster_tests() {
     [ "$(id -u)" -eq 0 ] || ! unshare --user --map-root-user true 2>/dev/null ||
         inside=(unshare --user --map-root-user --mount --net --pid --fork --kill-child --mount-proc
             sh -c 'ip link set lo up && exec "$@"' sh)
-    CURLEWD=$PWD/build/curlewd "$1" "${inside[@]}" "$python" -m pytest -q -rsfE -n 4 --dist loadgroup "${@:2}"
+    CURLEWD=$PWD/build/curlewd "$1" "${inside[@]}" "$python" -m pytest -q -rsfE ${turn:+"--turn=$turn"} -n 4 --dist loadgroup "${@:2}"
 }
 
 # Derives a number from the commit's hash, so that each commit is tested with new seeds.
@@ -133,7 +135,7 @@ simulate() {
 
 mutants() {
     build_tree build tests/mutants/sim &&
-        "$python" tests/mutants/mutants.py run build/tests/mutants/sim "$@"
+        "$python" tests/mutants/mutants.py "$1" build/tests/mutants/sim "$2"
 }
 
 # Lists the lines of the core and the driver that the simulator does not reach with a fixed set of seeds.
@@ -154,14 +156,14 @@ job_build() {
 
 job_sim() {
     stage 'every line of the core and the driver' find_marks
-    if [ $long = no ]; then stage 'mutants' mutants; else stage 'mutants' mutants "$(commit_seed)"; fi
+    if [ $long = no ]; then stage 'mutants' mutants turn "${turn:-1/1}"; else stage 'mutants' mutants run "$(commit_seed)"; fi
     stage 'fresh seeds' simulate "$([ $long = no ] && echo 15 || echo 600)"
 }
 
 job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
     # Threads interact in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
-    local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch,export}.py tests/zookeeper/test_zk_order.py)
+    local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections}.py tests/zookeeper/test_zk_order.py)
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS 'TESTS=$(UNIT_TESTS)'
@@ -183,10 +185,12 @@ job_system() {
 }
 
 job_upgrades() {
-    local file
+    local files=(tests/upgrades/*/commit.txt) file
     build_stage 'build the releases' "$python" tests/lib/released.py
-    stage 'old data, mixed clusters' pytest_with build '' tests/upgrades
-    for file in tests/upgrades/*/commit.txt; do stage "changed tests of ${file%/*}" old_tests "${file%/*}"; done
+    stage 'old data, mixed clusters' pytest_with build '' --dist loadgroup tests/upgrades
+    for file in "${files[@]}"; do # the newest release does not take turns
+        stage "changed tests of ${file%/*}" old_tests "${file%/*}" "$([ "$file" = "${files[-1]}" ] || echo "$turn")"
+    done
 }
 
 job_timed() {
@@ -195,8 +199,7 @@ job_timed() {
     stage 'time and memory' pytest_with build optimised -n 2 "${api_suites[@]}"
 }
 
-# Keeps the image, because the next slice may need it.
-job_containers() { CURLEW_KEEP_IMAGE=yes long=no stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers; }
+job_containers() { long=no stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers; }
 
 job_rotate() { stage 'a slice of the long tests' slice_tests; }
 
@@ -209,18 +212,25 @@ job_release() {
 
 run_job() {
     local began=$SECONDS budget=", budget ${budgets[$1]}:00"
-    [ $long = no ] || budget=
+    [ -n "$turn" ] || budget=
     echo "== $1"
     "job_$1"
     echo "== $1: $(clock $((SECONDS - began)))$budget" | tee -a "$results/summary"
 }
 
+choose_turn() {
+    turn=$(($(git rev-list --count HEAD) % turns + 1))/$turns
+    echo "Some costly tests take turns. This commit has turn $turn; ./dev ci --all runs all turns." | tee -a "$results/summary"
+}
+
 run_ci() {
-    local word chosen=()
+    local word all=no chosen=()
     for word in "$@"; do
         if [ "$word" = --long ]; then
-            long=yes
+            long=yes all=yes
             export CURLEW_LONG=1
+        elif [ "$word" = --all ]; then
+            all=yes
         elif [[ $word == -h || $word == --help ]]; then
             usage
             exit
@@ -241,6 +251,7 @@ run_ci() {
     fi
     begin_run
     measure_machine
+    [ $all = yes ] || choose_turn
     build_stage 'the programs' build_gcc
     for word in "${chosen[@]}"; do run_job "$word"; done
     summary

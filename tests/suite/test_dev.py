@@ -43,6 +43,7 @@ def test_the_changelog_has_a_section_for_this_version():
     assert changes(SOURCE).returncode == 0
 
 
+@pytest.mark.takes_turns
 def test_configure_names_a_missing_pkg_config(tmp_path):
     (tmp_path / 'bin').mkdir()
     for program in pathlib.Path('/usr/bin').iterdir():
@@ -52,6 +53,7 @@ def test_configure_names_a_missing_pkg_config(tmp_path):
     assert done.returncode != 0 and 'error: pkg-config is missing: docs/install.md' in done.stderr
 
 
+@pytest.mark.takes_turns
 def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
     done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_LIBDIR=str(tmp_path))
     named = re.search('sudo apt install (.*)', done.stderr)[1].split()

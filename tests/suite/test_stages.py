@@ -103,3 +103,14 @@ def test_the_results_of_make_check_are_counted(tmp_path, make, counts):
     script = f'. tests/suite/stages.sh; begin_run; build_tree() {{ {make}; }}; stage sample make_check {tmp_path}; summary'
     done = subprocess.run(['bash', '-euo', 'pipefail', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False)
     assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')
+
+
+def test_all_turns_together_run_each_marked_test_once():
+    def collected(*options):
+        done = subprocess.run(['/usr/bin/python3', '-m', 'pytest', '--collect-only', '-q', 'tests/containers', *options],
+                              cwd=SOURCE, capture_output=True, text=True, check=True)
+        return [line for line in done.stdout.splitlines() if '::' in line]
+
+    everything, unmarked = collected(), collected('-m', 'not long and not takes_turns')
+    assert 0 < len(unmarked) < len(everything)
+    assert sorted(collected('--turn=1/2') + collected('--turn=2/2')) == sorted(everything + unmarked)

@@ -23,6 +23,7 @@ from typing import NamedTuple
 HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
 PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Curlew uses this
+JOB_MARK = re.compile(r'pytest\.mark\.((long|optimised|real_time|takes_turns)\b|skipif.*CURLEW_LONG)')
 
 
 class Code(NamedTuple):
@@ -52,7 +53,7 @@ def read_code(statement, folder, files):
         if isinstance(part, ast.Constant) and isinstance(part.value, str):
             contents += file_named(part.value, folder)
         if isinstance(part, (ast.FunctionDef, ast.ClassDef)):
-            marks += [mark for mark in part.decorator_list if re.match(r'pytest\.mark\.(long\b|optimised\b|real_time\b|skipif.*CURLEW_LONG)', ast.unparse(mark))]
+            marks += [mark for mark in part.decorator_list if JOB_MARK.match(ast.unparse(mark))]
             part.decorator_list = [mark for mark in part.decorator_list if mark not in marks]
             if ast.get_docstring(part) is not None:
                 del part.body[0]

@@ -19,10 +19,11 @@ from history import OK, REFUSED
 REPORTS_S = 0.06  # about how long the leader needs to hear of a request to switch, and to act on it
 
 
-@pytest.fixture
-def old(release):
+@pytest.fixture(params=[*(pytest.param(older, marks=pytest.mark.takes_turns) for older in released.RELEASES[:-1]), released.RELEASES[-1]],
+                ids=lambda release: release.name)
+def old(request):
     """The directory with the programs of a release."""
-    return released.programs(release)
+    return released.programs(request.param)
 
 
 @pytest.fixture

@@ -15,6 +15,8 @@ from daemon import Daemon, binary, environment
 import zk_files
 from zk_files import CONTAINER, Server
 
+pytestmark = pytest.mark.takes_turns
+
 RELEASES = ['3.3', '3.4', '3.5', '3.6', '3.9']
 ENDINGS = ['', '.gz', '.snappy']
 AGAIN = 'reading everything again'

@@ -16,6 +16,8 @@ from client import wait_until
 
 import ensemble
 
+pytestmark = pytest.mark.takes_turns
+
 SEED = int(os.environ.get('CURLEW_SEED', 1))
 SETTINGS = {'snapCount': 200, 'maxSessionTimeout': LONG_TIMEOUT_MS}
 LONG = pytest.mark.long

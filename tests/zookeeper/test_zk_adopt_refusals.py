@@ -18,6 +18,8 @@ from daemon import binary, environment
 import zk_files
 from zk_files import Server
 
+pytestmark = pytest.mark.takes_turns
+
 REFUSED, USAGE, DAMAGED = 1, 64, 65
 NOW_MS = 1_700_000_000_000  # for servers that must write the same bytes
 NO_AUTH = -102

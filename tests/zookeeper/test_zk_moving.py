@@ -13,6 +13,8 @@ from closed import root_token
 from daemon import Daemon, binary, environment
 from pace import patience
 
+pytestmark = pytest.mark.takes_turns
+
 
 @pytest.fixture(scope='module', params=['zookeeper', 'curlew'])
 def old(request, module_path):
