@@ -20,7 +20,7 @@ signal.signal(signal.SIGQUIT, signal.SIG_DFL)
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
-SLICE_S = 200  # total duration of the tests in a slice; several of them run in parallel
+SLICE_S = 160  # total duration of the tests in a slice; several of them run in parallel
 USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 
 
@@ -28,6 +28,7 @@ def pytest_addoption(parser):
     parser.addoption('--slice', type=int, metavar='N',
                      help='run slice N of the long tests and the tests with a seed; consecutive values of N cover all of them')
     parser.addoption('--turn', default='1/1', metavar='K/N', help='of the tests with the mark takes_turns, run only part K of N')
+    parser.addoption('--all-take-turns', action='store_true', help='apply --turn to the tests without that mark too')
 
 
 def slices(items):
@@ -49,16 +50,16 @@ def outside_slice(items, number):
     return set(items) - set(parts[number % len(parts)])
 
 
-def outside_turn(items, turn):
+def outside_turn(items, options):
     """Neighbours get different turns, so that each turn has some tests of each file."""
-    part, parts = map(int, turn.split('/'))
-    marked = [item for item in items if item.get_closest_marker('takes_turns') and not item.get_closest_marker('long')]
+    part, parts = map(int, options.turn.split('/'))
+    marked = [item for item in items if (options.all_take_turns or item.get_closest_marker('takes_turns')) and not item.get_closest_marker('long')]
     return set(marked) - set(marked[part - 1::parts])
 
 
 def pytest_collection_modifyitems(config, items):
     number = config.getoption('slice')
-    left_out = outside_turn(items, config.getoption('turn')) if number is None else outside_slice(items, number)
+    left_out = outside_turn(items, config.option) if number is None else outside_slice(items, number)
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
 

@@ -64,6 +64,7 @@ def want(asked, node, role):
 
 # ---- Changes that no client may notice ----
 
+@pytest.mark.takes_turns
 def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
     cluster = make_cluster(5, initial=1)
     first, = start_founders(cluster)

@@ -9,6 +9,8 @@ import pytest
 
 from powerloss import SECTOR, PowerLoss
 
+pytestmark = pytest.mark.takes_turns
+
 ROUNDS = 20
 
 

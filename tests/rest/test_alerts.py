@@ -10,6 +10,8 @@ import yaml
 
 from daemon import SOURCE
 
+pytestmark = pytest.mark.takes_turns
+
 FOLDER = SOURCE / 'docs' / 'monitoring'
 RULES = {rule['alert']: rule for group in yaml.safe_load((FOLDER / 'alerts.yaml').read_text())['groups'] for rule in group['rules']}
 DASHBOARD = json.loads((FOLDER / 'dashboard.json').read_text())

@@ -9,6 +9,8 @@ from client import Client, expect, wait_until
 from daemon import Daemon
 from examples import loopback_address
 
+pytestmark = pytest.mark.takes_turns
+
 PEERS_OPEN = 'the client port is open, the node is starting'
 
 

@@ -13,6 +13,8 @@ from daemon import Daemon, binary, environment
 from examples import Shell, examples, execute, loopback_address, page, section
 from pace import patience
 
+pytestmark = pytest.mark.takes_turns
+
 ADDRESS = '127.0.0.1'
 DEADLINE_S = patience(30)
 LOG = re.compile(r'^```log\n(.*?)^```$', re.M | re.S)

@@ -11,6 +11,8 @@ from daemon import IN_FORMAT
 from lock_entries import LockEntry
 from sessions import Session
 
+pytestmark = pytest.mark.takes_turns
+
 
 @pytest.fixture
 def node(start, request):

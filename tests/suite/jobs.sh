@@ -174,7 +174,7 @@ job_sanitize() {
         tests/{zookeeper,cli,rest} "${leak_checked[@]/#/--ignore=}"
     build_stage 'TSan: build' build_tsan
     stage 'TSan: unit tests' sanitized make_check build-tsan check-TESTS 'TESTS=$(THREADED_TESTS)'
-    stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' "${threaded[@]}"
+    stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' --all-take-turns "${threaded[@]}"
 }
 
 job_cluster() { stage 'clusters with faults' cluster_tests second_chance -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }

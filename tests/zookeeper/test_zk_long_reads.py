@@ -14,6 +14,8 @@ from client import expect, wait_until
 from closed import Closed
 from daemon import Daemon
 
+pytestmark = pytest.mark.takes_turns
+
 COUNT = 250_000
 GROUP = 2000
 MULTI_READ, ADD_WATCH = 22, 106
