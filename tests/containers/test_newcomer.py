@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What ./dev does to a fresh Debian machine."""
 import contextlib
+import re
 
 import pytest
 
@@ -8,11 +9,15 @@ import engine
 from machines import Machines
 
 
-@pytest.fixture
-def machines():
+@pytest.fixture(autouse=True)
+def docker_works():
     reason = engine.why_not()
     if reason is not None:
         pytest.skip(f'./dev WAS NOT TESTED ON A FRESH MACHINE: {reason}')
+
+
+@pytest.fixture
+def machines():
     with contextlib.closing(Machines()) as made:
         made.boot('a')
         yield made
@@ -27,3 +32,12 @@ def test_an_installation_starts_and_enables_no_service(machines):
     assert machines.run('a', state).split() == ['inactive', 'disabled']
     machines.run('a', 'apt-get purge cron; apt-get install cron')
     assert machines.run('a', state).split() == ['active', 'enabled']
+
+
+@pytest.mark.long(360)
+def test_dev_test_passes_in_a_bare_container(tmp_path):
+    """The container has only the packages that ./dev installs, no git history, and Docker's small /dev/shm."""
+    engine.run('git', '-C', str(engine.SOURCE), 'archive', '--prefix=curlew/', '-o', str(tmp_path / 'source.tar'), 'HEAD')
+    printed = engine.docker('run', '--rm', '-v', f'{tmp_path}:/given:ro', engine.base_image(),
+                            'sh', '-c', 'tar xf /given/source.tar && timeout 1500 curlew/dev test', timeout_s=1600)
+    assert re.search(r'\n\n\d{4,} passed, 0 failed$', printed), printed[-4000:]

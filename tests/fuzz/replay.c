@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/lib/scratch.h"
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { FILE_MAX = 1 << 20, TRUNCATIONS_MAX = 2000, FLIPS_MAX = 2000 };
+enum { FILE_MAX = 1 << 20, TRUNCATIONS_MAX = 2000, FLIPS_MAX = 2000, ROOM_BYTES = 32 << 20 };
 
 // Passes a copy of exactly `size` bytes, so that the sanitizers catch a read past the end.
 static void run(const uint8_t *data, size_t size)
@@ -64,6 +66,9 @@ int main(int argc, char **argv)
     (void)argc;
     if (source == NULL || target == NULL)
         return 64;
+    // Some targets create a small database for each input, which is slow on a container's disk.
+    if (scratch_fits("/dev/shm", ROOM_BYTES))
+        setenv("TMPDIR", "/dev/shm", 0);
     snprintf(directory, sizeof directory, "%s/tests/fuzz/corpus/%s", source, target + 1);
     DIR *listing = opendir(directory);
     if (listing == NULL) {

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs one file of QUICK_TESTS for `make check`, in the build directory. Status 77 means that it was skipped.
 python=${PYTHON:-/usr/bin/python3}
-if ! command -v curl >/dev/null || ! "$python" -c 'import importlib.util, sys
+if ! command -v curl >/dev/null || ! command -v pkill >/dev/null || ! "$python" -c 'import importlib.util, sys
 sys.exit(not all(map(importlib.util.find_spec, ("pytest", "yaml", "jsonschema", "kazoo"))))'; then
-    echo "This test needs curl, and $python with pytest, yaml, jsonschema and kazoo."
+    echo "This test needs curl, pkill, and $python with pytest, yaml, jsonschema and kazoo."
     exit 77
 fi
 # The longest deadlines, because these tests measure nothing. No plugin or proxy of this machine may interfere.

@@ -52,10 +52,12 @@ static void assert_whole(struct fixture *fixture)
 }
 
 // Skips the test on Linux before 5.14, which cannot prefault pages, and on machines with little
-// memory or disk space.
+// memory or disk space. Also skips it on file systems that count a mapped page only when it is
+// written back, such as FUSE, because surplus() cannot see prepared pages there.
 static void require_support(struct fixture *fixture)
 {
-    if (!state_prefault(fixture->state, 0, (size_t)getpagesize()) ||
+    grow_to(fixture, MIB);
+    if (surplus(fixture) < -MIB / 2 || !state_prefault(fixture->state, 0, (size_t)getpagesize()) ||
         room_of(fixture).free_bytes < UINT64_C(900) * MIB ||
         memory_left("", 0) < UINT64_C(900) * MIB)
         skip();
