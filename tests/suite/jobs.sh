@@ -185,11 +185,12 @@ job_system() {
 }
 
 job_upgrades() {
-    local files=(tests/upgrades/*/commit.txt) file
+    local releases release
+    mapfile -t releases < <(dirname tests/upgrades/*/commit.txt | sort -V)
     build_stage 'build the releases' "$python" tests/lib/released.py
     stage 'old data, mixed clusters' pytest_with build '' --dist loadgroup tests/upgrades
-    for file in "${files[@]}"; do # the newest release does not take turns
-        stage "changed tests of ${file%/*}" old_tests "${file%/*}" "$([ "$file" = "${files[-1]}" ] || echo "$turn")"
+    for release in "${releases[@]}"; do # the newest one does not take turns
+        stage "changed tests of $release" old_tests "$release" "$([ "$release" = "${releases[-1]}" ] || echo "$turn")"
     done
 }
 

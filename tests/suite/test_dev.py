@@ -94,3 +94,11 @@ def test_every_folder_of_tests_belongs_to_a_job():
     script = """. tests/suite/jobs.sh; stage() { echo "${@:2}"; }; for job in "${usual_jobs[@]}"; do "job_$job"; done"""
     folders = {f'tests/{file.relative_to(SOURCE).parts[1]}' for file in SOURCE.glob('tests/**/test_*.py')}
     assert folders and folders <= set(run('bash', '-c', script).stdout.split())
+
+
+def test_only_the_tests_of_older_releases_take_turns(tmp_path):
+    for name in ('19', '19-1.2'):
+        (tmp_path / 'tests/upgrades' / name).mkdir(parents=True)
+        (tmp_path / 'tests/upgrades' / name / 'commit.txt').touch()
+    script = '. tests/suite/jobs.sh; stage() { echo "${@:2}"; }; cd "$0"; turn=2/4 job_upgrades'
+    assert run('bash', '-c', script, tmp_path).stdout.endswith('old_tests tests/upgrades/19 2/4\nold_tests tests/upgrades/19-1.2 \n')
