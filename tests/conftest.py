@@ -24,10 +24,17 @@ SLICE_S = 160  # total duration of the tests in a slice; several of them run in 
 USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 
 
+def turn(text):
+    part, parts = map(int, text.split('/'))
+    if not 1 <= part <= parts:
+        raise ValueError(text)
+    return part, parts
+
+
 def pytest_addoption(parser):
     parser.addoption('--slice', type=int, metavar='N',
                      help='run slice N of the long tests and the tests with a seed; consecutive values of N cover all of them')
-    parser.addoption('--turn', default='1/1', metavar='K/N', help='of the tests with the mark takes_turns, run only part K of N')
+    parser.addoption('--turn', type=turn, default=(1, 1), metavar='K/N', help='of the tests with the mark takes_turns, run only part K of N')
     parser.addoption('--all-take-turns', action='store_true', help='apply --turn to the tests without that mark too')
 
 
@@ -52,9 +59,12 @@ def outside_slice(items, number):
 
 def outside_turn(items, options):
     """Neighbours get different turns, so that each turn has some tests of each file."""
-    part, parts = map(int, options.turn.split('/'))
-    marked = [item for item in items if (options.all_take_turns or item.get_closest_marker('takes_turns')) and not item.get_closest_marker('long')]
-    return set(marked) - set(marked[part - 1::parts])
+    (part, parts), groups = options.turn, {}
+    for item in items:
+        mark = item.get_closest_marker('takes_turns')
+        if (mark or options.all_take_turns) and not item.get_closest_marker('long'):
+            groups.setdefault(item.path if mark and mark.kwargs.get('together') else item, []).append(item)
+    return {item for number, group in enumerate(groups.values()) if number % parts != part - 1 for item in group}
 
 
 def pytest_collection_modifyitems(config, items):

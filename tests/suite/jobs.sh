@@ -220,8 +220,8 @@ run_job() {
 }
 
 choose_turn() {
-    turn=$(($(git rev-list --count HEAD) % turns + 1))/$turns
-    echo "Some costly tests take turns. This commit has turn $turn; ./dev ci --all runs all turns." | tee -a "$results/summary"
+    [ -n "$turn" ] || turn=$(($(git rev-list --count HEAD) % turns + 1))/$turns
+    echo "Some costly tests take turns. ./dev ci --turn=$turn repeats this turn, also at another commit; --all runs all turns." | tee -a "$results/summary"
 }
 
 run_ci() {
@@ -232,6 +232,8 @@ run_ci() {
             export CURLEW_LONG=1
         elif [ "$word" = --all ]; then
             all=yes
+        elif [[ $word == --turn=[1-$turns]/$turns ]]; then
+            turn=${word#*=}
         elif [[ $word == -h || $word == --help ]]; then
             usage
             exit
@@ -252,7 +254,7 @@ run_ci() {
     fi
     begin_run
     measure_machine
-    [ $all = yes ] || choose_turn
+    if [ $all = yes ]; then turn=; else choose_turn; fi
     build_stage 'the programs' build_gcc
     for word in "${chosen[@]}"; do run_job "$word"; done
     summary

@@ -6,7 +6,7 @@ import pytest
 from client import wait_until
 from monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
 
-pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns]
+pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns(together=True)]
 # Debian's zookeeper.jar omits these from its class path, but its AdminServer needs them.
 SERVLETS = '-Xbootclasspath/a:/usr/share/java/servlet-api.jar:/usr/share/java/jetty9-util-ajax.jar'
 MOVED = ('zk_looking_count', 'zk_snap_count')  # 3.8 and 3.9 print them at different positions

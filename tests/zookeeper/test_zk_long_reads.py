@@ -14,7 +14,7 @@ from client import expect, wait_until
 from closed import Closed
 from daemon import Daemon
 
-pytestmark = pytest.mark.takes_turns
+pytestmark = pytest.mark.takes_turns(together=True)
 
 COUNT = 250_000
 GROUP = 2000

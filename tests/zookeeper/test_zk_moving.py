@@ -13,7 +13,7 @@ from closed import root_token
 from daemon import Daemon, binary, environment
 from pace import patience
 
-pytestmark = pytest.mark.takes_turns
+pytestmark = pytest.mark.takes_turns(together=True)
 
 
 @pytest.fixture(scope='module', params=['zookeeper', 'curlew'])
