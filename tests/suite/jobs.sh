@@ -4,8 +4,8 @@
 source tests/suite/stages.sh
 
 usual_jobs=(build sim sanitize cluster system upgrades timed containers rotate)
-# Minutes on two idle cores. A job that takes longer does not fail.
-declare -A budgets=([build]=3 [sim]=2 [sanitize]=7 [cluster]=2 [system]=2 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=1 [release]=45)
+# Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
+declare -A budgets=([build]=2 [sim]=2 [sanitize]=8 [cluster]=2 [system]=2 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=2 [release]=45)
 
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
