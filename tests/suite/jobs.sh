@@ -160,13 +160,18 @@ job_sim() {
     stage 'fresh seeds' simulate "$([ $long = no ] && echo 15 || echo 600)"
 }
 
+# Three fuzz targets are slow with ASan, so they take turns there. Prints those that this turn leaves out.
+resting_fuzzers() {
+    [ -z "$turn" ] || printf 'tests/fuzz/fuzz_%s\n' conversation journal checkpoint | sed "${turn%/*}d" | xargs
+}
+
 job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
     # Threads interact in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
     local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections}.py tests/zookeeper/test_zk_order.py)
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
-    stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS 'TESTS=$(UNIT_TESTS)'
+    stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS "TESTS=\$(filter-out $(resting_fuzzers),\$(UNIT_TESTS))"
     stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --seconds 15
     stage 'ASan: leaks of curlew' sanitized pytest_with build-asan 'not optimised' "${leak_checked[@]}"
     # The slowest files are in tests/zookeeper, so it comes first.
