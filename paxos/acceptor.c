@@ -398,6 +398,12 @@ static void learn_from(struct paxos *paxos, const struct paxos_message *message,
     paxos__learn_decided(paxos, paxos->log.last);
 }
 
+bool paxos_is_early(const struct paxos *paxos, const struct paxos_message *learn)
+{
+    return paxos->execution.done < paxos->decided && learn->slot <= paxos->log.last &&
+           learn->slot + learn->entry_count > paxos->log.last + paxos__room(paxos);
+}
+
 void paxos__on_learn(struct paxos *paxos, const struct paxos_message *message)
 {
     paxos_slot end = message->slot + message->entry_count;

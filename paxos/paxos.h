@@ -219,6 +219,10 @@ void paxos_step(struct paxos *paxos, const struct paxos_input *input, struct pax
 // Returns the length of the largest value that can be proposed now, or 0 if none can.
 size_t paxos_room(const struct paxos *paxos);
 
+// Returns whether the log lacks room for some entries of a LEARN, while decided entries are still
+// being executed. An APPLIED is then certain to follow, and makes room.
+bool paxos_is_early(const struct paxos *paxos, const struct paxos_message *learn);
+
 // Returns an entry between the last APPLIED (exclusive) and the end of the log. It is valid until
 // the next step.
 const struct entry *paxos_entry(const struct paxos *paxos, paxos_slot slot);

@@ -47,6 +47,7 @@ server_libserver_a_SOURCES = \
 	server/catchup/growth.c server/catchup/growth.h \
 	server/catchup/installer.c server/catchup/installer.h \
 	server/catchup/maintenance.c server/catchup/maintenance.h \
+	server/catchup/piece.c server/catchup/piece.h \
 	server/catchup/recovery.c server/catchup/recovery.h \
 	server/catchup/retention.c server/catchup/retention.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
@@ -70,6 +71,7 @@ server_libserver_a_SOURCES = \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \
 	server/replication/flush_group.c server/replication/flush_group.h \
+	server/replication/held_learn.c server/replication/held_learn.h \
 	server/replication/in_flight.c server/replication/in_flight.h \
 	server/replication/forward.c server/replication/forward.h \
 	server/replication/forwarded.c server/replication/forwarded.h \

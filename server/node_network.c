@@ -372,6 +372,7 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
             node->catchup,
             &(struct catchup_task){.kind = CATCHUP_RECEIVE,
                                    .node = from,
+                                   .bulk = node_peers_bulk_link(node, from),
                                    .executed = replica_status(node->replica)->applied,
                                    .length = length},
             data);

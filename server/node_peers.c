@@ -76,6 +76,14 @@ void node_peers_send(struct node *node, uint16_t to, enum peer_channel channel, 
     peers_send(node->peers, to, channel, data, length);
 }
 
+struct bulk_link node_peers_bulk_link(struct node *node, uint16_t to)
+{
+    if (peer_of(&node->roster, to) == NULL)
+        return (struct bulk_link){0};
+    return (struct bulk_link){.connection = peers_connection(node->peers, to, PEER_BULK),
+                              .busy = peers_queued(node->peers, to, PEER_BULK) > 0};
+}
+
 void node_peers_publish(struct node *node)
 {
     struct roster *roster = &node->roster;

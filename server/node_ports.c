@@ -24,19 +24,18 @@ static void send_frame(void *context, uint16_t to, const void *data, size_t leng
     node_peers_send(context, to, PEER_CONTROL, data, length);
 }
 
-// Ignores the request while earlier data is still queued for the peer, which does not need it
-// twice. There is no test: sending it again would only slow down catch-up over a slow link.
 static void catch_up(void *context, uint16_t to, paxos_slot from)
 {
     struct node *node = context;
     const struct paxos_status *status = replica_status(node->replica);
     struct catchup_task lagging = {.kind = CATCHUP_LAGGING,
                                    .node = to,
+                                   .bulk = node_peers_bulk_link(node, to),
                                    .from = from,
                                    .ballot = status->ballot,
                                    .executed = status->applied};
 
-    if (!node_is_alone(node) && peers_queued(node->peers, to, PEER_BULK) == 0)
+    if (!node_is_alone(node))
         catchup_thread_add(node->catchup, &lagging, NULL);
 }
 

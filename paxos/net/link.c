@@ -148,6 +148,7 @@ static void on_iteration(void *context)
         return;
     link->up = true;
     link->up_since_ms = now(link);
+    link->number = ++peers->tokens;
     link->unreachable_logged_ms = 0;
     link->silent_ends = 0;
     log_write(LOG_INFO, "connected to another node", "node=%u channel=%s address=%s",

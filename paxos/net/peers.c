@@ -261,6 +261,14 @@ size_t peers_queued(const struct peers *peers, uint16_t node, enum peer_channel 
     return link_queued(&peer->links[channel]);
 }
 
+uint64_t peers_connection(const struct peers *peers, uint16_t node, enum peer_channel channel)
+{
+    const struct peer *peer = table_peer(peers, node);
+
+    ASSERT(peer != NULL);
+    return peer->links[channel].up ? peer->links[channel].number : 0;
+}
+
 void peers_flush(struct peers *peers)
 {
     for (int channel = 0; channel < PEER_CHANNELS; channel++) {

@@ -89,6 +89,8 @@ void peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, c
                 size_t length);
 // Returns the bytes that are queued in this process for the peer and channel.
 size_t peers_queued(const struct peers *peers, uint16_t node, enum peer_channel channel);
+// Returns a number that differs for each new connection of the channel, or 0 if it is not up.
+uint64_t peers_connection(const struct peers *peers, uint16_t node, enum peer_channel channel);
 // Writes queued bytes to the sockets. Call it once per loop iteration, after all sends.
 void peers_flush(struct peers *peers);
 

@@ -31,6 +31,7 @@ struct link {
     bool accepted;                 // the owner has accepted the other node
     bool up;
     uint64_t up_since_ms;
+    uint64_t number; // of the connection that was last up
     uint64_t
         unreachable_logged_ms; // when "cannot be reached" was last logged; 0: not since it was up
     unsigned silent_ends;      // connections closed during the handshake since it was last up

@@ -29,9 +29,8 @@ struct growth {
 struct catchup_tasks {
     struct fifo waiting;
     size_t count;
-    bool ticking;                      // a TICK is queued
-    bool offered;                      // an offer of a checkpoint is queued
-    uint16_t lagging[PAXOS_NODES_MAX]; // peers with a queued LAGGING; 0: unused
+    bool ticking; // a TICK is queued
+    bool offered; // an offer of a checkpoint is queued
     struct transfer *transfer;
     struct journal *journal;
     struct growth growth;
@@ -59,17 +58,19 @@ void catchup_tasks_free(struct catchup_tasks *tasks)
     free(tasks);
 }
 
-// Replaces the first `before` in `lagging` with `after`. Returns whether it found one.
-static bool replace(struct catchup_tasks *tasks, uint16_t before, uint16_t after)
+// Overwrites the queued LAGGING for the same peer. Returns whether there is one.
+static bool update_lagging(struct catchup_tasks *tasks, const struct catchup_task *task)
 {
-    bool found = false;
-
-    for (size_t i = 0; i < PAXOS_NODES_MAX && !found; i++) {
-        found = tasks->lagging[i] == before;
-        if (found)
-            tasks->lagging[i] = after;
+    for (struct fifo_link *link = tasks->waiting.head; link != NULL; link = link->next) {
+        struct catchup_task *queued = CONTAINER_OF(link, struct catchup_task, link);
+        if (queued->kind != CATCHUP_LAGGING || queued->node != task->node)
+            continue;
+        struct fifo_link place = *link;
+        *queued = *task;
+        queued->link = place;
+        return true;
     }
-    return found;
+    return false;
 }
 
 static bool is_offer(const struct catchup_task *task, const uint8_t *frame)
@@ -84,7 +85,7 @@ static bool claim(struct catchup_tasks *tasks, const struct catchup_task *task, 
 
     switch (task->kind) {
     case CATCHUP_LAGGING:
-        return !replace(tasks, task->node, task->node) && replace(tasks, 0, task->node);
+        return task->bulk.connection != 0 && !update_lagging(tasks, task);
     case CATCHUP_TICK:
         tasks->ticking = true;
         return !waits;
@@ -115,8 +116,6 @@ struct catchup_task *catchup_tasks_next(struct catchup_tasks *tasks)
     if (fifo_empty(&tasks->waiting))
         return NULL;
     struct catchup_task *task = CONTAINER_OF(fifo_pop(&tasks->waiting), struct catchup_task, link);
-    if (task->kind == CATCHUP_LAGGING)
-        replace(tasks, task->node, 0);
     if (task->kind == CATCHUP_TICK)
         tasks->ticking = false;
     if (is_offer(task, task->data))
@@ -130,9 +129,11 @@ static enum error carry_out(struct transfer *transfer, const struct catchup_task
 {
     switch (task->kind) {
     case CATCHUP_LAGGING:
+        transfer_note_link(transfer, task->node, task->bulk, now_ns);
         transfer_lagging(transfer, task->node, task->from, task->ballot, task->executed);
         return ERROR_OK;
     case CATCHUP_RECEIVE:
+        transfer_note_link(transfer, task->node, task->bulk, now_ns);
         return transfer_receive(transfer, task->node, task->data, task->length, task->executed,
                                 now_ns);
     case CATCHUP_TICK:

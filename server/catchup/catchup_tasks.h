@@ -20,11 +20,12 @@ enum catchup_task_kind {
 struct catchup_task {
     struct fifo_link link;
     enum catchup_task_kind kind;
-    uint16_t node;        // LAGGING, RECEIVE
-    paxos_slot from;      // LAGGING
-    struct ballot ballot; // LAGGING
-    paxos_slot executed;  // LAGGING, RECEIVE
-    size_t length;        // RECEIVE: length of the frame in `data`
+    uint16_t node;         // LAGGING, RECEIVE
+    struct bulk_link bulk; // LAGGING, RECEIVE: the connection to `node`
+    paxos_slot from;       // LAGGING
+    struct ballot ballot;  // LAGGING
+    paxos_slot executed;   // LAGGING, RECEIVE
+    size_t length;         // RECEIVE: length of the frame in `data`
     uint8_t data[];
 };
 
@@ -38,7 +39,8 @@ void catchup_tasks_free(struct catchup_tasks *tasks);
 // equivalent task is queued. A dropped task is requested again later. Duplicates are dropped for
 // these reasons:
 // - LAGGING for the same peer: each reply makes the peer ask again, so each duplicate would start
-//   another cycle of requests.
+//   another cycle of requests. The queued task takes the newer content. LAGGING for a peer without
+//   a connection is dropped too.
 // - TICK: ticks keep arriving while the disk is slow.
 // - An offer of a checkpoint, from any peer: requested ranges would arrive too late if they were
 //   queued after many offers.

@@ -32,8 +32,10 @@ struct outgoing {
     struct journal_reader *reader; // NULL: none is open
     struct entry *entries; // owned; the last LEARN's, in case the peer could not take them all
     size_t count;
-    paxos_slot offered; // the checkpoint that was offered last
-    paxos_slot gone;    // a requested checkpoint that no longer exists; 0: none
+    struct piece piece;
+    struct transfer_frame range; // the request that was answered last
+    paxos_slot offered;          // the checkpoint that was offered last
+    paxos_slot gone;             // a requested checkpoint that no longer exists; 0: none
 };
 
 // The checkpoint that is being received.
@@ -139,6 +141,13 @@ static struct outgoing *outgoing_of(struct transfer *transfer, uint16_t node)
     return oldest;
 }
 
+void transfer_note_link(struct transfer *transfer, uint16_t node, struct bulk_link link,
+                        uint64_t now_ns)
+{
+    transfer->now_ns = now_ns;
+    piece_note_link(&outgoing_of(transfer, node)->piece, link, now_ns);
+}
+
 // Ensures that outgoing->entries holds entries starting at `from`. Sets `*index` to the position of
 // `from`.
 static enum error load_entries(struct transfer *transfer, struct outgoing *outgoing,
@@ -185,23 +194,29 @@ static size_t within_epoch(const struct entry *entries, size_t count)
     return count;
 }
 
-static void send_learn(struct transfer *transfer, uint16_t to, const struct entry *entries,
-                       size_t count, struct ballot ballot)
+// Sends as many of the loaded entries from `index` on as the peer needs.
+static void send_learn(struct transfer *transfer, struct outgoing *outgoing, size_t index,
+                       struct ballot ballot)
 {
+    const struct entry *entries = outgoing->entries + index;
+    size_t count = piece_choose(&outgoing->piece, entries,
+                                within_epoch(entries, outgoing->count - index), transfer->now_ns);
     struct paxos_message message = {.type = MESSAGE_LEARN,
                                     .epoch = entries[0].epoch,
                                     .from = transfer->settings.identity->node,
-                                    .to = to,
+                                    .to = outgoing->node,
                                     .boot = transfer->settings.identity->boot_count,
                                     .ballot = ballot,
                                     .slot = entries[0].slot - 1,
                                     .hash = entries[0].prev_hash,
-                                    .entry_count = (uint32_t)within_epoch(entries, count)};
+                                    .entry_count = (uint32_t)count};
 
+    if (count == 0)
+        return;
     buffer_clear(&transfer->frame);
     buffer_u8(&transfer->frame, FRAME_PAXOS);
     paxos_message_encode(&transfer->frame, &message, entry_of, entries);
-    send_scratch(transfer, to);
+    send_scratch(transfer, outgoing->node);
 }
 
 // Offers the newest checkpoint, unless it is later than `executed`. A checkpoint written since the
@@ -213,6 +228,8 @@ static void send_offer(struct transfer *transfer, struct outgoing *outgoing, pax
     paxos_slot slot = transfer->ports.newest_checkpoint(transfer->ports.context);
 
     if (slot < from || slot > executed) // none, no use to the peer, or too new
+        return;
+    if (outgoing->piece.link.busy) // the offer would only wait in the queue
         return;
     enum error error = checkpoint_find(transfer->settings.disk, slot, &frame.file);
     if (error != ERROR_OK || transfer->fully_sent == slot)
@@ -258,19 +275,27 @@ void transfer_lagging(struct transfer *transfer, uint16_t to, paxos_slot from, s
     }
     ASSERT(index < outgoing->count);
     ASSERT(outgoing->entries[index].slot == from);
-    send_learn(transfer, to, outgoing->entries + index, outgoing->count - index, ballot);
+    send_learn(transfer, outgoing, index, ballot);
 }
 
-// Sends the range that a peer requests. If the file is missing or unreadable, the next offer
-// reports it as gone. That offer waits for the core's next request, because it must name a ballot
-// in which this node leads.
+static bool is_same_range(const struct transfer_frame *a, const struct transfer_frame *b)
+{
+    return a->file.slot == b->file.slot && a->file.tag == b->file.tag && a->offset == b->offset;
+}
+
+// Sends the range that a peer requests, unless it is still queued. If the file is missing or
+// unreadable, the next offer reports it as gone. That offer waits for the core's next request,
+// because it must name a ballot in which this node leads.
 static void on_want(struct transfer *transfer, uint16_t from, const struct transfer_frame *want)
 {
     struct disk *disk = transfer->settings.disk;
     struct transfer_frame range = *want;
     struct checkpoint_file file;
     size_t length = want->length;
+    struct outgoing *outgoing = outgoing_of(transfer, from);
 
+    if (outgoing->piece.link.busy && is_same_range(want, &outgoing->range))
+        return;
     enum error error = checkpoint_find(disk, want->file.slot, &file);
     if (error == ERROR_OK && file.tag != want->file.tag)
         error = ERROR_MISSING;
@@ -280,13 +305,14 @@ static void on_want(struct transfer *transfer, uint16_t from, const struct trans
         error = checkpoint_read(disk, want->file.slot, want->offset, transfer->range, &length);
     }
     if (error != ERROR_OK) {
-        outgoing_of(transfer, from)->gone = want->file.slot;
+        outgoing->gone = want->file.slot;
         if (error != ERROR_MISSING)
             transfer->ports.renew(transfer->ports.context, want->file.slot);
         return;
     }
     if (length == 0)
         return;
+    outgoing->range = *want;
     range.kind = FRAME_RANGE;
     range.length = (uint32_t)length;
     range.data = transfer->range;

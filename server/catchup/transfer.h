@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/failure.h"
 #include "paxos/types.h"
+#include "server/catchup/piece.h"
 #include "storage/durable/checkpoint_transfer.h"
 #include "storage/durable/journal_read.h"
 
@@ -53,8 +54,11 @@ struct transfer *transfer_new(const struct transfer_settings *settings,
 // Frees the transfer. A partly received checkpoint stays on disk. NULL is allowed.
 void transfer_free(struct transfer *transfer);
 
+// Notes the state of the bulk connection to a peer. Call it before each of the next two functions.
+void transfer_note_link(struct transfer *transfer, uint16_t node, struct bulk_link link,
+                        uint64_t now_ns);
 // Handles the core's report that a peer needs the entries starting at `from` (struct
-// paxos_lagging). Sends one LEARN message, or offers the newest checkpoint if that helps the peer.
+// paxos_lagging). Sends at most one LEARN (piece.h), or offers the newest checkpoint if that helps.
 // `ballot`: the one in which this node leads. `executed`: its last executed slot. A read error is
 // not fatal: the peer gets a checkpoint instead, once there is one that covers `from`.
 void transfer_lagging(struct transfer *transfer, uint16_t to, paxos_slot from, struct ballot ballot,

@@ -17,6 +17,7 @@
 #include "server/replication/in_flight.h"
 #include "server/replication/forward.h"
 #include "server/replication/forwarded.h"
+#include "server/replication/held_learn.h"
 #include "server/replication/pending.h"
 #include "server/replication/read_queue.h"
 #include "server/replication/round.h"
@@ -73,6 +74,7 @@ struct replica {
     uint64_t held_until_ns;     // nothing is proposed before this time
     struct forwarded forwarded; // LEADER: batches from other nodes
     struct in_flight in_flight; // FOLLOWER
+    struct held_learn held;
     struct read_queue reads;
 
     struct buffer batch;        // scratch
@@ -508,7 +510,8 @@ void replica_receive(struct replica *replica, uint16_t from, const void *data, s
     if (bytes[0] != FRAME_PAXOS ||
         paxos_message_decode(bytes + 1, length - 1, &message) != ERROR_OK)
         return;
-    if (message.from == from && message.to == replica->identity.node) {
+    if (message.from == from && message.to == replica->identity.node &&
+        !held_learn_keep(&replica->held, replica->paxos, &message)) {
         struct paxos_input input = {.type = PAXOS_MESSAGE, .message = &message};
         step(replica, &input, now);
     }
@@ -539,6 +542,11 @@ void replica_applied(struct replica *replica, paxos_slot slot, struct replica_ti
     fitness_done(&replica->fitness.execute, slot, now.monotonic_ns);
     step(replica, &input, now);
     read_queue_complete(&replica->reads, replica->status.applied);
+    const struct paxos_message *learn = held_learn_due(&replica->held, replica->paxos);
+    if (learn != NULL) {
+        step(replica, &(struct paxos_input){.type = PAXOS_MESSAGE, .message = learn}, now);
+        held_learn_drop(&replica->held);
+    }
 }
 
 void replica_peer_down(struct replica *replica, uint16_t node, struct replica_time now)
@@ -781,6 +789,7 @@ void replica_free(struct replica *replica)
         return;
     answer_all(replica);
     forwarded_drop(&replica->forwarded);
+    held_learn_drop(&replica->held);
     pending_free(replica->pending);
     paxos_free(replica->paxos);
     buffer_deinit(&replica->batch);

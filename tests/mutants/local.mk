@@ -17,6 +17,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/paxos_recovery.c \
 	$(MUTATED)/paxos_replication.c \
 	$(MUTATED)/server_catchup_catchup_tasks.c \
+	$(MUTATED)/server_catchup_piece.c \
 	$(MUTATED)/server_members_voter_rules.c \
 	$(MUTATED)/server_replication_flush_group.c \
 	$(MUTATED)/server_replication_pace.c \

@@ -7,12 +7,14 @@
 #include "server/catchup/catchup_tasks.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/uplink.h"
 
 static void port_send(void *context, uint16_t to, const void *data, size_t length)
 {
     struct node *node = context;
 
+    oracle_sent_piece(node, data, length);
     network_send(node->world, node->id, to, PEER_BULK, data, length);
 }
 
@@ -131,17 +133,24 @@ void catchup_on_task(struct world *world, struct event *event)
         go_on_later(node, rest_ns);
 }
 
-// As in server/node_ports.c, ignores the request while earlier data for this peer is still queued.
+static struct bulk_link link_to(const struct node *node, uint16_t id)
+{
+    uint16_t to = (uint16_t)(id - 1);
+
+    return (struct bulk_link){.connection =
+                                  network_connection(node->world, node->index, to, PEER_BULK),
+                              .busy = uplink_queued(node->world, node->index, to, PEER_BULK) > 0};
+}
+
 void catchup_lagging(struct node *node, uint16_t to, paxos_slot from)
 {
     struct paxos_status status;
 
-    if (uplink_queued(node->world, node->index, (uint16_t)(to - 1), PEER_BULK) > 0)
-        return;
     paxos_status(node->paxos, &status);
     add(node,
         &(struct catchup_task){.kind = CATCHUP_LAGGING,
                                .node = to,
+                               .bulk = link_to(node, to),
                                .from = from,
                                .ballot = status.ballot,
                                .executed = status.applied},
@@ -153,6 +162,7 @@ void catchup_receive(struct node *node, uint16_t from, const void *data, size_t 
     add(node,
         &(struct catchup_task){.kind = CATCHUP_RECEIVE,
                                .node = from,
+                               .bulk = link_to(node, from),
                                .executed = node->status.applied,
                                .length = length},
         data);

@@ -13,9 +13,11 @@ MARKED = \
 	paxos/recovery.c \
 	paxos/replication.c \
 	server/catchup/catchup_tasks.c \
+	server/catchup/piece.c \
 	server/catchup/transfer.c \
 	server/replication/fitness.c \
 	server/replication/flush_group.c \
+	server/replication/held_learn.c \
 	server/replication/in_flight.c \
 	server/replication/forwarded.c \
 	server/replication/pending.c \

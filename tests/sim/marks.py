@@ -19,8 +19,8 @@ TOGETHER = 2  # parallel processes
 PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
               'replication'],
-    'server/catchup': ['catchup_tasks', 'transfer'],
-    'server/replication': ['fitness', 'flush_group', 'in_flight', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
+    'server/catchup': ['catchup_tasks', 'piece', 'transfer'],
+    'server/replication': ['fitness', 'flush_group', 'held_learn', 'in_flight', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
     'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame'],
 }
 
@@ -66,6 +66,7 @@ LINES = [
     ('if (count == TOUCH_IDS_MAX && has_leader(status))', 1, 'needs 4,096 sessions; test_session_expiry'),
     ('if (ids[i] == 0)', 1, 'no peer sends this; test_touch_frame'),
     ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer sends one; test_transfer'),
+    ('if (link.busy)', 1, 'needs a node that catches up over a saturated link, as with --strain; test_transfer_journal'),
     ('return install_again(transfer, executed)', 0, 'rare; test_transfer'),
     ('checkpoint_part_write(incoming->part', 2, 'the disk must fill up between two checks; test_transfer'),
     ('return abort_for_space(transfer);', 3, 'as above'),
@@ -84,6 +85,7 @@ FUNCTIONS = {
     'transfer_receiving': 'only the status of the daemon calls it',
     'transfer_malformed': 'as above',
     'install_again': 'rare; test_transfer',
+    'is_same_range': 'needs a checkpoint on a saturated link; test_transfer',
 }
 
 

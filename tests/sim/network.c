@@ -65,6 +65,15 @@ struct uplinks *network_uplinks(const struct world *world)
     return world->network->uplinks;
 }
 
+uint64_t network_connection(const struct world *world, uint16_t from, uint16_t to,
+                            enum peer_channel channel)
+{
+    const struct node *peer = &world->nodes[to];
+
+    return peer->up ? (uint64_t)peer->run << 32 | world->network->connections[from][to][channel]
+                    : 0;
+}
+
 void network_free(struct world *world)
 {
     for (size_t i = 0; i < NODES_MAX * NODES_MAX * TYPES * REMEMBERED; i++)

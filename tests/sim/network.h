@@ -18,6 +18,9 @@ void network_send(struct world *world, uint16_t from, uint16_t to, enum peer_cha
 // Schedules the delivery of a packet whose last byte left the sender at `left_ns`. Frees the
 // packet.
 void network_depart(struct world *world, struct packet *packet, uint64_t left_ns);
+// As peers_connection: returns a number that differs for each new connection, or 0 if `to` is down.
+uint64_t network_connection(const struct world *world, uint16_t from, uint16_t to,
+                            enum peer_channel channel);
 struct uplinks *network_uplinks(const struct world *world);
 // Call when the node's process starts: it has met no peer yet, and the peers reconnect.
 void network_node_up(struct world *world, uint16_t index);

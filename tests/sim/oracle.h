@@ -52,6 +52,8 @@ void oracle_stepped(struct node *node);
 
 // Fails the run if, in mode quiet, a leader has repeated more than 1 MiB of entries to one peer.
 void oracle_sent_entries(struct node *node, const struct paxos_message *message);
+// Fails the run if, in mode quiet, the frames of the catch-up thread repeat too many entries.
+void oracle_sent_piece(struct node *node, const uint8_t *data, size_t length);
 
 // ---- oracle_history.c: replies to clients ------------------------------------------------------
 

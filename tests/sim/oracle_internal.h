@@ -44,8 +44,15 @@ struct sent {
     size_t repeated_bytes;
 };
 
+// The entries that a catch-up thread has sent to another node.
+struct pieces {
+    paxos_slot last;
+    size_t new_bytes, repeated_bytes;
+};
+
 struct oracle {
-    struct sent sent[NODES_MAX][NODES_MAX]; // [from][to]
+    struct sent sent[NODES_MAX][NODES_MAX];     // [from][to]
+    struct pieces pieces[NODES_MAX][NODES_MAX]; // as above
     struct campaign campaigns[NODES_MAX];
     struct decided_slot *slots; // slot 1 first
     size_t count;

@@ -15,6 +15,10 @@ check_PROGRAMS += tests/unit/server/replication/test_round
 tests_unit_server_replication_test_round_SOURCES = tests/unit/server/replication/test_round.c $(REPLICA_FIXTURE)
 tests_unit_server_replication_test_round_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/replication/test_held_learn
+tests_unit_server_replication_test_held_learn_SOURCES = tests/unit/server/replication/test_held_learn.c $(REPLICA_FIXTURE)
+tests_unit_server_replication_test_held_learn_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/replication/test_core_loop
 tests_unit_server_replication_test_core_loop_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

@@ -162,6 +162,7 @@ static void no_frame_leaves_before_the_channel_is_up(void **state)
     WAIT_FOR(party, party->members[2].token_count == 2 * PEER_CHANNELS);
     party_send(party, 1, 2, PEER_CONTROL, 1, 100);
     assert_int_equal(peers_queued(party->members[1].peers, 2, PEER_CONTROL), 0);
+    assert_int_equal(peers_connection(party->members[1].peers, 2, PEER_CONTROL), 0);
     for (size_t i = 0; i < 2 * PEER_CHANNELS; i++)
         peers_accept(party->members[2].peers, party->members[2].tokens[i]);
     WAIT_FOR(party, party_connected(party, 1, 2));
@@ -365,6 +366,7 @@ static void a_lost_node_is_noticed_immediately_and_reconnected(void **state)
 
     party_gather(party, 3);
     party_run_for(party, 1100);
+    uint64_t connection = peers_connection(one->peers, 2, PEER_CONTROL);
     party_kill(party, 2);
     uint64_t before = uv_hrtime();
     WAIT_FOR(party, one->downs[2] > 0 && party->members[3].downs[2] > 0);
@@ -377,6 +379,7 @@ static void a_lost_node_is_noticed_immediately_and_reconnected(void **state)
     party_start(party, 2);
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1) &&
                         party_connected(party, 2, 3));
+    assert_true(connection != 0 && peers_connection(one->peers, 2, PEER_CONTROL) > connection);
     party_send(party, 1, 2, PEER_CONTROL, 1, 100);
     party_send(party, 2, 1, PEER_CONTROL, 1, 100);
     WAIT_FOR(party, one->received[2][PEER_CONTROL] == 1 &&

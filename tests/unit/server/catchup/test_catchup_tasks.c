@@ -26,8 +26,10 @@ static int teardown(void **state)
 
 static bool lagging(struct catchup_tasks *tasks, uint16_t node, paxos_slot from)
 {
-    return catchup_tasks_add(
-        tasks, &(struct catchup_task){.kind = CATCHUP_LAGGING, .node = node, .from = from}, NULL);
+    const struct catchup_task task = {
+        .kind = CATCHUP_LAGGING, .node = node, .bulk = {.connection = 1}, .from = from};
+
+    return catchup_tasks_add(tasks, &task, NULL);
 }
 
 static void lagging_peer_is_queued_only_once(void **state)
@@ -39,10 +41,17 @@ static void lagging_peer_is_queued_only_once(void **state)
     assert_false(lagging(tasks, 2, 11));
     struct catchup_task *task = catchup_tasks_next(tasks);
     assert_int_equal(task->node, 2);
-    assert_int_equal(task->from, 10);
+    assert_int_equal(task->from, 11); // the newer request counts
     free(task);
     assert_true(lagging(tasks, 2, 12)); // its earlier task has left the queue
     assert_false(lagging(tasks, 3, 21));
+}
+
+static void nothing_is_prepared_for_a_peer_without_a_connection(void **state)
+{
+    const struct catchup_task task = {.kind = CATCHUP_LAGGING, .node = 2, .from = 10};
+
+    assert_false(catchup_tasks_add(*state, &task, NULL));
 }
 
 static void ticks_do_not_crowd_out_other_tasks(void **state)
@@ -98,6 +107,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(lagging_peer_is_queued_only_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_prepared_for_a_peer_without_a_connection, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(ticks_do_not_crowd_out_other_tasks, setup, teardown),
         cmocka_unit_test_setup_teardown(offers_do_not_hold_up_requested_ranges, setup, teardown),
         cmocka_unit_test_setup_teardown(queue_is_bounded, setup, teardown),

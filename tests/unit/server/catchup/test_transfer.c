@@ -130,6 +130,24 @@ static void checkpoint_is_sent_if_the_journal_is_too_short(void **context)
     assert_false(receiving(net));
 }
 
+// On a slow link, the request times out while its range is still being sent.
+static void range_that_is_still_queued_is_not_sent_again(void **context)
+{
+    struct net *net = *context;
+    struct transfer *giver = net->nodes[GIVER].transfer;
+
+    write_checkpoint(net, GIVER);
+    net_lagging(net, GIVER);
+    net_deliver(net, 0);
+    net_receive(net, &net->frames[0]);
+    transfer_note_link(giver, TAKER + 1, (struct bulk_link){.busy = true}, net->now_ns);
+    net_lagging(net, GIVER);
+    net_run_to_end(net);
+    assert_installed(net, GIVER);
+    assert_int_equal(net->sent_of_kind[FRAME_OFFER], 1);
+    assert_int_equal(net->sent_of_kind[FRAME_RANGE], count_ranges(net));
+}
+
 static void offer_of_a_checkpoint_that_is_on_disk_installs_it_again(void **context)
 {
     struct net *net = *context;
@@ -621,6 +639,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(checkpoint_is_sent_if_the_journal_is_too_short),
         TEST(offer_that_is_not_above_executed_is_ignored),
+        TEST(range_that_is_still_queued_is_not_sent_again),
         TEST(offer_of_a_checkpoint_that_is_on_disk_installs_it_again),
         TEST(node_without_a_newer_checkpoint_offers_none),
         TEST(file_arrives_intact_despite_a_bad_network_and_restarts),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transfer of decided entries from the journal to a lagging peer: one LEARN for each request.
+// Transfer of decided entries from the journal to a lagging peer, which gets each piece once.
 #include "tests/unit/server/transfer_fixture.h"
 
 #include <string.h>
@@ -64,6 +64,12 @@ static uint32_t learned(struct net *net, paxos_slot from)
     return count;
 }
 
+static void note_link(struct net *net, uint64_t connection, bool busy)
+{
+    transfer_note_link(net->nodes[GIVER].transfer, TAKER + 1,
+                       (struct bulk_link){.connection = connection, .busy = busy}, net->now_ns);
+}
+
 static void entries_are_sent_from_the_journal(void **context)
 {
     struct net *net = *context;
@@ -72,20 +78,69 @@ static void entries_are_sent_from_the_journal(void **context)
     append_entries(giver, 1000, 10);
     append_entries(giver, 500, 10);
     assert_int_equal(learned(net, 1), MESSAGE_ENTRIES_MAX);
-    // The peer had room for only some of them, or lost them, or is further ahead than expected.
-    assert_int_equal(learned(net, 301), MESSAGE_ENTRIES_MAX - 300);
-    assert_int_equal(learned(net, 301), MESSAGE_ENTRIES_MAX - 300);
     assert_int_equal(learned(net, 1025), 1500 - 1024);
+    note_link(net, 1, false); // the peer has restarted
     assert_int_equal(learned(net, 17), MESSAGE_ENTRIES_MAX);
     assert_int_equal(learned(net, 1500), 1);
     assert_int_equal(learned(net, 1501), 0);
     append_entries(giver, 1, 10);
     assert_int_equal(learned(net, 1501), 1);
     giver->executed = 1300;
+    note_link(net, 2, false);
     assert_int_equal(learned(net, 1200), 101);
     for (int i = 0; i < 1000; i++)
         net_tick(net);
     assert_int_equal(learned(net, 1201), 100);
+}
+
+static void piece_in_flight_is_not_sent_again(void **context)
+{
+    struct net *net = *context;
+
+    append_entries(&net->nodes[GIVER], 1000, 10);
+    append_entries(&net->nodes[GIVER], 500, 10);
+    assert_int_equal(learned(net, 1), MESSAGE_ENTRIES_MAX);
+    note_link(net, 0, true);
+    assert_int_equal(learned(net, 1), 0);
+    note_link(net, 0, false);
+    assert_int_equal(learned(net, 1), 1);
+    assert_int_equal(learned(net, 1), 1);
+    note_link(net, 0, true); // with these probes
+    assert_int_equal(learned(net, 1025), 1500 - 1024);
+}
+
+// A node of release 0.3.0 drops the entries for which it has no room.
+static void rest_of_a_piece_is_sent_once_a_probe_is_taken(void **context)
+{
+    struct net *net = *context;
+
+    append_entries(&net->nodes[GIVER], 1000, 10);
+    assert_int_equal(learned(net, 1), 1000);
+    assert_int_equal(learned(net, 301), 1);
+    assert_int_equal(learned(net, 301), 1);
+    assert_int_equal(learned(net, 302), 1000 - 301);
+    assert_int_equal(learned(net, 302), 1);
+}
+
+static void large_probe_waits_until_the_link_has_been_idle(void **context)
+{
+    enum { BYTES = 500000, WAIT_NS = 1000000000 };
+    struct net *net = *context;
+
+    append_entries(&net->nodes[GIVER], 4, BYTES);
+    note_link(net, 1, false);
+    assert_int_equal(learned(net, 1), 4);
+    net->now_ns += WAIT_NS;
+    note_link(net, 1, true);
+    net->now_ns += WAIT_NS - 1;
+    note_link(net, 1, false);
+    assert_int_equal(learned(net, 1), 0);
+    net->now_ns++;
+    note_link(net, 1, false);
+    assert_int_equal(learned(net, 1), 1);
+    assert_int_equal(learned(net, 1), 0);
+    note_link(net, 2, false); // a new connection needs no probe
+    assert_int_equal(learned(net, 1), 4);
 }
 
 static void learn_messages_are_bounded_in_bytes(void **context)
@@ -140,6 +195,9 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
     const struct CMUnitTest tests[] = {
         TEST(entries_are_sent_from_the_journal),
+        TEST(piece_in_flight_is_not_sent_again),
+        TEST(rest_of_a_piece_is_sent_once_a_probe_is_taken),
+        TEST(large_probe_waits_until_the_link_has_been_idle),
         TEST(learn_messages_are_bounded_in_bytes),
         TEST(damaged_journal_calls_for_a_checkpoint),
         TEST(many_peers_are_served),
