@@ -35,6 +35,9 @@ static bool operator_asks(const struct world *world)
 
 static uint32_t newest_of(const struct node *node)
 {
+    // Healing upgrades the nodes that a switch has locked out.
+    if (node->world->healing && node->world->switches)
+        return FORMAT_NEWEST;
     return node->world->now_ns < node->old_until_ns ? FORMAT_FIRST : FORMAT_NEWEST;
 }
 

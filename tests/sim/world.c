@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
@@ -263,33 +264,42 @@ static bool has_sessions(const struct node *node)
     return has;
 }
 
-// Returns why the cluster has not converged yet, or NULL if it has.
-static const char *pending(const struct world *world)
+// The reasons why a cluster has not converged. A cause comes before its effects.
+enum reason { DOWN, LEADERLESS, BEHIND, UNANSWERED, SESSION, REPLY, LOCK, WATCHER, REASON_COUNT };
+
+static const char *const reason_texts[REASON_COUNT] = {
+    [DOWN] = "a healed node is down",
+    [LEADERLESS] = "there is no leader",
+    [BEHIND] = "a healed node has not executed everything",
+    [UNANSWERED] = "a submission is not answered",
+    [SESSION] = "an abandoned session has not expired",
+    [REPLY] = "a client waits for a reply",
+    [LOCK] = "a client waits for a lock",
+    [WATCHER] = "a watcher has not received all events",
+};
+
+// Returns a bit for each reason that holds at this moment.
+static int pending(const struct world *world)
 {
-    bool served = false, sessions = false;
+    bool served = false;
+    int reasons = 0;
 
     for (size_t i = 0; i < world->swarm.nodes; i++) {
         const struct node *node = &world->nodes[i];
         served |= node->up && node->status.serving;
         if ((world->healed_nodes & 1u << i) == 0)
             continue;
+        reasons |= !node->up << DOWN;
         if (!node->up)
-            return "a healed node is down";
-        sessions |= has_sessions(node);
-        if (node->status.applied < oracle_last(world))
-            return "a healed node has not executed everything";
-        if (replica_outstanding(node->replica) > 0)
-            return "a submission is not answered";
+            continue;
+        reasons |= (node->status.applied < oracle_last(world)) << BEHIND;
+        reasons |= (replica_outstanding(node->replica) > 0) << UNANSWERED;
+        reasons |= (world->swarm.waits_for_expiry && has_sessions(node)) << SESSION;
     }
-    if (world->healed_nodes != 0 && !served)
-        return "there is no leader";
-    if (sessions && world->swarm.waits_for_expiry)
-        return "an abandoned session has not expired";
-    if (workload_busy(world))
-        return "a client waits for a reply";
-    if (!lock_clients_settled(world))
-        return "a client waits for a lock";
-    return watchers_settled(world) ? NULL : "a watcher has not received all events";
+    reasons |= (world->healed_nodes != 0 && !served) << LEADERLESS;
+    reasons |= workload_busy(world) << REPLY;
+    reasons |= !lock_clients_settled(world) << LOCK;
+    return reasons | !watchers_settled(world) << WATCHER;
 }
 
 // Waits until a partly healed cluster serves a request, then heals the other nodes. Until then it
@@ -352,14 +362,17 @@ static void catch_up(struct world *world)
     }
 }
 
+// A failure names a reason that has lasted, because others come and go in a busy cluster.
 static void converge(struct world *world)
 {
     uint64_t until_ns = world->now_ns + CONVERGE_NS + delivery_ns(world);
+    int reasons, lasting = 0;
 
     workload_finish(world);
-    while (pending(world) != NULL) {
+    while ((reasons = pending(world)) != 0) {
+        lasting = (lasting & reasons) != 0 ? lasting & reasons : reasons;
         if (world->now_ns >= until_ns)
-            world_fail(world, SIM_LIVENESS, "converges", "%s", pending(world));
+            world_fail(world, SIM_LIVENESS, "converges", "%s", reason_texts[ffs(lasting) - 1]);
         run_until(world, world->now_ns + LOOK_NS);
     }
 }
