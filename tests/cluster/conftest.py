@@ -3,7 +3,6 @@
 choices of a run."""
 import os
 import pathlib
-import random
 import sys
 
 import pytest
@@ -25,10 +24,8 @@ def pytest_collection_modifyitems(items):
 
 @pytest.fixture
 def seed():
-    """The seed for all random choices of a test. It is printed, so pytest shows it when the test fails. It is random
-    only in long runs: otherwise a change could be blamed for a failure that it did not cause."""
-    is_long = os.environ.get('CURLEW_LONG') == '1'
-    value = int(os.environ.get('CURLEW_SEED') or (random.SystemRandom().randrange(1 << 32) if is_long else USUAL_SEED))
+    """The seed for all random choices of a test. It is printed, so pytest shows it when the test fails."""
+    value = int(os.environ.get('CURLEW_SEED') or USUAL_SEED)
     print(f'repeat with CURLEW_SEED={value}')
     return value
 

@@ -2,7 +2,6 @@
 """Fixtures for the crash tests. CURLEW_LONG=1 runs more rounds, and CURLEW_SEED repeats a run."""
 import os
 import pathlib
-import random
 import sys
 
 import pytest
@@ -11,14 +10,12 @@ sys.path[:0] = [str(pathlib.Path(__file__).parent), str(pathlib.Path(__file__).p
 
 import powerloss  # noqa: E402
 from daemon import Daemon  # noqa: E402
-from ledger import LONG  # noqa: E402
 
 
 @pytest.fixture
 def seed():
-    """Seeds all randomness of a test. It is printed, so a failing test shows it. Only long runs pick a random seed:
-    the fixed default keeps an unrelated change from being blamed for a failure."""
-    value = int(os.environ.get('CURLEW_SEED') or (random.SystemRandom().randrange(1 << 32) if LONG else 1))
+    """The seed for all random choices of a test. It is printed, so pytest shows it when the test fails."""
+    value = int(os.environ.get('CURLEW_SEED') or 1)
     print(f'repeat with CURLEW_SEED={value}')
     return value
 

@@ -10,6 +10,8 @@ declare -A budgets=([build]=2 [sim]=2 [sanitize]=8 [cluster]=2 [system]=2 [upgra
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
 turn= # K/N: run only this part of the tests that take turns
+slice= # the job rotate runs this slice of the long tests
+seed= # the first seed of the simulator, and the seed of the long tests
 api_suites=(tests/rest tests/cli tests/zookeeper)
 # The long tests of these files build packages or machines, which takes longer than a whole slice.
 release_files=(tests/containers/test_{machines,newcomer,packages,release,takeover}.py)
@@ -98,39 +100,25 @@ cluster_tests() {
     [ "$(id -u)" -eq 0 ] || ! unshare --user --map-root-user true 2>/dev/null ||
         inside=(unshare --user --map-root-user --mount --net --pid --fork --kill-child --mount-proc
             sh -c 'ip link set lo up && exec "$@"' sh)
-    CURLEWD=$PWD/build/curlewd "$1" "${inside[@]}" "$python" -m pytest -q -rsfE ${turn:+"--turn=$turn"} -n 4 --dist loadgroup "${@:2}"
+    CURLEWD=$PWD/build/curlewd keep_files "${inside[@]}" "$python" -m pytest -q -rsfE ${turn:+"--turn=$turn"} -n 4 --dist loadgroup "$@"
 }
 
-# Derives a number from the commit's hash, so that each commit is tested with new seeds.
-commit_seed() { echo $((0x$(git rev-parse HEAD 2>/dev/null | cut -c1-12 || echo 1))); }
-
-# Runs one slice of the long tests and of the tests with a seed. Slice and seed depend on the commit.
+# slice_tests [OPTION]...: runs one slice of the long tests and of the tests with a seed.
 slice_tests() {
     local files
     mapfile -t files < <(grep -rlE 'mark\.long|def test.*\bseed\b' tests --include='test_*.py' |
         grep -vxF "$(printf '%s\n' "${release_files[@]}")" | sort)
-    CURLEW_SEED=$(($(commit_seed) % 1000000)) cluster_tests only_promises -m '' --slice "$(git rev-list --count HEAD)" "${files[@]}"
+    CURLEW_SEED=$seed cluster_tests -m '' --slice "$slice" "$@" "${files[@]}"
 }
 
 # ---- The simulator -------------------------------------------------------------------------------
 
-only_stood_still=12 # SIM_LIVENESS of tests/sim/world.h
-
-# simulate_mode MODE SECONDS: runs the seeds of this commit. A cluster that makes no progress breaks no promise, so here
-# that is only reported. With the fixed seeds of `make check` it is a failure.
-simulate_mode() {
-    local status=0
-    build/tests/sim/sim --mode "$1" --seed "$(commit_seed)" --seconds "$2" || status=$?
-    [ $status -eq $only_stood_still ] || return $status
-    echo "REPORTED: a simulated cluster made no progress in mode $1; the line with FAIL has the command that repeats it"
-}
-
-# simulate SECONDS: runs all four modes, two at a time.
+# simulate FACTOR: runs the seeds of this commit in all four modes, two at a time. With factor 1, each mode takes about
+# 15 seconds. The numbers are counts, not times, so that every machine runs the same seeds.
 simulate() {
-    build_tree build tests/sim/sim || return
-    export -f simulate_mode commit_seed
-    export only_stood_still
-    printf '%s\n' safety liveness power quiet | xargs -P 2 -I MODE bash -c "simulate_mode MODE $1"
+    build_tree build tests/sim/sim &&
+        printf -- '--mode %s --count %d\n' power $((24 * $1)) quiet $((80 * $1)) safety $((420 * $1)) liveness $((480 * $1)) |
+        xargs -P 2 -L 1 build/tests/sim/sim --seed "$seed"
 }
 
 mutants() {
@@ -156,8 +144,8 @@ job_build() {
 
 job_sim() {
     stage 'every line of the core and the driver' find_marks
-    if [ $long = no ]; then stage 'mutants' mutants turn "${turn:-1/1}"; else stage 'mutants' mutants run "$(commit_seed)"; fi
-    stage 'fresh seeds' simulate "$([ $long = no ] && echo 15 || echo 600)"
+    if [ $long = no ]; then stage 'mutants' mutants turn "${turn:-1/1}"; else stage 'mutants' mutants run "$seed"; fi
+    stage 'fresh seeds' simulate "$([ $long = no ] && echo 1 || echo 40)"
 }
 
 # Three fuzz targets are slow with ASan, so they take turns there. Prints those that this turn leaves out.
@@ -172,7 +160,7 @@ job_sanitize() {
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS "TESTS=\$(filter-out $(resting_fuzzers),\$(UNIT_TESTS))"
-    stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --seconds 15
+    stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --count 2
     stage 'ASan: leaks of curlew' sanitized pytest_with build-asan 'not optimised' "${leak_checked[@]}"
     # The slowest files are in tests/zookeeper, so it comes first.
     stage 'ASan: REST, command, ZooKeeper' ignoring_leaks_of_curlew sanitized pytest_with build-asan 'not optimised' -n 6 \
@@ -182,7 +170,7 @@ job_sanitize() {
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' --all-take-turns "${threaded[@]}"
 }
 
-job_cluster() { stage 'clusters with faults' cluster_tests second_chance -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }
+job_cluster() { stage 'clusters with faults' cluster_tests -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }
 
 job_system() {
     stage 'console' pytest_with build '' -n 3 tests/console
@@ -224,13 +212,20 @@ run_job() {
     echo "== $1: $(clock $((SECONDS - began)))$budget" | tee -a "$results/summary"
 }
 
-choose_turn() {
-    [ -n "$turn" ] || turn=$(($(git rev-list --count HEAD) % turns + 1))/$turns
-    echo "Some costly tests take turns. ./dev ci --turn=$turn repeats this turn, also at another commit; --all runs all turns." | tee -a "$results/summary"
+# choose_tests ALL: derives the seed from the files of the last commit, so that a new message does not change it. Turn and
+# slice follow the number of commits, so that consecutive commits cover all tests.
+choose_tests() {
+    local commits
+    commits=$(git rev-list --count HEAD)
+    seed=$((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-12)))
+    slice=${slice:-$commits}
+    if [ "$1" = yes ]; then turn=; else turn=${turn:-$((commits % turns + 1))/$turns}; fi
+    [ $long = no ] || export CURLEW_SEED=$seed
+    echo "The seed is $seed. To repeat this choice of tests at another commit: ./dev ci ${turn:+--turn=}${turn:---all} --slice=$slice"
 }
 
 run_ci() {
-    local word all=no chosen=()
+    local word all=no list=no chosen=()
     for word in "$@"; do
         if [ "$word" = --long ]; then
             long=yes all=yes
@@ -239,6 +234,10 @@ run_ci() {
             all=yes
         elif [[ $word == --turn=[1-$turns]/$turns ]]; then
             turn=${word#*=}
+        elif [[ $word =~ ^--slice=[0-9]+$ ]]; then
+            slice=${word#*=}
+        elif [ "$word" = --list ]; then
+            list=yes
         elif [[ $word == -h || $word == --help ]]; then
             usage
             exit
@@ -259,8 +258,10 @@ run_ci() {
     fi
     begin_run
     measure_machine
-    if [ $all = yes ]; then turn=; else choose_turn; fi
+    choose_tests $all >>"$results/summary"
+    cat "$results/summary"
     build_stage 'the programs' build_gcc
+    [ $list = no ] || { slice_tests --collect-only -n 0; return; }
     for word in "${chosen[@]}"; do run_job "$word"; done
     summary
 }

@@ -16,7 +16,7 @@ begin_run() {
 
 # count_of WORDS LOG: adds up the numbers before WORDS in closing lines, such as "3 passed, 1 skipped in 2s".
 count_of() {
-    { grep -aE '^([a-z]+: )?[0-9]+ (passed|failed|skipped|error|xfailed|unsteady|reported)' "$2" | grep -oE "[0-9]+ ($1)" || true; } |
+    { grep -aE '^([a-z]+: )?[0-9]+ (passed|failed|skipped|error|xfailed)' "$2" | grep -oE "[0-9]+ ($1)" || true; } |
         awk '{n += $1} END {print n + 0}'
 }
 
@@ -28,11 +28,11 @@ record() {
     if [ "$2" -ne 0 ]; then
         failed=$((failed + (bad > 0 ? bad : 1)))
         echo "failed: $1" >>"$results/summary"
-    elif ! grep -qE '[0-9]+ (passed|skipped|xfailed|reported)' "$3"; then
+    elif ! grep -qE '[0-9]+ (passed|skipped|xfailed)' "$3"; then
         good=1
     fi
     passed=$((passed + good))
-    grep -aE '^(FAILED|ERROR|FAIL|UNSTEADY|REPORTED):? ' "$3" | cut -c1-300 | sed -n '1,10s/^/  /p' >>"$results/summary" || true
+    grep -aE '^(FAILED|ERROR|FAIL):? ' "$3" | cut -c1-300 | sed -n '1,10s/^/  /p' >>"$results/summary" || true
 }
 
 clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
@@ -45,7 +45,7 @@ stage() {
     "${@:2}" >"$log" 2>&1 || status=$?
     echo "$([ $status -eq 0 ] && echo ok || echo FAILED), $(clock $((SECONDS - began)))"
     record "$1" $status "$log"
-    if [ $status -ne 0 ] || grep -qE '^(UNSTEADY|REPORTED)' "$log"; then
+    if [ $status -ne 0 ]; then
         tail -n 200 "$log"
     else
         sed -nE 's/^(SKIPPED|image:)/      &/p' "$log"
@@ -83,17 +83,6 @@ make_check() {
     return $status
 }
 
-# ---- Failures of pytest --------------------------------------------------------------------------
-
-# Matches the failures that are never retried or tolerated: crashes, sanitizer reports, and broken promises (see
-# tests/lib/promise.py).
-broken_promise='Sanitizer|runtime error:|^E +([a-z.]+)?BrokenPromise|assertion failed|ended with -(4|6|7|8|11)\b'
-
-# These cluster tests sometimes fail, because large writes can delay small requests. No other test is retried.
-unsteady_tests='test_reads_and_renewals_are_answered_during_large_writes
-test_large_writes_on_narrow_links_do_not_change_the_leader
-test_node_catches_up_while_clients_saturate_the_links'
-
 # keep_files PYTEST...: keeps the files of failed tests in a directory for this stage, because pytest keeps only those
 # of its last few runs.
 keep_files() {
@@ -102,32 +91,4 @@ keep_files() {
     PYTEST_DEBUG_TEMPROOT=$files "$@" || status=$?
     [ $status -ne 0 ] || rm -rf "$files"
     return $status
-}
-
-# second_chance PYTEST...: if only unsteady_tests fail, and break no promise, runs them once more, one at a time.
-second_chance() {
-    local log=$results/first.log status=0 names
-    keep_files "$@" >"$log" 2>&1 || status=$?
-    names=$(sed -nE 's/^(FAILED|ERROR) ([^ :]*::)?(\w*).*/\3/p' "$log")
-    if [ $status -eq 1 ] && ! grep -qvxF "$unsteady_tests" <<<"$names" && ! grep -qE "$broken_promise" "$log"; then
-        sed -E 's/^(FAILED|ERROR) /UNSTEADY: /; s/([0-9]+) (failed|errors?)/\1 unsteady/g' "$log"
-        keep_files "$@" -n 0 -k "${names//$'\n'/ or }"
-    else
-        cat "$log"
-        return $status
-    fi
-}
-
-# only_promises PYTEST...: runs tests whose failures do not fail the run, unless they show a broken promise. Other
-# failures are printed with the command that repeats them.
-only_promises() {
-    local log status=0
-    log=$(mktemp -p "$results")
-    keep_files "$@" >"$log" 2>&1 || status=$?
-    if [ "$status" -ne 1 ] || ! grep -qE '^(FAILED|ERROR) ' "$log" || grep -qE "$broken_promise" "$log"; then
-        cat "$log"
-        return $status
-    fi
-    sed -E "s#^(FAILED|ERROR) ([^] ]*\[[^]]*\]|[^ ]*)#REPORTED: CURLEW_SEED=$CURLEW_SEED $python -m pytest -m '' '\2'#
-        s/([0-9]+) (failed|errors?)/\1 reported/g" "$log"
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests which failures fail a run of `./dev ci`, and which are only reported."""
+"""How `./dev ci` chooses its tests and counts their results."""
 import pathlib
 import re
 import subprocess
@@ -13,82 +13,40 @@ def test_it():
     seen = pathlib.Path(__file__).with_suffix('.seen')
     if not seen.exists():
         seen.touch()
-        assert False, 'not the first time'
+        assert False, 'the first time'
 '''
-NEVER = '''
-import pytest
-@pytest.mark.parametrize('value', ['two words'])
-def test_it(value):
-    assert False, 'never'
-'''
-PROMISE = f'''
-import sys
-sys.path.insert(0, '{SOURCE}/tests/lib')
-from promise import promised
-{ONCE.replace("def", "@promised()" + chr(10) + "def")}'''
 
 
-@pytest.fixture
-def judge(tmp_path):
-    """Returns a function that runs a test in a stage, and returns whether the run passes and its output."""
-    def run(kind, test, options='', unsteady='test_it'):
-        path = tmp_path / 'test_sample.py'
-        path.write_text(test, encoding='utf-8')
-        script = f'''python=/usr/bin/python3; . tests/suite/stages.sh; begin_run; unsteady_tests={unsteady}
-            stage sample {kind} $python -m pytest -q -rfE -n 1 {options} --rootdir {tmp_path} {path}; summary'''
-        done = subprocess.run(['bash', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False,
-                              env={'PATH': '/usr/bin:/bin', 'CURLEW_SEED': '7', 'TMPDIR': str(tmp_path)})
-        return done.returncode == 0, done.stdout + done.stderr
-    return run
+def jobs(script, cwd):
+    """Runs a script with the functions of jobs.sh."""
+    return subprocess.run(['bash', '-euo', 'pipefail', '-c', f'python=/usr/bin/python3; . tests/suite/jobs.sh; cd {cwd}; begin_run; {script}'],
+                          cwd=SOURCE, capture_output=True, text=True, check=False, env={'PATH': '/usr/sbin:/usr/bin', 'TMPDIR': str(cwd)})
 
 
-def test_a_test_that_passes_the_second_time_is_unsteady(judge):
-    passes, printed = judge('second_chance', ONCE)
-    assert passes and re.search(r'^UNSTEADY: \S*test_sample.py::test_it', printed, re.M) and '1 passed, 0 failed' in printed
+def test_a_cluster_test_that_fails_once_fails_the_run(tmp_path):
+    (tmp_path / 'test_sample.py').write_text(ONCE, encoding='utf-8')
+    done = jobs('stage sample cluster_tests -n 0 test_sample.py; summary', tmp_path)
+    assert done.returncode != 0 and re.search(r'\nfailed: sample\n  FAILED test_sample.py::test_it.*\n0 passed, 1 failed\n$', done.stdout)
 
 
-def test_only_a_listed_test_is_retried(judge):
-    passes, printed = judge('second_chance', ONCE, unsteady='test_another')
-    assert not passes and 'UNSTEADY' not in printed and printed.endswith('\n0 passed, 1 failed\n')
+def test_a_simulated_cluster_that_stalls_fails_the_run(tmp_path):
+    simulator = tmp_path / 'build/tests/sim/sim'
+    simulator.parent.mkdir(parents=True)
+    simulator.write_text('#!/bin/sh\ncase $* in *power*) echo "FAIL $*"; exit 12; esac\n', encoding='utf-8')
+    simulator.chmod(0o755)
+    done = jobs('build_tree() { :; }; seed=7; stage sample simulate 1; summary', tmp_path)
+    assert done.returncode != 0 and re.search(r'\n  FAIL --seed 7 --mode power --count \d+\n0 passed, 1 failed\n$', done.stdout)
 
 
-def test_retry_runs_only_the_failed_test_of_a_group(judge, tmp_path):
-    passes, printed = judge('second_chance', f"""
-import pytest
-pytestmark = pytest.mark.xdist_group('one at a time')
-{ONCE}
-def test_other():
-    with open('{tmp_path}/others', 'a', encoding='utf-8') as file:
-        file.write('x')
-""", '--dist loadgroup')
-    assert passes and 'UNSTEADY' in printed and (tmp_path / 'others').read_text(encoding='utf-8') == 'x'
+def test_the_seed_follows_the_files_and_the_slice_follows_the_number_of_commits(tmp_path):
+    def commit(change):
+        done = jobs(f"""git init -q; {change}; git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m any
+            choose_tests no >/dev/null; echo $seed $turn $slice""", tmp_path)
+        return done.stdout.split()
 
-
-@pytest.mark.parametrize('kind, test', [('second_chance', NEVER), ('second_chance', PROMISE), ('only_promises', PROMISE)])
-def test_repeated_failure_or_broken_promise_fails_the_run(judge, kind, test):
-    passes, printed = judge(kind, test)
-    assert not passes and '0 passed, 1 failed' in printed and re.search(r'^failed: sample\n(  UNSTEADY.*\n)?  FAILED \S*::test_it', printed, re.M)
-
-
-def test_mentioning_broken_promise_does_not_fail_the_run(judge):
-    passes, printed = judge('only_promises', PROMISE.partition('@promised')[0] + '''
-import pytest
-from promise import BrokenPromise
-def test_it():
-    with pytest.raises(BrokenPromise):
-        pass
-''')
-    assert passes and 'DID NOT RAISE' in printed
-
-
-def test_a_slice_that_cannot_start_fails_the_run(judge):
-    passes, printed = judge('only_promises false', NEVER)
-    assert not passes and '0 passed, 1 failed' in printed
-
-
-def test_failure_of_a_long_test_is_only_reported(judge):
-    passes, printed = judge('only_promises', NEVER)
-    assert passes and re.search(r"^REPORTED: CURLEW_SEED=7 /usr/bin/python3 -m pytest -m '' '\S*test_sample.py::test_it\[two words\]'", printed, re.M)
+    first, same, changed = commit('true'), commit('true'), commit('touch file; git add file')
+    assert first[0] == same[0] != changed[0]
+    assert [first[1:], same[1:], changed[1:]] == [['2/4', '1'], ['3/4', '2'], ['4/4', '3']]
 
 
 @pytest.mark.parametrize('make, counts', [
