@@ -13,7 +13,6 @@ import pytest
 from cluster import CLIENT_PORT
 from daemon import SOURCE, binary, environment
 from pace import leisure, patience
-from promise import promised
 
 MACHINES = 10
 MINUTES = 60 if os.environ.get('CURLEW_LONG') == '1' else 6
@@ -82,8 +81,7 @@ def test_a_job_runs_on_one_machine_each_minute(make_cluster, tmp_path, seed):
         cluster.wait_ready()
         held, = cluster[1].ask('GET', f'/v1/locks/jobs/minutes/{minute:04}').json['held']
         runs = [line.split()[1] for line in (tmp_path / 'runs').read_text().splitlines() if line.startswith(f'{minute:04}')]
-        with promised():
-            assert len(runs) <= 1, (minute, runs, held)
+        assert len(runs) <= 1, (minute, runs, held)
         assert runs == [held['value']] or (runs == [] and dead is not None and held['value'] == dead.name), (minute, runs, held)
         winners.update(runs)
     assert len(winners) > 1

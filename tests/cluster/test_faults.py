@@ -340,12 +340,6 @@ def test_cluster_serves_with_delayed_and_reordered_packets(three, delay_ms, jitt
     workload.finish()
 
 
-def is_quick(workload, writes, limit_ms):
-    """Returns whether the median write takes less than `limit_ms` in at least one of three tries. Writes that wait
-    for a slow node fail every try; other writes may fail one because the machine is busy."""
-    return any(median_ms(workload, writes) < limit_ms for _ in range(3))
-
-
 def median_ms(workload, writes):
     """Waits for `writes` more writes, and returns their median duration."""
     begin_ns = time.monotonic_ns()
@@ -363,7 +357,7 @@ def test_distant_follower_does_not_slow_down_writes(three):
     workload.leave(far)
     before = median_ms(workload, 200)
     with delayed(cluster, 50, 5, 0, far):
-        assert is_quick(workload, 200, before + 50), 'half of the writes waited for the far node'
+        assert median_ms(workload, 200) < before + 50, 'half of the writes waited for the far node'
     workload.through = list(cluster)
     goes_on_with_all(cluster, workload)
     workload.finish()
@@ -403,7 +397,7 @@ def test_follower_with_a_slow_disk_does_not_slow_down_writes(three, library):
     slow.spawn()
     cluster.wait_ready(deadline_s=60)
     workload.leave(slow)
-    assert is_quick(workload, 100, before + 250), 'half of the writes waited for the slow disk'
+    assert median_ms(workload, 100) < before + 250, 'half of the writes waited for the slow disk'
     workload.through = list(cluster)
     workload.finish()
 

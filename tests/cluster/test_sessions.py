@@ -7,7 +7,7 @@ import threading
 import time
 
 from http_client import Lost, NotSent
-from pace import HeldUp, again_if_held_up, leisure
+from pace import leisure
 
 LATE_S = 3.0  # how much later than its timeout a session may end on a loaded machine
 
@@ -19,7 +19,6 @@ class Session:
         timeout_ms = round(leisure(timeout_ms))
         self.asked = time.monotonic()  # when the last request for the session began
         reply = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}))
-        self.answered = time.monotonic()
         assert reply is not None and reply.status == 201, reply
         self.timeout_s = timeout_ms / 1000
         self.id, credential = reply.json['id'], reply.json['credential']
@@ -32,12 +31,9 @@ class Session:
         return self.ask(node, 'PUT', f'/v1/sessions/{self.id}', **headers)
 
     def keep(self, node, method='PUT', target=None, status=200):
-        """Sends a request that renews the session. Raises HeldUp if the test was silent for half of the timeout."""
-        silence, self.asked = time.monotonic() - self.answered, time.monotonic()
+        """Sends a request that renews the session."""
+        self.asked = time.monotonic()
         reply = node.ask(method, target or f'/v1/sessions/{self.id}', None, self.headers, timeout_s=60)
-        self.answered = time.monotonic()
-        if silence >= self.timeout_s / 2:
-            raise HeldUp('the test did not renew the session in time')
         assert reply is not None and reply.status == status, reply
 
     def ephemeral(self, node, path):
@@ -52,7 +48,6 @@ class LocalReader(threading.Thread):
         self.session, self.nodes, self.pause_s = session, nodes, pause_s
         self.stopped = threading.Event()
         self.last = session.asked  # when the last answered read began
-        self.longest = 0.0         # longest time between two answered reads
         self.refusal = None
         self.start()
 
@@ -67,7 +62,6 @@ class LocalReader(threading.Thread):
             except (Lost, NotSent):
                 continue
             self.refusal = reply if reply.status != 200 else None
-            self.longest = max(self.longest, began - self.last)
             self.last = began
         for connection in connections:
             connection.close()
@@ -76,13 +70,10 @@ class LocalReader(threading.Thread):
         return self
 
     def __exit__(self, *_):
-        silence = 0 if self.refusal else time.monotonic() - self.last
         self.stopped.set()
         self.join()
-        if max(silence, self.longest) >= self.session.timeout_s / 2:
-            raise HeldUp('the reader was silent')
         assert self.refusal is None, self.refusal
-        self.session.asked = self.session.answered = self.last
+        self.session.asked = self.last
 
 
 def exists(node, path):
@@ -98,7 +89,6 @@ def live_for(cluster, node, path, duration_s):
         time.sleep(0.05)
 
 
-@again_if_held_up
 def test_local_reads_at_a_follower_keep_a_session_through_the_death_of_the_leader(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -118,7 +108,6 @@ def test_local_reads_at_a_follower_keep_a_session_through_the_death_of_the_leade
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_a_renewal_at_a_follower_is_known_to_the_leader(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -151,12 +140,11 @@ def test_renewal_at_a_cut_off_node_fails(make_cluster):
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_cut_off_leader_ends_no_session(make_cluster):
     """The cut-off leader gets no renewals, and its proposals reach the other nodes later. With slow heartbeats it
     stays leader for longer than the session's timeout."""
     cluster = make_cluster(3, '--heartbeat', '500ms').start()
-    session = Session(cluster[1], 500)
+    session = Session(cluster[1], 1000)
     session.ephemeral(cluster[1], '/e')
     for _ in range(3):
         leader = cluster.leader()
@@ -199,7 +187,6 @@ def read_all(connection):
     connection.close()
 
 
-@again_if_held_up
 def test_a_busy_follower_ends_no_session_that_is_renewed_there(make_cluster):
     """The leader measures the timeout, and gets the session's renewals only through the follower."""
     cluster = make_cluster(3).start()

@@ -11,8 +11,7 @@ import pytest
 
 from clients import PAIRS
 from nemesis import isolated, killed, paused, terminated
-from pace import HeldUp, again_if_held_up, leisure, patience
-from promise import promised
+from pace import leisure, patience
 from watchers import (NodeStream, Projection, Watcher, check_story, comparable, difference, finish,
                       whole_story)
 from workload import Workload
@@ -71,7 +70,6 @@ def test_every_watcher_sees_every_change_once(make_cluster, seed):
     verdict(cluster, workload, watchers)
 
 
-@promised()
 def verdict(cluster, workload, watchers):
     stories = [whole_story(node, workload.first_zxid, workload.last_zxid) for node in cluster]
     for story in stories[1:]:
@@ -128,7 +126,6 @@ def test_a_node_that_is_cut_off_stops_its_bookmarks(make_cluster, who):
 # ---- Long polls ----
 
 @pytest.mark.parametrize('fault', [killed, isolated, terminated, paused] if IS_LONG else [killed, isolated])
-@again_if_held_up
 def test_a_long_poll_survives_a_fail_over(make_cluster, fault):
     """The leader fails while polls wait at the other nodes. A poll reports "no change" only after the new leader has
     confirmed it. The other polls return the change."""
@@ -137,7 +134,7 @@ def test_a_long_poll_survives_a_fail_over(make_cluster, fault):
     quiet = cluster[1].ask('PUT', '/v1/znodes/quiet', b'x').zxid
     leader = cluster.leader()
     others = cluster.others(leader)
-    began, short_s = time.monotonic(), leisure(2)
+    began, short_s = time.monotonic(), leisure(3)
 
     def poll(node, path, wait):
         return node.ask('GET', f'/v1/znodes/{path}?raw&since={quiet}&wait={wait}', timeout_s=40)
@@ -148,8 +145,7 @@ def test_a_long_poll_survives_a_fail_over(make_cluster, fault):
         assert not concurrent.futures.wait([*changed, *unchanged], 0.3).done, 'a poll has not waited'
         with fault(cluster, leader) if fault is isolated else fault(leader):
             written = others[0].ask('PUT', '/v1/znodes/a', b'new', timeout_s=20)
-            if time.monotonic() - began >= short_s:
-                raise HeldUp('the short polls may have ended before the write')
+            assert time.monotonic() - began < short_s, 'the short polls may have ended before the write'
             assert written.status == 200
             for reply in (each.result(patience(15)) for each in changed):
                 assert (reply.status, reply.body, reply.zxid) == (200, b'new', written.zxid)

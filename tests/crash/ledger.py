@@ -12,11 +12,14 @@ import uuid
 
 from client import Client, expect, wait_until
 from pace import patience
-from promise import BrokenPromise
 
 TOPS = ('/register', '/single', '/pair', '/queue')
 LONG = os.environ.get('CURLEW_LONG') == '1'  # run more rounds
 LOST = (OSError, http.client.HTTPException)
+
+
+class BrokenPromise(AssertionError):
+    """The znodes do not agree with the replies that the clients got."""
 
 
 def require(condition, message, *details):

@@ -6,8 +6,7 @@ import time
 import pytest
 
 from client import Client
-from ledger import LONG, Ledger
-from promise import BrokenPromise
+from ledger import LONG, BrokenPromise, Ledger
 
 KILLS = 1000 if LONG else 50
 

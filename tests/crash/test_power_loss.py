@@ -4,8 +4,7 @@ import random
 import time
 
 from client import Client
-from ledger import LONG, Ledger
-from promise import BrokenPromise
+from ledger import LONG, BrokenPromise, Ledger
 from powerloss import PowerLoss
 
 ROUNDS = 500 if LONG else 25

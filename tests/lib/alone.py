@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """A command for `curlew lock` that detects whether another command runs under the same lock."""
-from promise import promised
 
 # The kernel detects an overlap: descriptor 9 stays locked as long as any process of a command is alive.
 SCRIPT = '''exec 9>>{0}/inside
@@ -14,7 +13,6 @@ def script(directory, seconds):
     return SCRIPT.format(directory, seconds)
 
 
-@promised()
 def tokens(directory):
     """Returns the fencing tokens of all commands that ran, in order. Fails if two commands overlapped, or if the
     tokens do not strictly increase."""

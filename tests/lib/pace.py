@@ -8,7 +8,6 @@ import time
 QUIET_S = 0.0025  # duration of one piece of work on an idle machine
 LOOK_S = 1
 MOST = 12
-LONGEST_S = 20  # the longest that a usable test machine stalls a client
 TRIES = 4
 VARIABLE = 'TESTS_SLOWNESS'
 ease = 1  # factor for leisure(); doubles when a test is repeated
@@ -76,20 +75,6 @@ def again_if_held_up(test):
         finally:
             ease = 1
     return run
-
-
-def in_time(seconds, act):
-    """Returns act(seconds), where `seconds` is the time that `act` may take. If `act` fails after that time has
-    passed, the machine may have stalled it. It is then repeated with twice the time, unless it already had more than
-    LONGEST_S."""
-    while True:
-        began = time.monotonic()
-        try:
-            return act(seconds)
-        except AssertionError:
-            if time.monotonic() - began < seconds or seconds > LONGEST_S:
-                raise
-        seconds *= 2
 
 
 if __name__ == '__main__':

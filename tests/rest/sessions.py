@@ -4,7 +4,7 @@ import json
 import time
 
 from client import expect
-from pace import LONGEST_S, leisure, patience
+from pace import leisure, patience
 
 
 class Session:
@@ -46,18 +46,9 @@ class Session:
 
 def session_in_time(api, timeout_ms, act):
     """Opens a session and calls act(session), which must use it before it expires. Returns the session and the
-    result. If `act` fails after a slow machine has kept the client silent for the whole timeout, retries with twice
-    the timeout."""
-    while True:
-        session = Session(api, timeout_ms)
-        try:
-            return session, act(session)
-        except AssertionError:
-            silence_s = time.monotonic() - session.asked
-            if silence_s < session.timeout_s or session.timeout_s > LONGEST_S:
-                raise
-        session.close()
-        timeout_ms *= 2
+    result. Give at least a second, because other tests compete for the processors."""
+    session = Session(api, timeout_ms)
+    return session, act(session)
 
 
 def open_raw(api, timeout_ms, **headers):

@@ -14,7 +14,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from exposition import POLLS, gauge
-from pace import HeldUp, again_if_held_up, in_time, leisure, patience
+from pace import leisure, patience
 from sessions import Session, session_in_time, wait_gone
 from streams import Ended, Stream
 
@@ -136,22 +136,20 @@ def test_session_streams_are_counted_separately(start):
 
 @pytest.mark.real_time
 @pytest.mark.parametrize('lines', [False, True])
-@again_if_held_up
 def test_a_session_lives_while_its_stream_is_open(api, top, bind, lines):
     def begin(session):
         expect(session.ephemeral(top + '/e'), 201)
         stream = bind(session, lines=lines)
         bound(stream)
         return stream
-    session, stream = session_in_time(api, 600, begin)
+    session, stream = session_in_time(api, 1000, begin)
     api.close()  # from here on, only the stream keeps the session alive
     time.sleep(3 * session.timeout_s)
     assert api.stat(top + '/e') is not None  # a read without the credential, so it renews nothing
     assert lives(session)
     expect(session.close(), 204)
     assert [event.kind for event in stream.rest()] == ['expired']
-    if stream.comments < 6:  # three heartbeats are expected per timeout
-        raise HeldUp(f'{stream.comments} heartbeats')
+    assert stream.comments >= 6  # three heartbeats are expected per timeout
 
 
 @pytest.mark.real_time
@@ -161,7 +159,7 @@ def test_stopped_process_keeps_its_session_and_a_killed_one_loses_it(daemon, api
         def begin(session):
             expect(session.ephemeral(top + '/e'), 201)
             return held.enter_context(holder(daemon.port, session))
-        session, process = session_in_time(api, 600, begin)
+        session, process = session_in_time(api, 1000, begin)
         process.send_signal(signal.SIGSTOP)
         time.sleep(3 * session.timeout_s)
         assert api.stat(top + '/e') is not None
@@ -183,7 +181,7 @@ def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, to
                                f'Curlew-Session: {session.credential}\r\n\r\n'.encode())
             wait_until(lambda: session.renew() and gauge(daemon.port, 'curlew_session_streams') == 1)
             return connection
-        session, connection = session_in_time(api, 500, begin)
+        session, connection = session_in_time(api, 1000, begin)
         time.sleep(12 * session.timeout_s)
         assert api.stat(top + '/e') is not None
         silence(connection)
@@ -202,7 +200,6 @@ def silence(sock):
 
 
 @pytest.mark.real_time
-@again_if_held_up
 def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
     def begin(session):
         expect(session.ephemeral(top + '/e'), 201)
@@ -218,8 +215,7 @@ def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
     # The last acknowledged heartbeat came up to a third of the timeout before the silence (more on a busy machine), and
     # the last renewal up to a third after that heartbeat. If the node kept renewing until TCP timed out, it would take
     # two timeouts.
-    if not 1 / 2 * session.timeout_s <= lasted < 2 * session.timeout_s:
-        raise HeldUp(f'{lasted} s of {session.timeout_s}')
+    assert 1 / 2 * session.timeout_s <= lasted < 2 * session.timeout_s
 
 
 @pytest.mark.real_time
@@ -233,7 +229,7 @@ def test_tcp_timeout_of_the_stream_does_not_end_the_session(api, bind):
             while time.monotonic() - began < 5 * session.timeout_s:
                 session.renew()
                 time.sleep(session.timeout_s / 4)
-    session, _ = session_in_time(api, 600, outlast)
+    session, _ = session_in_time(api, 1000, outlast)
     session.close()
 
 
@@ -345,16 +341,13 @@ def test_session_outlives_its_stream_by_the_grace_period(api, session, top, bind
 
 @pytest.mark.real_time
 def test_client_that_reconnects_within_the_grace_keeps_its_session(api, top, bind):
-    def come_back(grace_s):
-        session, path = Session(api, LONG_MS), f'{top}/{grace_s}'
-        expect(session.ephemeral(path), 201)
-        first = bind(session, grace=f'{grace_s * 1000:.0f}ms')
-        bound(first)
-        first.close()
-        second = bind(session)
-        assert bound(second).data['grace_ms'] == 0
-        return session, path, second, grace_s
-    session, path, second, grace_s = in_time(leisure(2), come_back)
+    session, path, grace_s = Session(api, LONG_MS), top + '/e', leisure(2)
+    expect(session.ephemeral(path), 201)
+    first = bind(session, grace=f'{grace_s * 1000:.0f}ms')
+    bound(first)
+    first.close()
+    second = bind(session)
+    assert bound(second).data['grace_ms'] == 0
     time.sleep(1.2 * grace_s)  # until the grace period of the first stream is over
     assert lives(session) and api.stat(path) is not None
     second.close()

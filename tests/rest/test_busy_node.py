@@ -28,17 +28,13 @@ class Renewer(threading.Thread):
         self.session = Session(self.api, TIMEOUT_MS)
         self.stopped = threading.Event()
         self.longest = 0.0  # the slowest renewal, in seconds
-        self.silence = 0.0  # the longest gap between a reply and the next renewal, caused by the test itself
         self.failure = None
 
     def run(self):
-        answered = time.monotonic()
         while not self.stopped.wait(self.session.timeout_s / 4):
             asked = time.monotonic()
-            self.silence = max(self.silence, asked - answered)
             reply = self.session.request('PUT', self.session.url)
-            answered = time.monotonic()
-            self.longest = max(self.longest, answered - asked)
+            self.longest = max(self.longest, time.monotonic() - asked)
             if reply.status != 200:
                 self.failure = reply
                 break
@@ -119,8 +115,6 @@ def test_a_busy_node_ends_no_session_that_is_renewed(start, load):
         load(port, api)
         time.sleep(bound.timeout_s)  # let the remaining load take effect
         there = [api.stat(path) is not None for path in ('/renewed', '/bound')]
-    if renewer.silence > renewer.session.timeout_s / 2:
-        pytest.skip('the test itself was silent')
     assert renewer.failure is None
     assert there == [True, True]
     api.close()

@@ -11,23 +11,11 @@ from daemon import binary, environment
 from pace import patience
 
 
-SILENCE = (1, 'not ready: no answer after 2 s')
-
-
-def ask(listen, *more, **environ):
+def health(listen, *more, **environ):
     result = subprocess.run([binary(), 'health', *more], capture_output=True, text=True, timeout=patience(20),
                             env=environment(CURLEW_LISTEN=listen, **environ), stdin=subprocess.DEVNULL)
     assert result.stdout.count('\n') <= 1 and not (result.stdout and result.stderr)
     return result.returncode, result.stdout.strip()
-
-
-def health(*arguments, **environ):
-    """Like ask(), for a server that does answer. Retries if a busy machine takes more than the command's two
-    seconds."""
-    limit = time.monotonic() + patience(20)
-    while (told := ask(*arguments, **environ)) == SILENCE and time.monotonic() < limit:
-        pass
-    return told
 
 
 def answer(connection, reply):
@@ -88,7 +76,7 @@ def test_a_refused_connection_is_not_ready():
 
 def test_a_silent_server_times_out_after_two_seconds(answers):
     listen, started = answers(None), time.monotonic()
-    assert ask(listen) == SILENCE
+    assert health(listen) == (1, 'not ready: no answer after 2 s')
     assert 1.5 < time.monotonic() - started < patience(10)
 
 

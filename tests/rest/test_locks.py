@@ -11,7 +11,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from daemon import SOURCE, environment
-from pace import HeldUp, again_if_held_up, leisure, patience
+from pace import leisure, patience
 from lock_entries import LockEntry
 
 
@@ -285,33 +285,16 @@ def test_put_renews_an_entry_and_can_change_its_value(api, lock):
     expect(api.request('PUT', lock, b''), 400, 'bad-query')
 
 
-class Renewals:
-    """Renews an entry that expires unless it is renewed in time. Raises HeldUp if the test itself was too slow."""
-
-    def __init__(self, api, url, timeout_s):
-        self.api, self.url, self.timeout_s = api, url, timeout_s
-        self.asked = time.monotonic()
-
-    def renew(self):
-        asked = time.monotonic()
-        reply = self.api.request('PUT', self.url, b'')
-        if reply.status != 200 and time.monotonic() - self.asked > self.timeout_s / 2:
-            raise HeldUp('nothing was said for long')
-        self.asked = asked
-        return expect(reply, 200).json
-
-
 @pytest.mark.real_time
-@again_if_held_up
 def test_a_renewing_client_keeps_the_lock_without_a_connection(api, lock):
     """With a grace period as long as the timeout, each renewal lasts for the whole timeout, even after the
     connection has closed."""
     timeout_ms = int(leisure(1) * 1000)
     with LockEntry(api.port, lock, query=f'timeout={timeout_ms}ms&grace={timeout_ms}ms') as place:
-        renewals = Renewals(api, f'{lock}?token={place.token()}', timeout_ms / 1000)
+        url = f'{lock}?token={place.token()}'
     until = time.monotonic() + 4 * timeout_ms / 1000
     while time.monotonic() < until:
-        renewals.renew()
+        expect(api.request('PUT', url, b''), 200)
         time.sleep(timeout_ms / 10000)
     wait_until(lambda: line(api, lock)['held'] == [])
 
@@ -404,16 +387,15 @@ def test_deleting_a_renewed_entry_without_a_connection_ends_its_session(api, loc
 
 
 @pytest.mark.real_time
-@again_if_held_up
 def test_a_lock_with_a_ttl_lasts_as_long_as_it_is_renewed(api, lock):
     ttl_s = leisure(1.5)
     token = int(expect(api.request('POST', f'{lock}?ttl={ttl_s * 1000:.0f}ms', b'work'), 200).body)
-    renewals = Renewals(api, f'{lock}?token={token}', ttl_s)
+    url = f'{lock}?token={token}'
     for _ in range(4):
         time.sleep(ttl_s / 3)
-        assert renewals.renew()['value'] == 'work'
+        assert expect(api.request('PUT', url, b''), 200).json['value'] == 'work'
     wait_until(lambda: not values(api, lock))
-    expect(api.request('PUT', renewals.url, b''), 412, 'lock-lost')
+    expect(api.request('PUT', url, b''), 412, 'lock-lost')
 
 
 @pytest.mark.parametrize('value', [b'', b'more'], ids=['bare', 'value'])

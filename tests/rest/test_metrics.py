@@ -7,7 +7,7 @@ import pytest
 
 from client import Client, expect
 from exposition import families, value
-from pace import HeldUp, again_if_held_up, leisure
+from pace import leisure
 
 KEYS = ('ts', 'level', 'msg')
 
@@ -124,14 +124,12 @@ def test_slow_requests_are_logged_with_their_phases(start):
                         r'queue_ms=[\d.]+ commit_ms=[\d.]+ execute_ms=[\d.]+ send_ms=[\d.]+', line)
 
 
-@again_if_held_up
 def test_a_long_poll_is_not_logged_as_slow(start):
-    slow_ms = leisure(200)
+    slow_ms = leisure(1000)
     daemon = start('--slow-request', f'{slow_ms:.0f}ms')
-    expect(Client(daemon.port).get('/', wait=f'{1.5 * slow_ms:.0f}ms', since='0'), 204)
+    expect(Client(daemon.port).get('/', wait=f'{1.2 * slow_ms:.0f}ms', since='0'), 204)
     daemon.terminate()
-    if 'resource=root_znode_get' in daemon.log():
-        raise HeldUp(daemon.log())
+    assert 'resource=root_znode_get' not in daemon.log()
 
 
 def test_log_format_json_writes_json_lines(start):

@@ -93,7 +93,6 @@ def test_an_ephemeral_counts_until_its_session_expires(api, top):
     expect(limit(api, top, max_nodes=2), 201)
 
     def fill(session):
-        api.delete(top + '/f')  # left by an earlier attempt whose session expired too early
         expect(session.ephemeral(top + '/e'), 201)
         expect(api.put(top + '/f', ''), 403, 'quota-exceeded')
     session_in_time(api, 1000, fill)

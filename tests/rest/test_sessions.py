@@ -11,7 +11,7 @@ import time
 import pytest
 
 from client import Client, expect, wait_until
-from pace import HeldUp, again_if_held_up, in_time, leisure, patience
+from pace import leisure, patience
 from sessions import Session, listed, open_raw, session_in_time, wait_gone
 from streams import Stream
 
@@ -393,7 +393,7 @@ def test_the_ephemerals_of_an_expired_session_go_at_one_zxid(api, top):
         stat = api.stat(top)
         assert stat['numChildren'] == 5
         return stat
-    _, before = session_in_time(api, 500, begin)
+    _, before = session_in_time(api, 1000, begin)
     wait_gone(api, top + '/a')
     reply = expect(api.get(top, view='children'), 200)
     assert reply.json['children'] == []
@@ -420,20 +420,20 @@ def test_any_request_with_the_credential_renews(api, top, kind):
     """ZooKeeper does the same."""
     def outlast(session):
         expect(session.ephemeral(top + '/e'), 201)
-        until = time.monotonic() + 3 * session.timeout_s
+        until = time.monotonic() + 2 * session.timeout_s
         while time.monotonic() < until:
             asked = time.monotonic()
             RENEWALS[kind](session, top)
             session.asked = asked
             time.sleep(session.timeout_s / 5)
         assert api.stat(top + '/e') is not None
-    session, _ = session_in_time(api, 500, outlast)
+    session, _ = session_in_time(api, 1000, outlast)
     expect(session.close(), 204)
 
 
 @pytest.mark.real_time
 def test_a_wrong_secret_does_not_renew(api, top):
-    session, _ = session_in_time(api, 500, lambda session: expect(session.ephemeral(top + '/e'), 201))
+    session, _ = session_in_time(api, 1000, lambda session: expect(session.ephemeral(top + '/e'), 201))
     wrong = {'Curlew-Session': session.id + '.' + '0' * 32}
     began = time.monotonic()
 
@@ -460,7 +460,7 @@ def test_a_suspended_server_ends_no_session_early(start):
             server.process.send_signal(signal.SIGCONT)
         session.asked += time.monotonic() - stopped
         return session.renew()
-    session, asked = session_in_time(api, 600, outlast)
+    session, asked = session_in_time(api, 1000, outlast)
     wait_gone(api, '/e')
     assert time.monotonic() - asked >= session.timeout_s
     api.close()
@@ -488,7 +488,6 @@ def test_a_restart_gives_sessions_their_full_timeout_again(start, end):
 
 
 @pytest.mark.optimised
-@again_if_held_up
 def test_sessions_that_expire_together_do_not_delay_writes(start):
     """2,000 sessions expire at about the same time, while another client writes."""
     server = start()
@@ -520,8 +519,7 @@ def test_sessions_that_expire_together_do_not_delay_writes(start):
             assert expect(api.request('GET', '/v1/sessions'), 200).json['sessions'] == []
         finally:
             stop.set()
-        if writing.result() > patience(1):
-            raise HeldUp(f'a write took {writing.result()} s')
+        assert writing.result() <= patience(1)
     api.close()
 
 
@@ -544,26 +542,20 @@ def test_many_ttl_znodes_expire_together(api, top):
 
 @pytest.mark.real_time
 def test_a_set_starts_the_time_to_live_again(api, top):
-    def begin(ttl_s):
-        path = f'{top}/{ttl_s}'
-        expect(api.post(path, ttl=f'{ttl_s * 1000:.0f}ms'), 201)
-        time.sleep(ttl_s / 2)  # half of the TTL, which the set restarts
-        asked = time.monotonic()
-        expect(api.put(path, 'x'), 200)
-        return path, asked + ttl_s
-    path, due = in_time(leisure(0.7), begin)
+    path, ttl_s = top + '/t', leisure(1.5)
+    expect(api.post(path, ttl=f'{ttl_s * 1000:.0f}ms'), 201)
+    time.sleep(ttl_s / 3)
+    due = time.monotonic() + ttl_s
+    expect(api.put(path, 'x'), 200)
     wait_gone(api, path)
     assert time.monotonic() >= due
 
 
 @pytest.mark.real_time
 def test_children_keep_a_znode_with_a_time_to_live(api, top):
-    def begin(ttl_s):
-        path, ttl = f'{top}/{ttl_s}', f'{ttl_s * 1000:.0f}ms'
-        expect(api.post(path, ttl=ttl), 201)
-        expect(api.put(path + '/child'), 201)
-        return path, ttl
-    path, ttl = in_time(leisure(0.5), begin)
+    path, ttl = top + '/t', f'{leisure(1000):.0f}ms'
+    expect(api.post(path, ttl=ttl), 201)
+    expect(api.put(path + '/child'), 201)
     expect(api.post(top + '/u', ttl=ttl), 201)
     wait_gone(api, top + '/u')
     assert api.stat(path) is not None

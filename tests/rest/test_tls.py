@@ -4,7 +4,6 @@ import concurrent.futures
 import contextlib
 import json
 import os
-import re
 import shutil
 import socket
 import ssl
@@ -127,14 +126,12 @@ def test_other_machines_need_tls_except_for_probes(files, start):
 
 
 def test_a_client_that_rejects_the_certificate_is_logged(daemon):
-    """The client retries: on a busy machine, the node notices the closed connection first in about 1 of 100
-    attempts."""
-    def is_logged():
+    """The connection stays open, because otherwise the node may notice its end before it reads the alert."""
+    plain = socket.create_connection((HOST, daemon.port), patience(20))
+    with ssl.create_default_context().wrap_socket(plain, server_hostname=HOST, do_handshake_on_connect=False) as client:
         with pytest.raises(ssl.SSLCertVerificationError):
-            connect(daemon.port, ssl.create_default_context())
-        return re.search('a client failed to connect with TLS.*it does not accept the certificate', daemon.log())
-
-    wait_until(is_logged, what='the line')
+            client.do_handshake()
+        daemon.wait_line('a client failed to connect with TLS.*it does not accept the certificate')
 
 
 @pytest.mark.filterwarnings('ignore::DeprecationWarning')

@@ -286,7 +286,7 @@ def test_a_session_survives_token_rotation(closed):
 def test_a_user_cannot_keep_the_session_of_another_user_alive(closed):
     """Otherwise a user with a stolen credential could hold the lock of a dead client for ever."""
     owner, thief = closed.who_may({'/t': 'write'}), closed.user('thief', {'/t': 'write'})
-    session, _ = session_in_time(owner, 500, lambda session: expect(session.ephemeral('/t/held'), 201))
+    session, _ = session_in_time(owner, 1000, lambda session: expect(session.ephemeral('/t/held'), 201))
 
     def has_ended():
         for method, url in (('PUT', session.url), ('GET', '/v1/znodes/t')):

@@ -13,7 +13,6 @@ import alone
 from cluster import CLIENT_PORT
 from http_client import znode
 from pace import leisure, patience
-from promise import promised
 
 PLACE = '/beside'
 SHORT_S = 0.05  # how long a short command holds the contended lock
@@ -116,8 +115,7 @@ class Kazoo(threading.Thread):
         except BadVersionError:
             pass  # an earlier attempt succeeded, but its answer was lost
         data, stat = self.client.retry(self.client.get, self.counter)
-        with promised():
-            assert (int(data), stat.version) == (number, number), f'write {number} of kazoo was lost or doubled: {data} {stat}'
+        assert (int(data), stat.version) == (number, number), f'write {number} of kazoo was lost or doubled: {data} {stat}'
 
     def check(self, node):
         """Asserts that the watch reports a change made through `node`, and that the ephemeral znode still exists."""
@@ -174,9 +172,8 @@ class Done:
     def repeat(self, node):
         """Repeats the request at `node`, and asserts that the node replays the original result."""
         reply = self.ask(node)
-        with promised():
-            assert reply.headers.get('Idempotency-Replayed') == 'true' and result(reply) == result(self.reply), \
-                f'{self.request}\nwas done by {self.first}: {self.reply}\nand repeated at {node} ({node.program}): {reply}'
+        assert reply.headers.get('Idempotency-Replayed') == 'true' and result(reply) == result(self.reply), \
+            f'{self.request}\nwas done by {self.first}: {self.reply}\nand repeated at {node} ({node.program}): {reply}'
 
 
 def result(reply):

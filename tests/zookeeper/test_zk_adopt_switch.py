@@ -11,7 +11,6 @@ from client import wait_until
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
 from pace import leisure, patience
-from promise import promised
 from raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 from switch import Switch
 from switch_clients import C_PROGRAM, Clients
@@ -54,9 +53,8 @@ class Contest:
         return {child: client.exists(f'/{self.name}/{child}') for child in client.get_children(f'/{self.name}')}
 
     def check_and_hand_over(self, client):
-        with promised():
-            assert self.history == ['first begins']
-            assert self._entries(client) == self.entries
+        assert self.history == ['first begins']
+        assert self._entries(client) == self.entries
         self.leave.set()
         self.clients.wait(lambda: len(self.history) == 4, f'the second holder of /{self.name}')
         assert self.history == ['first begins', 'first ends', 'second begins', 'second ends']
@@ -128,8 +126,7 @@ def last_moments(switch):
 def check_killed_client(switch, admin, timeout_s):
     """The killed client's session gets its full timeout again in the new cluster."""
     wait_until(lambda: admin.retry(admin.exists, '/killed') is None, timeout_s + 20, 'the end of the killed client')
-    with promised():
-        assert time.monotonic() - switch.adopted_at >= timeout_s
+    assert time.monotonic() - switch.adopted_at >= timeout_s
 
 
 def check_watches(clients, admin):
@@ -162,7 +159,6 @@ def check_ephemerals(clients, admin, last_zxid):
         assert {stat.czxid > last_zxid for stat in own} == {False, True}, name
 
 
-@promised()
 def check_sessions(clients, switch, names):
     adopted = {int(session['id'], 16) for session in switch.get('/v1/sessions')['sessions'] if session['name'] == 'adopted'}
     assert not clients.failures(), clients.failures()
@@ -171,7 +167,6 @@ def check_sessions(clients, switch, names):
         assert set(later) == {first} and first in adopted, name
 
 
-@promised()
 def check_turns(turns):
     """Each holder of the contended lock released it before the next one got it, and the numbers of their entries
     increase."""
@@ -188,12 +183,11 @@ def check_writes(clients, admin):
     replies = [admin.get_async(write.path) for write in writes]
     for reply in replies:
         reply.wait(patience(20))
-    with promised():
-        assert len({write.path[-10:] for write in writes}) == len(writes), 'a sequential number was given twice'
-        for write, reply in zip(writes, replies):
-            assert reply.successful(), (write, reply.exception)
-            data, stat = reply.get()
-            assert (data, {field: getattr(stat, field) for field in write.stat}) == (write.data, write.stat), write.path
+    assert len({write.path[-10:] for write in writes}) == len(writes), 'a sequential number was given twice'
+    for write, reply in zip(writes, replies):
+        assert reply.successful(), (write, reply.exception)
+        data, stat = reply.get()
+        assert (data, {field: getattr(stat, field) for field in write.stat}) == (write.data, write.stat), write.path
 
 
 def test_clients_keep_sessions_locks_watches_and_writes(tmp_path):

@@ -10,7 +10,6 @@ from kazoo.retry import KazooRetry
 
 from client import wait_until
 from pace import patience
-from promise import promised
 
 
 def test_connections_to_followers_survive_the_death_of_the_leader(cluster, connect):
@@ -53,8 +52,7 @@ def test_applied_writes_are_a_prefix_of_those_sent(cluster, connect):
     other = connect(hosts=cluster.nodes[leader % 3 + 1].listen)
     other.sync('/log')
     made = sorted(other.get_children('/log'))
-    with promised():
-        assert made == [f'{i:05}' for i in range(len(made))] and len(made) >= len(told)
+    assert made == [f'{i:05}' for i in range(len(made))] and len(made) >= len(told)
     assert len(told) > 100
 
 

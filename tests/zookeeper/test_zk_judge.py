@@ -3,7 +3,6 @@
 ZooKeeper if one is installed."""
 import os
 import pathlib
-import time
 
 import judge
 import pytest
@@ -13,8 +12,8 @@ from differences import DIFFERENCES
 import ensemble
 
 HERE = pathlib.Path(__file__).parent
-LONG = os.environ.get('CURLEW_LONG')
-SCRIPTS = 300  # fixed seeds, so that an unrelated change does not fail by chance
+FIRST = int(os.environ.get('CURLEW_SEED') or 0)
+SCRIPTS = 10000 if os.environ.get('CURLEW_LONG') else 300
 
 
 @pytest.mark.parametrize('path', judge.TRANSCRIPTS, ids=lambda path: path.stem)
@@ -32,10 +31,9 @@ def test_random_scripts_get_the_same_answers_as_from_zookeeper(daemon, tmp_path,
     reason = ensemble.missing(version)
     if reason:
         pytest.skip(f'no real ZooKeeper to compare with: {reason}')
-    seeds = judge.seeds_for(time.time_ns() % 10**9, 600) if LONG else range(SCRIPTS)
     zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()
     try:
-        assert judge.hold(judge.Judge(zookeeper.port, daemon.port, version), seeds, most=1) == 0
+        assert judge.hold(judge.Judge(zookeeper.port, daemon.port, version), range(FIRST, FIRST + SCRIPTS), most=1) == 0
     finally:
         zookeeper.stop()
 

@@ -10,7 +10,6 @@ from raw import AUTH, EXISTS, GET, PING, SET_WATCHES, Raw, integer, text, texts,
 from client import Client, expect, wait_until
 from closed import Closed
 from daemon import Daemon
-from pace import HeldUp, again_if_held_up
 from test_deep_paths import processor_s
 
 COUNT = 104  # GET_ALL_CHILDREN_NUMBER: a short request that walks a tree
@@ -42,7 +41,6 @@ def raw(daemon):
         connection.close()
 
 
-@again_if_held_up
 def test_others_are_served_while_one_client_sends_many_costly_requests(raw, zk, top):
     for start in range(0, 10000, 1000):
         transaction = zk.transaction()
@@ -61,8 +59,7 @@ def test_others_are_served_while_one_client_sends_many_costly_requests(raw, zk, 
             left -= len(greedy.socket.recv(65536))
         except BlockingIOError:
             pass
-    if answers < 6:  # one per iteration, unless this process is delayed
-        raise HeldUp(f'{answers} answers meanwhile')
+    assert answers >= 6  # at least one per iteration
 
 
 def test_deep_path_is_cheap_with_a_recursive_watch(daemon, api, raw, top):

@@ -11,7 +11,6 @@ import sys
 
 from client import expect
 from pace import patience
-from promise import promised
 
 CURATOR = pathlib.Path('/usr/share/java/curator-recipes.jar')
 TIMES = 10
@@ -49,8 +48,7 @@ def watch_over(api, locks, workers, cluster):
     def look():
         for lock in locks:
             line = expect(api.request('GET', f'/v1/locks{lock}'), 200).json
-            with promised():
-                assert len(line['held']) <= 1
+            assert len(line['held']) <= 1
             seen.update(place['value'] for place in line['held'] + line['waiting'])
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:

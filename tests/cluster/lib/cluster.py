@@ -14,7 +14,6 @@ from daemon import FAULTS, binary, environment
 from http_client import NotSent, Lost, Connection
 from netns import Network
 from pace import leisure, patience
-from promise import promised
 
 CLIENT_PORT, PEER_PORT = 2181, 2190
 SMALL = {'CURLEW_CHECKPOINT_JOURNAL_BYTES': '16MiB'}  # small, because several clusters share the disk
@@ -312,7 +311,6 @@ class Cluster:
         lines = [node.describe() for node in self]
         return '\n'.join([*lines, f'logs: {self.directory}/node*.log'])
 
-    @promised()
     def check_logs(self):
         faults = self.strange + [line for node in self for line in node.faults()]
         assert not faults, '\n'.join(faults[:20] + [self.describe()])
@@ -328,8 +326,7 @@ class Cluster:
             wanted, first = (tree, node) if wanted is None else (wanted, first)
             differ = [(path, tree.get(path), wanted.get(path)) for path in {*tree, *wanted}
                       if tree.get(path) != wanted.get(path)]
-            with promised():
-                assert not differ, f'{node} and {first} differ at zxid {zxid}: {differ[:5]}'
+            assert not differ, f'{node} and {first} differ at zxid {zxid}: {differ[:5]}'
         return wanted
 
 

@@ -7,7 +7,6 @@ import threading
 
 from http_client import znode
 from pace import leisure, patience
-from promise import BrokenPromise, promised
 from watchers import Watcher, check_story, difference, finish, whole_story
 from workload import Workload
 
@@ -78,17 +77,15 @@ class Crowd:
         still held."""
         try:
             self.workload.finish()
-        except BrokenPromise:
-            with promised():  # check the lock first: the workload reports its loss only as an unexplained change
-                self.holder.check(self.workload.through[0])
+        except AssertionError:  # check the lock too: the workload reports its loss only as an unexplained change
+            self.holder.check(self.workload.through[0])
             raise
         last, node = self.workload.last_zxid, self.workload.through[0]
         finish(self.watchers, self.cluster, last)
         story = whole_story(node, self.workload.first_zxid, last)
         check_story(story, self.workload.ops(), self.workload.first_zxid, last, self.workload.others)
-        with promised():
-            for watcher in self.watchers:
-                assert difference(story, watcher.seen) is None, f'{watcher}: {difference(story, watcher.seen)}'
+        for watcher in self.watchers:
+            assert difference(story, watcher.seen) is None, f'{watcher}: {difference(story, watcher.seen)}'
         self.holder.finish(node)
 
     def failures(self):

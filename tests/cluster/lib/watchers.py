@@ -9,7 +9,6 @@ import threading
 import time
 
 from http_client import Lost, NotSent
-from promise import BrokenPromise, promised
 from streams import Ended, Stream, watch_url
 
 SILENCE_S = (1.5, 8)  # silence after which a watcher leaves a node (min, max); bookmarks come at least every 5 s
@@ -111,7 +110,7 @@ class Watcher(threading.Thread):
         if event.kind not in ('created', 'changed', 'deleted', 'children', 'bookmark'):
             raise AssertionError(f'{self}, at {node}: {event}')
         if event.zxid < self.position or event.kind != 'bookmark' and event.zxid == self.position:
-            raise BrokenPromise(f'{self}, at {node}, was at {self.position} and received the older {event}')
+            raise AssertionError(f'{self}, at {node}, was at {self.position} and received the older {event}')
         if event.kind != 'bookmark':
             self.pending.append({name: value for name, value in event.data.items() if name != 'id'})
         if event.id is None:
@@ -214,7 +213,6 @@ def difference(expected, seen):
     return None
 
 
-@promised()
 def check_story(story, ops, first_zxid, last_zxid, others=()):
     """Checks that the story has a change at every zxid, contains every acknowledged write, and otherwise only writes
     with an unknown outcome. `others` has the prefixes of paths that other clients write. With `others`, gaps are

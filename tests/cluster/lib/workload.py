@@ -10,7 +10,6 @@ from clients import (CALM_HOLD_S, CALM_TIMEOUT_S, HOLD_S, PAIRS, QUEUE, REGISTER
                      Unexpected)
 from history import OK, REFUSED, UNKNOWN, Found, Op
 from pace import patience
-from promise import promised
 
 FIRST, PROBES, FINAL = 0, 900, 1000  # numbers of the clients for the setup, the probes and the final reads
 SHOWN = 8               # maximum number of problems in a failure message
@@ -170,7 +169,6 @@ class Workload:
         return [op for client in (self.first, *self.clients, *self.probes, self.final)
                 for op in client.ops]
 
-    @promised()
     def _check(self, tree):
         ops = place_in_queue(self.ops(), tree)
         ops += final_reads(ops, {path: found for path, found in tree.items() if not path.startswith(self.others)}, self.last_zxid)
