@@ -254,6 +254,17 @@ static void await_entries(const struct paxos *paxos, struct peer *peer)
     await(paxos, peer, ENTRIES_TIMEOUT_FACTOR, unacknowledged(paxos, peer, peer->next - 1));
 }
 
+// Extends a running timeout by the time for `bytes` more bytes, until it covers a whole window.
+// Otherwise a peer that never replies would never be overdue.
+static void await_more(const struct paxos *paxos, struct peer *peer, size_t bytes)
+{
+    uint64_t most_us = ENTRIES_TIMEOUT_FACTOR * paxos->config.retransmit_us +
+                       PAXOS_WINDOW_BYTES_MAX / PAXOS_BYTES_PER_US;
+
+    if (peer->timeout_us < most_us)
+        peer->timeout_us += bytes / PAXOS_BYTES_PER_US;
+}
+
 uint64_t paxos_unacknowledged_bytes(const struct paxos *paxos, uint16_t node)
 {
     for (size_t i = 0; paxos->role == PAXOS_LEADER && i < paxos->peer_count; i++) {
@@ -284,7 +295,9 @@ void paxos__send_entries(struct paxos *paxos, struct peer *peer)
     message->entry_count = count_entries(paxos, peer->next, paxos->log.last, ACCEPT_BYTES);
     message->decided = paxos->decided;
     peer->next += message->entry_count;
-    if (!owes)
+    if (owes)
+        await_more(paxos, peer, paxos_log_bytes(&paxos->log, message->slot, peer->next - 1));
+    else
         await_entries(paxos, peer);
 }
 

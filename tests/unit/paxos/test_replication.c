@@ -196,6 +196,62 @@ static void lagging_follower_is_not_sent_newer_decisions(void **state)
     assert_false(sends(fixture, MESSAGE_DECIDE, 3));
 }
 
+// Lets a heartbeat round pass in which node 2 follows this node. Returns whether this node then
+// reports that it is a working leader.
+static bool works_after_a_round(struct fixture *fixture)
+{
+    fixture->now_us += 125000;
+    step(fixture, (struct paxos_input){.type = PAXOS_PEER_BUSY, .node = 2});
+    step(fixture, (struct paxos_input){.type = PAXOS_TICK});
+    const struct paxos_message *heartbeat = &fixture->output->messages[0];
+    bool works = heartbeat->accepts_leader;
+    assert_int_equal(heartbeat->type, MESSAGE_HEARTBEAT);
+    struct paxos_message reply = {.type = MESSAGE_HEARTBEAT_REPLY,
+                                  .epoch = 1,
+                                  .from = 2,
+                                  .to = 1,
+                                  .round = heartbeat->round,
+                                  .leader = {1, 1}};
+    step(fixture, (struct paxos_input){.type = PAXOS_MESSAGE, .message = &reply});
+    return works;
+}
+
+// The vote for a small entry is late, because the links are full. The large entries after it count.
+static void leader_is_not_stuck_while_large_values_are_on_their_way(void **state)
+{
+    enum { VALUES = 6, VALUE_US = (1 << 20) / PAXOS_BYTES_PER_US, SPARE_US = 2000000 };
+    struct fixture *fixture = *state;
+
+    lead_others(fixture, 2);
+    works_after_a_round(fixture);
+    uint64_t began_us = fixture->now_us;
+    propose(fixture, "b");
+    for (int i = 0; i < VALUES; i++)
+        propose_large(fixture);
+    while (fixture->now_us < began_us + VALUES * VALUE_US)
+        assert_true(works_after_a_round(fixture));
+    while (works_after_a_round(fixture))
+        assert_true(fixture->now_us < began_us + VALUES * VALUE_US + SPARE_US);
+}
+
+static void timeout_of_a_silent_follower_does_not_grow_for_ever(void **state)
+{
+    struct fixture *fixture = *state;
+
+    synchronise_node_3(fixture, 1000);
+    for (paxos_slot slot = 5; slot < 35; slot++) {
+        propose_large(fixture);
+        assert_true(sends(fixture, MESSAGE_ACCEPT, 3));
+        persisted(fixture, fixture->output->persist_sequence);
+        follower_accepts(fixture, slot);
+        applied(fixture, slot);
+    }
+    repeats_after(fixture, 8000000);
+    assert_int_equal(fixture->output->lagging_count, 0);
+    repeats_after(fixture, 2000000);
+    assert_int_equal(fixture->output->lagging_count, 1);
+}
+
 static int setup(void **state)
 {
     *state = fixture_new(NULL);
@@ -214,6 +270,8 @@ int main(void)
         TEST(lost_log_is_resent_soon),
         TEST(log_is_resent_immediately_on_a_new_connection),
         TEST(lagging_follower_is_not_sent_newer_decisions),
+        TEST(leader_is_not_stuck_while_large_values_are_on_their_way),
+        TEST(timeout_of_a_silent_follower_does_not_grow_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
