@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from cluster import received_bytes
+from pace import leisure
 from test_checkpoint_too_large import COUNT, VALUE, fall_behind
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
@@ -26,8 +28,7 @@ def bytes_to_catch_up(cluster, away, rate):
     cluster.network.narrow(away.number, rate)
     away.spawn()
     cluster.wait(lambda: (reply := away.ask('GET', '/v1/znodes')) and reply.status == 200, 'it has all writes')
-    sockets = away.space.run('ss', '--tcp', '--info', 'src', cluster.network.peer_address(away.number))
-    return sum(map(int, re.findall(r'bytes_received:(\d+)', sockets)))
+    return received_bytes(away)
 
 
 @pytest.mark.parametrize('count, length, rate', [
@@ -36,7 +37,7 @@ def bytes_to_catch_up(cluster, away, rate):
 ])
 def test_missing_entries_are_sent_once(make_cluster, count, length, rate):
     # The heartbeat is long, because a new leader would rightly send the current piece again.
-    cluster = make_cluster(3, '--checkpoint-journal-bytes', '1GiB', '--heartbeat', '500ms').start()
+    cluster = make_cluster(3, '--checkpoint-journal-bytes', '1GiB', '--heartbeat', f'{leisure(500):.0f}ms').start()
     leader = cluster.leader()
     away = cluster.others(leader)[0]
     away.kill()

@@ -5,6 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from cluster import received_bytes
+from pace import leisure
+
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 
 PATIENCE_S = 30
@@ -31,18 +34,22 @@ def test_large_writes_wait_for_each_other(make_cluster, length, writers, times):
 
 
 def test_large_writes_on_narrow_links_do_not_change_the_leader(make_cluster):
-    """Heartbeats do not queue behind the writes, and data in flight is not sent again."""
-    cluster = make_cluster(3).start()
+    """Heartbeats do not queue behind the writes, and data in flight is not sent again. The heartbeat is long, because
+    a leader that waits for a processor for two heartbeats is rightly replaced. The links need 16 for the writes."""
+    writers, length = 8, 1000000
+    cluster = make_cluster(3, '--heartbeat', f'{leisure(400):.0f}ms').start()
     leader = cluster.leader()
     ballot = leader.status()['ballot']
     for node in cluster:
-        cluster.network.narrow(node.number, '100mbit')
-    with ThreadPoolExecutor(6) as pool:
-        written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * 1000000, 4)
-                   for i in range(6)]
+        cluster.network.narrow(node.number, '20mbit')
+    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}
+    with ThreadPoolExecutor(writers) as pool:
+        written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * length, 1, patient)
+                   for i in range(writers)]
         replies = [reply for one in written for reply in one.result()]
     assert [reply for reply in replies if reply is None or reply.status not in (200, 201)] == []
     assert cluster.leader().status()['ballot'] == ballot
+    assert max(received_bytes(node) for node in cluster.others(leader)) < (writers + 1) * length
 
 
 def test_former_leader_catches_up_during_large_writes(make_cluster):

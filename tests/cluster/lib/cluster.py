@@ -361,6 +361,12 @@ def journal_bytes(node):
     return next(int(line.split()[1]) for line in lines if line.startswith('curlew_journal_written_bytes_total '))
 
 
+def received_bytes(node):
+    """Returns the bytes that the node has received on its open connections with peers, without the headers of TCP."""
+    sockets = node.space.run('ss', '--tcp', '--info', 'src', node.cluster.network.peer_address(node.number))
+    return sum(map(int, re.findall(r'bytes_received:(\d+)', sockets)))
+
+
 def tail(file, lines=30):
     text = file.read_text(errors='replace') if os.path.exists(file) else ''
     return '\n'.join(text.splitlines()[-lines:])
