@@ -105,7 +105,7 @@ static void send_parcels(struct node *node, struct fifo *bulk_frames)
 
     while ((link = fifo_pop(bulk_frames)) != NULL) {
         struct bulk_frame *bulk_frame = CONTAINER_OF(link, struct bulk_frame, link);
-        node_peers_send(node, bulk_frame->to, PEER_BULK, bulk_frame->data, bulk_frame->length);
+        node_peers_send_bulk(node, bulk_frame);
         free(bulk_frame);
     }
 }

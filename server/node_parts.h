@@ -186,6 +186,8 @@ void node_peers_follow(struct node *node);
 // Sends a frame, or drops it if `to` is not in the roster.
 void node_peers_send(struct node *node, uint16_t to, enum peer_channel channel, const void *data,
                      size_t length);
+// The same for a frame of the catch-up thread.
+void node_peers_send_bulk(struct node *node, const struct bulk_frame *frame);
 // Returns the state of the bulk connection. A node that is not in the roster has none.
 struct bulk_link node_peers_bulk_link(struct node *node, uint16_t to);
 void node_peers_publish(struct node *node);

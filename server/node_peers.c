@@ -69,11 +69,18 @@ void node_peers_send(struct node *node, uint16_t to, enum peer_channel channel, 
 {
     struct core_loop_peer *peer = peer_of(&node->roster, to);
 
-    if (peer == NULL)
-        return;
-    if (channel != PEER_HEARTBEAT)
+    if (peer != NULL && peers_send(node->peers, to, channel, data, length) &&
+        channel != PEER_HEARTBEAT)
         peer->given_bytes += length;
-    peers_send(node->peers, to, channel, data, length);
+}
+
+void node_peers_send_bulk(struct node *node, const struct bulk_frame *frame)
+{
+    struct core_loop_peer *peer = peer_of(&node->roster, frame->to);
+
+    if (peer != NULL && peers_send(node->peers, frame->to, PEER_BULK, frame->data, frame->length) &&
+        !frame->again)
+        peer->given_bytes += frame->length;
 }
 
 struct bulk_link node_peers_bulk_link(struct node *node, uint16_t to)

@@ -126,11 +126,11 @@ void node_on_room(void *context, bool full, uint64_t disk_free_bytes)
 
 // ---- Ports of the catch-up thread --------------------------------------------------------------
 
-static void send_bulk(void *context, uint16_t to, const void *data, size_t length)
+static void send_bulk(void *context, uint16_t to, const void *data, size_t length, bool again)
 {
     struct node *node = context;
 
-    core_loop_send_bulk(node->loop, to, data, length);
+    core_loop_send_bulk(node->loop, to, data, length, again);
 }
 
 // Exits if the checkpoint lacks commands that this node has executed. The core cannot detect that,

@@ -260,14 +260,16 @@ static void drop(struct link *link)
     link->dropped_logged_ms = now(link);
 }
 
-void link_send(struct link *link, const void *data, size_t length)
+bool link_send(struct link *link, const void *data, size_t length)
 {
     if (!link->up)
-        return;
-    if (link_queued(link) + length > queue_limits[link->channel])
+        return false;
+    if (link_queued(link) + length > queue_limits[link->channel]) {
         drop(link);
-    else
-        connection_send(link->connection, data, length);
+        return false;
+    }
+    connection_send(link->connection, data, length);
+    return true;
 }
 
 void link_flush(struct link *link)

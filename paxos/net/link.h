@@ -20,6 +20,6 @@ void link_close(struct link *link, uint64_t linger_ms);
 
 void link_accept(struct link *link);
 void link_refuse(struct link *link, const char *sentence);
-void link_send(struct link *link, const void *data, size_t length);
+bool link_send(struct link *link, const void *data, size_t length);
 void link_flush(struct link *link);
 size_t link_queued(const struct link *link);

@@ -241,7 +241,7 @@ void peers_refuse(struct peers *peers, uint64_t token, const char *sentence)
 
 // ---- Frames ------------------------------------------------------------------------------------
 
-void peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, const void *data,
+bool peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, const void *data,
                 size_t length)
 {
     struct peer *peer = table_peer(peers, node);
@@ -250,7 +250,7 @@ void peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, c
     ASSERT(length <= PEER_FRAME_MAX);
     if (channel == PEER_HEARTBEAT && !peer->links[channel].up)
         channel = PEER_CONTROL;
-    link_send(&peer->links[channel], data, length);
+    return link_send(&peer->links[channel], data, length);
 }
 
 size_t peers_queued(const struct peers *peers, uint16_t node, enum peer_channel channel)

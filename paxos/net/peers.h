@@ -84,8 +84,8 @@ void peers_refuse(struct peers *peers, uint64_t token, const char *sentence);
 
 // Copies and queues a frame of at most PEER_FRAME_MAX bytes. It is dropped if the channel is not up
 // or its queue is full. While the heartbeat channel is not up, its frames use the control channel.
-// Here and below, `node` must be a peer.
-void peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, const void *data,
+// Returns whether it was queued. Here and below, `node` must be a peer.
+bool peers_send(struct peers *peers, uint16_t node, enum peer_channel channel, const void *data,
                 size_t length);
 // Returns the bytes that are queued in this process for the peer and channel.
 size_t peers_queued(const struct peers *peers, uint16_t node, enum peer_channel channel);

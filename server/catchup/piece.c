@@ -18,9 +18,14 @@ void piece_note_link(struct piece *piece, struct bulk_link link, uint64_t now_ns
         piece->busy_ns = now_ns;
 }
 
+bool piece_covers(const struct piece *piece, paxos_slot slot)
+{
+    return slot <= piece->last;
+}
+
 static bool is_needed(const struct piece *piece, paxos_slot from)
 {
-    return from > piece->last || (piece->probed != 0 && from == piece->probed + 1);
+    return !piece_covers(piece, from) || (piece->probed != 0 && from == piece->probed + 1);
 }
 
 static bool may_probe(const struct piece *piece, uint64_t bytes, uint64_t now_ns)

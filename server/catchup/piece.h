@@ -26,6 +26,8 @@ struct piece {
 
 // Notes the state of the link. A new connection has lost the piece of the old one.
 void piece_note_link(struct piece *piece, struct bulk_link link, uint64_t now_ns);
+// Returns whether the peer was sent this slot before, on this connection.
+bool piece_covers(const struct piece *piece, paxos_slot slot);
 // Returns how many of the `count` entries to send, and notes that they are sent: all, one or none.
 // The first of them is the first that the peer lacks.
 size_t piece_choose(struct piece *piece, const struct entry *entries, size_t count,

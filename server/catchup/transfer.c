@@ -86,16 +86,17 @@ struct transfer *transfer_new(const struct transfer_settings *settings,
 }
 
 // Sends the contents of transfer->frame.
-static void send_scratch(struct transfer *transfer, uint16_t to)
+static void send_scratch(struct transfer *transfer, uint16_t to, bool again)
 {
     transfer->sent_bytes += transfer->frame.length;
-    transfer->ports.send(transfer->ports.context, to, transfer->frame.data, transfer->frame.length);
+    transfer->ports.send(transfer->ports.context, to, transfer->frame.data, transfer->frame.length,
+                         again);
 }
 
 static void send_frame(struct transfer *transfer, uint16_t to, const struct transfer_frame *frame)
 {
     transfer_frame_encode(&transfer->frame, frame);
-    send_scratch(transfer, to);
+    send_scratch(transfer, to, false);
 }
 
 // ---- Sending to lagging peers -------------------------------------------------------------------
@@ -199,6 +200,7 @@ static void send_learn(struct transfer *transfer, struct outgoing *outgoing, siz
                        struct ballot ballot)
 {
     const struct entry *entries = outgoing->entries + index;
+    bool again = piece_covers(&outgoing->piece, entries[0].slot);
     size_t count = piece_choose(&outgoing->piece, entries,
                                 within_epoch(entries, outgoing->count - index), transfer->now_ns);
     struct paxos_message message = {.type = MESSAGE_LEARN,
@@ -216,7 +218,7 @@ static void send_learn(struct transfer *transfer, struct outgoing *outgoing, siz
     buffer_clear(&transfer->frame);
     buffer_u8(&transfer->frame, FRAME_PAXOS);
     paxos_message_encode(&transfer->frame, &message, entry_of, entries);
-    send_scratch(transfer, outgoing->node);
+    send_scratch(transfer, outgoing->node, again);
 }
 
 // Offers the newest checkpoint, unless it is later than `executed`. A checkpoint written since the
@@ -293,8 +295,9 @@ static void on_want(struct transfer *transfer, uint16_t from, const struct trans
     struct checkpoint_file file;
     size_t length = want->length;
     struct outgoing *outgoing = outgoing_of(transfer, from);
+    bool again = is_same_range(want, &outgoing->range);
 
-    if (outgoing->piece.link.busy && is_same_range(want, &outgoing->range))
+    if (again && outgoing->piece.link.busy)
         return;
     enum error error = checkpoint_find(disk, want->file.slot, &file);
     if (error == ERROR_OK && file.tag != want->file.tag)
@@ -316,7 +319,8 @@ static void on_want(struct transfer *transfer, uint16_t from, const struct trans
     range.kind = FRAME_RANGE;
     range.length = (uint32_t)length;
     range.data = transfer->range;
-    send_frame(transfer, from, &range);
+    transfer_frame_encode(&transfer->frame, &range);
+    send_scratch(transfer, from, again);
     if (want->offset + length == file.bytes)
         transfer->fully_sent = want->file.slot;
 }

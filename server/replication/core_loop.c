@@ -159,11 +159,13 @@ bool core_loop_change_members(struct core_loop *loop, const struct paxos_change 
     return taken;
 }
 
-void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length)
+void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length,
+                         bool again)
 {
     struct bulk_frame *bulk_frame = memory_alloc(sizeof *bulk_frame + length);
 
     bulk_frame->to = to;
+    bulk_frame->again = again;
     bulk_frame->length = length;
     memcpy(bulk_frame->data, data, length);
     pthread_mutex_lock(&loop->lock);

@@ -31,8 +31,9 @@ void core_loop_members_changed(struct core_loop *loop);
 // Has the loop call replica_change_members, and waits for its result. Must not be called after
 // core_loop_stop.
 bool core_loop_change_members(struct core_loop *loop, const struct paxos_change *change);
-// Sends a frame to a peer on the bulk channel. The bytes are copied.
-void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length);
+// Sends a frame to a peer on the bulk channel. The bytes are copied. `again`: see transfer_ports.
+void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length,
+                         bool again);
 // Starts the shutdown: see replica_drain. Requests that still wait after DRAIN_MS get an error.
 void core_loop_drain(struct core_loop *loop);
 // Ends the loop once no submission is outstanding. The caller must not submit any more.
@@ -51,7 +52,7 @@ struct core_loop_peer {
     uint64_t heard_ns;      // when `report` arrived; 0: never
     uint64_t busy_ns;       // since when all its reports have said "busy"; 0: not busy
     uint64_t round_trip_us; // the latest measurement; 0: none
-    uint64_t given_bytes;   // total handed to its control and bulk connections
+    uint64_t given_bytes;   // `handed` of its struct pace_link
 };
 struct core_loop_status {
     struct paxos_status paxos;
@@ -75,6 +76,7 @@ void core_loop_wait_serving(struct core_loop *loop);
 struct bulk_frame {
     struct fifo_link link;
     uint16_t to;
+    bool again;
     size_t length;
     uint8_t data[];
 };

@@ -33,6 +33,12 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+// A total falls while a repeated piece is queued.
+static uint64_t gain(uint64_t before, uint64_t after)
+{
+    return after > before ? after - before : 0;
+}
+
 static bool is_behind(const struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
 {
     return sample->owed > (pace->bytes_per_ms != 0 ? SMALL_BYTES : CAUGHT_UP_BYTES) &&
@@ -48,7 +54,7 @@ static uint64_t written_per_ms(const struct pace *pace, const struct pace_sample
 
     if (sample->members == 1)
         return given / passed_ms;
-    return (sample->carried - pace->carried - given) / (sample->members - 1) / passed_ms;
+    return gain(pace->carried + given, sample->carried) / (sample->members - 1) / passed_ms;
 }
 
 static void begin_limit(struct pace *pace, const struct pace_sample *sample, uint64_t passed_ms,
@@ -94,7 +100,7 @@ static void decide(struct pace *pace, const struct pace_sample *sample, uint64_t
 
 void pace_add_link(struct pace_sample *sample, const struct pace_link *link)
 {
-    uint64_t given = link->handed > link->queued ? link->handed - link->queued : 0;
+    uint64_t given = gain(link->queued, link->handed);
 
     sample->members++;
     sample->carried += given;

@@ -6,6 +6,10 @@
 // The clients' write rate is cut until the member gains ground, but never below a quarter of what
 // it was. If the bottleneck is the member's own link or disk, the limit does not help and is soon
 // lifted.
+//
+// Only useful bytes count as sent. A frame that is dropped here does not count, and a repeated
+// piece of catch-up counts once. A piece is sent only when the member has acknowledged the last
+// one, so the count is at most one piece ahead. Acknowledgements are too rare to give a rate.
 #pragma once
 
 #include <stdbool.h>
@@ -41,8 +45,8 @@ struct pace_sample {
 struct pace_link {
     uint16_t node;
     uint64_t owed;   // from paxos_unacknowledged_bytes
-    uint64_t handed; // total bytes handed to the connections
-    uint64_t queued; // of these, the bytes not sent yet
+    uint64_t handed; // total bytes that the connections have taken, without repeated catch-up
+    uint64_t queued; // bytes not sent yet; a repeat cancels its first copy until it is sent
 };
 
 // Adds a member to the sample, which keeps the one that is furthest behind. Call it for each member

@@ -10,12 +10,15 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/uplink.h"
 
-static void port_send(void *context, uint16_t to, const void *data, size_t length)
+static void port_send(void *context, uint16_t to, const void *data, size_t length, bool again)
 {
     struct node *node = context;
+    uint64_t handed = node->handed[to - 1];
 
     oracle_sent_piece(node, data, length);
     network_send(node->world, node->id, to, PEER_BULK, data, length);
+    if (again)
+        node->handed[to - 1] = handed;
 }
 
 // Fails the run if the checkpoint lacks a command that this node has executed. A simulated cluster

@@ -67,6 +67,7 @@ LINES = [
     ('if (ids[i] == 0)', 1, 'no peer sends this; test_touch_frame'),
     ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer sends one; test_transfer'),
     ('if (link.busy)', 1, 'needs a node that catches up over a saturated link, as with --strain; test_transfer_journal'),
+    ('if (again && outgoing->piece.link.busy)', 1, 'needs a checkpoint on a saturated link; test_transfer'),
     ('return install_again(transfer, executed)', 0, 'rare; test_transfer'),
     ('checkpoint_part_write(incoming->part', 2, 'the disk must fill up between two checks; test_transfer'),
     ('return abort_for_space(transfer);', 3, 'as above'),
@@ -85,7 +86,6 @@ FUNCTIONS = {
     'transfer_receiving': 'only the status of the daemon calls it',
     'transfer_malformed': 'as above',
     'install_again': 'rare; test_transfer',
-    'is_same_range': 'needs a checkpoint on a saturated link; test_transfer',
 }
 
 

@@ -196,15 +196,16 @@ void network_send(struct world *world, uint16_t from, uint16_t to, enum peer_cha
         world_count(world, COUNT_LOST);
         return;
     }
-    if (channel != PEER_HEARTBEAT)
-        world->nodes[from].handed[to] += length;
     struct packet *packet = wrap(world, from, to, channel, data, length);
     if (world->swarm.uplink_bytes_per_ms == 0 || channel == PEER_HEARTBEAT) {
         network_depart(world, packet, world->now_ns);
     } else if (!uplink_send(world, from, to, channel, packet, length)) {
         world_count(world, COUNT_CROWDED_OUT);
         free(packet);
+        return;
     }
+    if (channel != PEER_HEARTBEAT)
+        world->nodes[from].handed[to] += length;
 }
 
 static uint8_t type_of(const struct packet *packet)

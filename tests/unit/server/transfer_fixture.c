@@ -18,12 +18,13 @@ static uint16_t id_of(const struct node *node)
     return node->identity.node;
 }
 
-static void port_send(void *context, uint16_t to, const void *data, size_t length)
+static void port_send(void *context, uint16_t to, const void *data, size_t length, bool again)
 {
     struct node *node = context;
     struct net *net = node->net;
 
     assert_true(net->count < sizeof net->frames / sizeof net->frames[0]);
+    net->sent_again += again;
     net->sent_of_kind[((const uint8_t *)data)[0]]++;
     net->frames[net->count++] = (struct frame){
         .from = id_of(node), .to = to, .length = length, .data = memory_copy(data, length)};

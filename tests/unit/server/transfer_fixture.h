@@ -55,6 +55,7 @@ struct net {
     struct frame frames[4096];
     size_t count;
     size_t sent_of_kind[8]; // frames sent, by kind
+    size_t sent_again;      // frames that the sender marked as repeats
 };
 
 int net_setup(void **context);

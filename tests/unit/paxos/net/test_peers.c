@@ -434,7 +434,8 @@ static void a_full_queue_drops_frames(void **state)
     party_gather(party, 2);
     peers = party->members[1].peers;
     for (unsigned i = 0; i < 200; i++)
-        peers_send(peers, 2, PEER_CONTROL, data, each);
+        assert_int_equal(peers_send(peers, 2, PEER_CONTROL, data, each),
+                         i + 1 < PEER_CONTROL_QUEUE_MAX / each);
     size_t queued = peers_queued(peers, 2, PEER_CONTROL);
     assert_true(queued > PEER_CONTROL_QUEUE_MAX - 2 * each);
     assert_true(queued <= PEER_CONTROL_QUEUE_MAX + 4096);

@@ -107,6 +107,7 @@ static void piece_in_flight_is_not_sent_again(void **context)
     assert_int_equal(learned(net, 1), 1);
     note_link(net, 0, true); // with these probes
     assert_int_equal(learned(net, 1025), 1500 - 1024);
+    assert_int_equal(net->sent_again, 2);
 }
 
 // A node of release 0.3.0 drops the entries for which it has no room.
@@ -120,6 +121,7 @@ static void rest_of_a_piece_is_sent_once_a_probe_is_taken(void **context)
     assert_int_equal(learned(net, 301), 1);
     assert_int_equal(learned(net, 302), 1000 - 301);
     assert_int_equal(learned(net, 302), 1);
+    assert_int_equal(net->sent_again, 4);
 }
 
 static void large_probe_waits_until_the_link_has_been_idle(void **context)

@@ -141,6 +141,21 @@ static void clients_that_were_idle_are_not_stopped(void **state)
     }
 }
 
+// The total of a third member falls, because a piece for it is queued again.
+static void repeated_piece_is_not_taken_for_a_high_write_rate(void **state)
+{
+    struct pace pace = {0};
+    struct pace_sample sample = {
+        .members = 2, .carried = MISSING, .node = 2, .owed = MISSING, .waiting = true};
+
+    (void)state;
+    pace_update(&pace, &sample, 0);
+    sample.given += 3000000;
+    sample.carried += 3000000 - 1000000;
+    pace_update(&pace, &sample, 1000000000);
+    assert_in_range(pace.bytes_per_ms, 1, 1000);
+}
+
 static void member_that_is_furthest_behind_counts(void **state)
 {
     const struct pace_link near = {.node = 2, .owed = 10, .handed = 70, .queued = 20};
@@ -163,6 +178,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(member_that_is_furthest_behind_counts),
         cmocka_unit_test(member_that_receives_nothing_rarely_limits_writes),
+        cmocka_unit_test(repeated_piece_is_not_taken_for_a_high_write_rate),
         cmocka_unit_test(clients_that_were_idle_are_not_stopped),
         cmocka_unit_test(lagging_member_catches_up_and_then_the_limit_ends),
         cmocka_unit_test(limit_is_kept_until_earlier_writes_have_been_sent),
