@@ -7,6 +7,7 @@
 #include "api/auth.h"
 #include "edge/client_address.h"
 #include "edge/credential.h"
+#include "edge/rebind.h"
 #include "edge/token.h"
 #include "api/etag.h"
 #include "api/http/guard.h"
@@ -63,6 +64,8 @@ struct service {
     // Returns whether the client's receive window is open. If not, the client is not reading, and
     // further data ends the connection once it has waited too long.
     bool (*has_room)(struct request *request);
+    // Returns how old the request is, and whether its client is still there.
+    struct rebind_request (*inspect)(struct request *request);
 };
 
 struct reply {

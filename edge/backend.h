@@ -39,6 +39,9 @@ struct backend {
     bool (*touch)(void *context, uint64_t session, const uint8_t *proof);
     // Gives a new stream of a session an identifier that is unique in the cluster's whole history.
     void (*name_stream)(void *context, struct session_binding *binding);
+    // Returns a time, by clock_monotonic_ns, at which the session already had the newest binding
+    // that a view can show. It is the earliest such time that this node knows. See rebind.h.
+    uint64_t (*bound_ns)(void *context, uint64_t session);
     // Reports that the client of a stream has disconnected. The session ends after `grace_ms`,
     // unless another stream binds it. Must not block; best effort.
     void (*depart)(void *context, uint64_t session, const struct session_binding *binding,

@@ -14,6 +14,7 @@
 enum {
     WINDOW_LEAST_BYTES = 1024, // a receive window this small counts as closed
     PROBED_MS = 2000, // allowed time since the answer to a probe; the kernel probes every second
+    ESTABLISHED = 1,  // a value of tcpi_state; linux/tcp.h has no name for it
 };
 
 static const uint64_t ns_per_ms = 1000000;
@@ -50,6 +51,15 @@ bool client_host_has_room(int fd)
     struct tcp_info info = ask_kernel(fd);
 
     return is_open(&info);
+}
+
+struct client_traffic client_host_traffic(int fd)
+{
+    struct tcp_info info = ask_kernel(fd);
+
+    return (struct client_traffic){.closed = info.tcpi_state > ESTABLISHED,
+                                   .received_ms = info.tcpi_last_data_recv,
+                                   .sent_ms = info.tcpi_last_data_sent};
 }
 
 // Sets keepalive probes to every second, whatever `milliseconds` is. Returns whether the host has

@@ -15,6 +15,15 @@ bool client_host_has_room(int fd);
 // its window is closed, that period is at least 2 s, because only the kernel's probes get answers.
 bool client_host_answers(int fd, uint32_t milliseconds);
 
+struct client_traffic {
+    bool closed; // the client has closed or reset the connection, or closed its sending half
+    uint32_t received_ms; // time since data last arrived
+    uint32_t sent_ms;     // time since data was last sent; if none was, since the connection opened
+};
+
+// Returns all zeros if the kernel does not answer.
+struct client_traffic client_host_traffic(int fd);
+
 // Tracks a client that may pause reading. Initialize it with zeros.
 struct pausing_reader {
     uint64_t taken;    // bytes acknowledged at the last check

@@ -25,6 +25,7 @@ edge_libedge_a_SOURCES = \
 	edge/path_hash.c edge/path_hash.h \
 	edge/protocol.h \
 	edge/rates.c edge/rates.h \
+	edge/rebind.c edge/rebind.h \
 	edge/root_token.c edge/root_token.h \
 	edge/session_changes.c edge/session_changes.h \
 	edge/status.h \

@@ -1266,7 +1266,8 @@ paths:
 
         If the node breaks the connection, the entry remains for `timeout`. To continue with it, send the same request
         with the same `Idempotency-Key` to any node. If the reply ends normally, the entry has ended and you cannot
-        continue with it.
+        continue with it. A delayed request gets `503 behind` if a newer connection may have the entry. Send it again if
+        you have no such connection.
 
         The header `X-Zxid` contains the token from the beginning; it does not mean that you hold the lock. To stop
         waiting or to release the lock, send `DELETE` with `?token=`.
@@ -1276,7 +1277,7 @@ paths:
 
         - `freed`: the entry was removed with DELETE, or its znode was deleted.
         - `expired`: the entry timed out.
-        - `replaced`: another connection was opened with the same `Idempotency-Key`.
+        - `replaced`: a newer connection was opened with the same `Idempotency-Key`.
       parameters:
         - name: shared
           in: query
@@ -2403,10 +2404,11 @@ paths:
 
         - `bound`: the first event.
         - `expired`: the session timed out or was closed.
-        - `replaced`: another stream was opened for the session. This stream no longer affects the session.
+        - `replaced`: a newer stream was opened for the session. This stream no longer affects the session.
         - `problem`: the node cannot continue the stream.
 
-        Events have no ids. To bind the session again, open a new stream on any node.
+        Events have no ids. To bind the session again, open a new stream on any node. A delayed request gets
+        `503 behind` if a newer stream may have the session. Send it again if you have no such stream.
 
         Only a disconnect by the client ends the session early. If the node stops or fails, or the network fails, the
         normal timeout applies. The node sends a heartbeat about once a second. It renews the session as long as the
@@ -2418,7 +2420,7 @@ paths:
           description: |
             How long to wait for another stream of the session after the client disconnects, before the session ends.
             The session's timeout keeps running during this time. Give a unit: `ms`, `s`, `m` or `h`. The default is
-            `0s`.
+            `0s`. At least `3s` apply if the client disconnects before a bind that takes more than 0.5 s.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 500ms
         - $ref: '#/components/parameters/AcceptStream'
@@ -4112,7 +4114,8 @@ components:
       description: |
         `starting`, `draining`, `no-leader`, `behind`, `overloaded`: nothing was applied. Retry, on this node or another
         one. A linearizable read gets `no-leader` if no leader confirmed it in time. A local read gets `behind` if this
-        node did not reach `min_zxid` in time.
+        node did not reach `min_zxid` in time. A request for a session's stream, a lock or a group gets `behind` if it was
+        delayed, and a newer connection may have taken over.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}

@@ -1,6 +1,7 @@
 # server/: the daemon, with its options, the core loop, the driver and their threads.
 noinst_LIBRARIES += server/libserver.a
 server_libserver_a_SOURCES = \
+	server/bind_times.c server/bind_times.h \
 	server/certificates.c server/certificates.h \
 	server/access_setup.c server/access_setup.h \
 	server/fatal.c server/fatal.h \

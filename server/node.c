@@ -444,6 +444,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     node->frontend = frontend_start(&frontend_limits);
     waiters_init(&node->waiters);
     digests_init(&node->digests);
+    node->bind_times = bind_times_new();
     node->started_ns = clock_monotonic_ns();
     atomic_init(&node->disk_free_bytes, UINT64_MAX);
     enum error error = ERROR_OK;
@@ -519,6 +520,7 @@ void node_stop(struct node *node)
     voter_change_free(node->voter_change);
     waiters_deinit(&node->waiters);
     digests_deinit(&node->digests);
+    bind_times_free(node->bind_times);
     audit_drain(&node->frontend->audit);
     frontend_stop(node->frontend);
     access_setup_close(&node->access_setup);

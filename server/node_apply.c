@@ -21,6 +21,7 @@ struct job {
     paxos_slot install;    // slot of the checkpoint to load; 0: execute `entry`
     struct entry entry;    // holds a reference to its value
     uint64_t committed_ns; // when the entry was queued for this thread
+    uint64_t decided_ns;   // when this node first knew that the slot was decided
 };
 
 // A result that is held back until its transaction commits.
@@ -48,6 +49,7 @@ void node_apply_entry(void *context, const struct entry *entry)
     job->install = 0;
     job->entry = *entry;
     job->committed_ns = clock_monotonic_ns();
+    job->decided_ns = bind_times_decided_ns(node->bind_times, entry->slot, job->committed_ns);
     blob_ref(entry->value);
     mailbox_push(&node->applier->jobs, &job->link);
 }
@@ -58,6 +60,7 @@ void node_apply_checkpoint(void *context, paxos_slot slot)
     struct job *job = memory_zalloc(sizeof *job);
 
     job->install = slot;
+    job->decided_ns = bind_times_decided_ns(node->bind_times, slot, clock_monotonic_ns());
     mailbox_push(&node->applier->jobs, &job->link);
 }
 
@@ -171,6 +174,7 @@ static void install(struct node *node, struct job *job)
     if (error != ERROR_OK)
         fatal_exit_with_reason("a checkpoint received from a peer could not be loaded", error,
                                failure.text);
+    bind_times_note_all(node->bind_times, job->decided_ns);
     free(job);
     live_replace(node->live, state);
     digests_note(&node->digests, &info.position);
@@ -220,6 +224,8 @@ static void execute_run(struct node *node, struct fifo *jobs)
         node->applier->committed_ns = job->committed_ns;
         require(state_execute(state, &job->entry, keep_outcome, node));
         digests_note(&node->digests, state_writing_position(state));
+        for (size_t i = 0; i < state_bound_sessions(state); i++)
+            bind_times_note(node->bind_times, state_bound_session(state, i), job->decided_ns);
         slot = job->entry.slot;
         blob_unref(job->entry.value);
         free(job);

@@ -64,6 +64,13 @@ static void name_stream(void *context, struct session_binding *binding)
     binding->counter = atomic_fetch_add(&node->streams, 1) + 1;
 }
 
+static uint64_t bound_ns(void *context, uint64_t session)
+{
+    struct node *node = context;
+
+    return bind_times_get(node->bind_times, session);
+}
+
 static void depart(void *context, uint64_t session, const struct session_binding *binding,
                    uint32_t grace_ms)
 {
@@ -211,6 +218,7 @@ struct backend node_backend(struct node *node)
                             .figures = figures,
                             .touch = touch,
                             .name_stream = name_stream,
+                            .bound_ns = bound_ns,
                             .depart = depart,
                             .open_download = open_download,
                             .open_scratch = open_scratch,

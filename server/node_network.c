@@ -347,6 +347,7 @@ static void take_report(struct network *network, uint16_t from, const void *data
     if (report_decode(data, length, &report) != ERROR_OK)
         return;
     last_run_note_executed(last_run_of(network, from), from, report.applied);
+    bind_times_reported(network->node->bind_times, report.applied, clock_monotonic_ns());
     node_peers_take_report(network->node, from, &report);
 }
 

@@ -18,6 +18,7 @@
 #include "server/catchup/installer.h"
 #include "server/replication/journal_writer.h"
 #include "server/catchup/maintenance.h"
+#include "server/bind_times.h"
 #include "server/certificates.h"
 #include "server/access_setup.h"
 #include "server/node.h"
@@ -92,6 +93,7 @@ struct node {
     struct heard_time heard;
     struct session_expiry *session_expiry;
     struct departures *departures;
+    struct bind_times *bind_times;
     struct reaper *reaper;
     atomic_uint_fast64_t streams; // counter that numbers the session streams of this run
     struct frontend *frontend;

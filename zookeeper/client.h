@@ -15,7 +15,7 @@
 enum zk_phase {
     ZK_CONNECTING,  // waiting for a complete first frame
     ZK_JOINING,     // its session is being opened or taken over
-    ZK_CLAIMING,    // the takeover was executed; a view must confirm that it is the latest
+    ZK_CLAIMING,    // the takeover has a result; a view must show which connection has the session
     ZK_SERVED,      // it has a session, and its requests are handled
     ZK_CLOSING,     // input is discarded; the remaining output is being sent
     ZK_HALF_CLOSED, // all output is sent, and the sending half is closed
@@ -102,6 +102,7 @@ struct zk_client {
     struct zk_identity identity;
     bool is_anonymous; // counted in the limit on anonymous clients
     bool is_new;       // if the client is anonymous, its session ends with this connection
+    bool has_bound;    // its takeover of the session has succeeded
     uint64_t session;  // 0: none yet
     uint64_t tenure;
     uint32_t timeout_ms;

@@ -450,6 +450,22 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     }
 }
 
+// Submits the command that a step of the handshake has asked for, if any, and frees it.
+static void submit_join(struct zk_client *client, struct buffer *command)
+{
+    if (client->phase == ZK_JOINING)
+        zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), command, true);
+    buffer_deinit(command);
+}
+
+static void claim_session(struct zk_client *client, struct view *view)
+{
+    struct buffer command = {0};
+
+    zk_join_claim(client, view, &command);
+    submit_join(client, &command);
+}
+
 static enum zk_progress handle_connect(struct zk_client *client, const struct frame *frame,
                                        struct view *view)
 {
@@ -458,9 +474,7 @@ static enum zk_progress handle_connect(struct zk_client *client, const struct fr
     if (view == NULL && atomic_load(&client->ports->service->live) != NULL)
         return ZK_NEEDS_VIEW;
     zk_join(client, frame->data, frame->length, view, &command);
-    if (client->phase == ZK_JOINING)
-        zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), &command, true);
-    buffer_deinit(&command);
+    submit_join(client, &command);
     return client->phase == ZK_LOST ? ZK_WAITS : ZK_CONTINUES;
 }
 
@@ -469,7 +483,7 @@ static enum zk_progress step(struct zk_client *client, struct view *view)
     struct frame frame;
 
     if (client->phase == ZK_CLAIMING && view != NULL)
-        zk_join_claim(client, view);
+        claim_session(client, view);
     if (client->phase == ZK_CLAIMING)
         return ZK_NEEDS_VIEW;
     if ((client->phase != ZK_CONNECTING && client->phase != ZK_SERVED) || client->ignores_input ||

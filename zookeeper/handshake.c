@@ -2,18 +2,20 @@
 // Sessions are the same as in the HTTP API. A session's password is 16 random bytes, and their
 // hexadecimal form is the secret of its HTTP credential.
 //
-// A connection takes a session over by binding it. The log decides which binding is the last. From
-// then on, no command that an earlier connection had in flight is executed (`tenure` in struct
-// command).
+// A connection takes a session over by binding it, unless a newer connection has it
+// (edge/rebind.h). From then on, no command that an earlier connection had in flight is executed
+// (`tenure` in struct command).
 #include "zookeeper/handshake.h"
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/random.h"
 #include "edge/admission.h"
 #include "edge/client_address.h"
 #include "edge/credential.h"
 #include "edge/monitor.h"
+#include "edge/rebind.h"
 #include "storage/state/session.h"
 
 // Bounds of the wait for a session without a majority.
@@ -78,10 +80,37 @@ static void open_session(struct zk_client *client, struct buffer *into)
     command_encode_op(into, &op);
 }
 
-static void take_session(struct zk_client *client, const struct zk_hello *hello,
+// A refused client tries again, with a new connection.
+static void bind_session(struct zk_client *client, uint64_t generation, struct buffer *into)
+{
+    const struct backend *backend = &client->ports->service->backend;
+    int wire = client->address.wire != 0 ? client->address.wire : client->fd;
+    uint64_t bound_ns = backend->bound_ns(backend->context, client->session);
+    struct command command = {.op_count = 1,
+                              .actor = client->session,
+                              .proof = client->proof,
+                              .tenure = generation + 1,
+                              .requester = client->identity.principal.requester};
+    struct op op = {.type = OP_SESSION_BIND,
+                    .session = {.id = client->session, .binding = client->binding}};
+
+    if (!rebind_is_allowed(rebind_inspect(wire, client->connect_ns), bound_ns,
+                           clock_monotonic_ns())) {
+        client->phase = ZK_LOST;
+        return;
+    }
+    client->phase = ZK_JOINING;
+    command_encode_begin(into, &command);
+    command_encode_op(into, &op);
+}
+
+// Reads the generation without a barrier, so that the bind reaches the log in time even if this
+// node lags. A session that this node does not know yet is probably new.
+static void take_session(struct zk_client *client, const struct zk_hello *hello, struct view *view,
                          struct buffer *into)
 {
     const struct backend *backend = &client->ports->service->backend;
+    struct session_info info;
 
     if (hello->password.length != ZK_PASSWORD_BYTES) {
         refuse(client);
@@ -92,14 +121,8 @@ static void take_session(struct zk_client *client, const struct zk_hello *hello,
     memcpy(client->password, hello->password.data, sizeof client->password);
     credential_prove(client->password, client->proof);
     backend->name_stream(backend->context, &client->binding);
-    struct command command = {.op_count = 1,
-                              .actor = client->session,
-                              .proof = client->proof,
-                              .requester = client->identity.principal.requester};
-    struct op op = {.type = OP_SESSION_BIND,
-                    .session = {.id = client->session, .binding = client->binding}};
-    command_encode_begin(into, &command);
-    command_encode_op(into, &op);
+    bool known = view_session(view, client->session, &info) == ERROR_OK;
+    bind_session(client, known ? info.generation : 0, into);
 }
 
 // With `needs_tls`, a session's password and a token must not cross the network unencrypted.
@@ -155,7 +178,7 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
     if (hello.session == 0)
         open_session(client, command);
     else
-        take_session(client, &hello, command);
+        take_session(client, &hello, view, command);
 }
 
 // Waiting is right during an election, and in a slow cluster. But a node that hears nothing may be
@@ -174,18 +197,20 @@ bool zk_join_is_late(const struct zk_client *client, uint64_t now_ns)
            backend->staleness_ms(backend->context) >= limit_ms;
 }
 
+// SESSION_EXPIRED also means that the session has another generation. A view shows which it is.
 void zk_join_settle(struct zk_client *client, const struct zk_pending *pending)
 {
     enum error error = pending->outcome != ERROR_OK ? pending->outcome : pending->result.error;
-    bool gone = error == ERROR_SESSION_EXPIRED || error == ERROR_SESSION_DENIED;
+    bool resumes = client->session != 0;
 
     client->zxid = pending->result.zxid;
-    if (client->session != 0 && gone) {
+    if (resumes && error == ERROR_SESSION_DENIED) {
         refuse(client);
+    } else if (resumes && (error == ERROR_OK || error == ERROR_SESSION_EXPIRED)) {
+        client->has_bound = error == ERROR_OK;
+        client->phase = ZK_CLAIMING;
     } else if (error != ERROR_OK) {
         client->phase = ZK_LOST;
-    } else if (client->session != 0) {
-        client->phase = ZK_CLAIMING;
     } else {
         client->session = pending->result.zxid;
         client->is_new = true;
@@ -199,9 +224,9 @@ static bool is_same(const struct session_binding *a, const struct session_bindin
     return a->node == b->node && a->boot == b->boot && a->counter == b->counter;
 }
 
-// The view includes the command that bound the session, and so everything that the client can have
-// seen. A client that has seen a higher zxid comes from another cluster.
-void zk_join_claim(struct zk_client *client, struct view *view)
+// The view includes the command that was to bind the session, and so everything that the client can
+// have seen. A client that has seen a higher zxid comes from another cluster.
+void zk_join_claim(struct zk_client *client, struct view *view, struct buffer *command)
 {
     struct session_info info;
     enum error error = view_session(view, client->session, &info);
@@ -209,6 +234,8 @@ void zk_join_claim(struct zk_client *client, struct view *view)
     if (error == ERROR_SESSION_EXPIRED ||
         (error == ERROR_OK && client->last_zxid > view_position(view)->zxid)) {
         refuse(client);
+    } else if (error == ERROR_OK && !client->has_bound) {
+        bind_session(client, info.generation, command);
     } else if (error != ERROR_OK || !is_same(&info.binding, &client->binding)) {
         client->phase = ZK_LOST;
     } else {

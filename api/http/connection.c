@@ -48,6 +48,11 @@ static bool is_acknowledged(struct request *request, uint32_t milliseconds)
     return client_host_answers(connection_of(request)->wire, milliseconds);
 }
 
+static struct rebind_request inspect(struct request *request)
+{
+    return rebind_inspect(connection_of(request)->wire, request->timing.begun_ns);
+}
+
 // Increments `parked` before it reads `closed`, so that either http_stop sees the count or this
 // function sees `closed`.
 static bool park(struct request *request)
@@ -115,6 +120,7 @@ void connections_init(struct connections *connections, struct service *service)
     service->set_ack_timeout = set_ack_timeout;
     service->is_acknowledged = is_acknowledged;
     service->has_room = has_room;
+    service->inspect = inspect;
 }
 
 void connections_deinit(struct connections *connections)

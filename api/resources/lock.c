@@ -4,7 +4,7 @@
 //
 // One command creates the entry and its session, and binds the session to the stream of the reply.
 // A retry with the same Idempotency-Key gets the stored outcome, and binds that entry's session to
-// its own stream.
+// its own stream, unless a newer connection has it (edge/rebind.h).
 #include <inttypes.h>
 #include <string.h>
 
@@ -17,6 +17,7 @@
 #include "api/resources/queue.h"
 #include "api/resources/entry_stream.h"
 #include "api/resources/session.h"
+#include "api/resources/tether.h"
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/clock.h"
@@ -144,37 +145,45 @@ static void open_stream(struct request *request, uint64_t token)
     struct op op = submit_last_op(request);
     const struct query *query = &request->query;
     uint64_t wait_ns = (uint64_t)query->value[QUERY_WAIT] * 1000000;
+    bool reconnected = request->reply.replayed;
 
     reply_set_zxid(request, token);
     const struct entry_settings settings = {
         .token = token,
         .binding = op.session.binding,
         .timeout_ms = asked_timeout_ms(request),
-        .grace_ms = op.session.grace_ms,
+        .grace_ms =
+            reconnected ? tether_grace_ms(request, op.session.grace_ms) : op.session.grace_ms,
         .give_up_ns = query_has(query, QUERY_WAIT) ? clock_monotonic_ns() + wait_ns : UINT64_MAX,
-        .reconnected = request->reply.replayed};
+        .reconnected = reconnected};
     entry_stream_open(request, &settings);
 }
 
+static void resume_entry(struct request *request, uint64_t token);
+
+// SESSION_EXPIRED also means that the session has another generation. The state shows which it is.
 static void finish_bind(struct request *request)
 {
+    uint64_t token = submit_last_op(request).session.id;
     struct result result;
 
     if (!result_open(request, &result))
         return;
     request->reply.replayed = true;
     if (result.error == ERROR_OK)
-        open_stream(request, submit_last_op(request).session.id);
+        open_stream(request, token);
     else if (result.error == ERROR_SESSION_EXPIRED)
-        request->reply.status = STATUS_ENDED;
+        resume_entry(request, token);
     else
         reply_problem(request, &(struct problem){.error = result.error});
 }
 
 // Submits `op` without the request's Idempotency-Key, which is reserved for the request's main
-// command. `entry` is as in submit_op_within.
+// command. `entry` is as in submit_op_within. If `actor` is not NULL, the command acts as that
+// session, and needs its generation to be unchanged.
 static void submit_keyless(struct request *request, const struct op *op, uint64_t entry,
-                           bool shrinks, void (*finish)(struct request *request))
+                           const struct session_info *actor, bool shrinks,
+                           void (*finish)(struct request *request))
 {
     struct command command = {.op_count = 1};
     struct problem problem = {0};
@@ -187,6 +196,11 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
     command.key = NULL;
     if (entry != 0)
         command.fence[command.fence_count++] = entry;
+    if (actor != NULL) {
+        command.actor = actor->id;
+        command.proof = actor->proof;
+        command.tenure = actor->generation + 1;
+    }
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, op);
     submit_command(request, &encoded, shrinks, finish);
@@ -207,7 +221,7 @@ static void rebind_session(struct request *request, const struct session_info *s
     if (op.session.grace_ms < promised_ms)
         op.session.grace_ms = promised_ms;
     backend->name_stream(backend->context, &op.session.binding);
-    submit_keyless(request, &op, 0, true, finish_bind); // needs no space
+    submit_keyless(request, &op, 0, session, true, finish_bind); // needs no space
 }
 
 static void reply_token(struct request *request, uint64_t token)
@@ -248,26 +262,40 @@ static void explain(struct problem *problem, const struct request *request)
             request_path(request), LOCK_ENTRY_FOREIGN_MAX);
 }
 
-static void finish_enter(struct request *request)
+// Continues with the entry that an earlier request with the same Idempotency-Key has created.
+static void resume_entry(struct request *request, uint64_t token)
 {
     struct session_info session = {0};
+    struct problem problem = {0};
+
+    problem.error = find_locally(request, token, &session, &problem);
+    if (problem.error == ERROR_OK)
+        problem.error = request_deadline(request, &request->deadline_ns, &problem);
+    if (problem.error == ERROR_LOCK_LOST)
+        request->reply.status = STATUS_ENDED;
+    else if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+    else if (query_has(&request->query, QUERY_TTL))
+        reply_token(request, token);
+    else if (tether_may_bind(request, token))
+        rebind_session(request, &session);
+}
+
+static void finish_enter(struct request *request)
+{
     struct problem problem = {0};
     struct result result;
 
     if (!result_open(request, &result))
         return;
     problem.error = result.error;
-    if (problem.error == ERROR_OK && result.replayed)
-        problem.error = find_locally(request, result.zxid, &session, &problem);
-    if (problem.error == ERROR_LOCK_LOST && result.error == ERROR_OK) {
-        request->reply.status = STATUS_ENDED;
-    } else if (problem.error != ERROR_OK) {
+    if (problem.error != ERROR_OK) {
         explain(&problem, request);
         reply_problem(request, &problem);
+    } else if (result.replayed) {
+        resume_entry(request, result.zxid);
     } else if (query_has(&request->query, QUERY_TTL)) {
         reply_token(request, result.zxid);
-    } else if (result.replayed) {
-        rebind_session(request, &session);
     } else {
         open_stream(request, result.zxid);
     }
@@ -338,6 +366,7 @@ static bool may_end_early(struct view *view, uint64_t token, struct session_info
 
 // Detaches the session from its connection by binding it to counter 0; the counters of streams
 // start at 1. It also raises the grace period to the timeout, so that may_end_early is then false.
+// This ends no stream, so it may follow a newer binding.
 static void release(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;
@@ -346,7 +375,7 @@ static void release(struct request *request, const struct session_info *session)
 
     backend->name_stream(backend->context, &op.session.binding);
     op.session.binding.counter = 0;
-    submit_keyless(request, &op, 0, true, finish_release); // needs no space
+    submit_keyless(request, &op, 0, NULL, true, finish_release); // needs no space
 }
 
 // Without a body, sets the entry's current value again, which restarts its TTL. That command has no
@@ -366,7 +395,7 @@ static void set_value(struct request *request, const struct lock_entry_info *inf
     op.data_length = info->node.stat.data_length;
     op.data = op.data_length > 0 ? info->node.data : NULL;
     op.match[op.match_count++] = info->node.stat.mzxid;
-    submit_keyless(request, &op, queue_token(request), false, finish_put);
+    submit_keyless(request, &op, queue_token(request), NULL, false, finish_put);
 }
 
 // Performs the next step of a renewal. After each step it is called again with a newer view.

@@ -90,11 +90,12 @@ static const struct stream_source source = {.fill = fill, .gone = gone, .close =
 static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t zxid)
 {
     struct tether *tether = memory_alloc(sizeof *tether);
+    struct session_op bind = submit_last_op(request).session;
 
     *tether = (struct tether){.request = request,
                               .session = request->session.id,
-                              .binding = submit_last_op(request).session.binding,
-                              .grace_ms = (uint32_t)request->query.value[QUERY_GRACE],
+                              .binding = bind.binding,
+                              .grace_ms = tether_grace_ms(request, bind.grace_ms),
                               .timeout_ms = timeout_ms,
                               .heartbeats = HEARTBEATS,
                               .renew = tether_touch,
@@ -104,6 +105,9 @@ static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t z
     tether_open(tether, &source);
 }
 
+static void bind_session(struct request *request, uint64_t generation);
+
+// SESSION_EXPIRED also means that the session has another generation. The state shows which it is.
 static void finish_bind(struct request *request)
 {
     struct problem problem = {0};
@@ -113,32 +117,52 @@ static void finish_bind(struct request *request)
     if (!result_open(request, &result))
         return;
     problem.error = result.error;
-    if (problem.error == ERROR_OK)
+    if (problem.error == ERROR_OK || problem.error == ERROR_SESSION_EXPIRED)
         problem.error = session_find(request, request->session.id, &session);
-    if (problem.error == ERROR_OK)
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+    else if (result.error == ERROR_OK)
         open_stream(request, session.timeout_ms, result.zxid);
     else
-        reply_problem(request, &problem);
+        bind_session(request, session.generation);
 }
 
 // The command has no Idempotency-Key, because every new stream is a new binding.
-static void bind_session(struct request *request)
+static void bind_session(struct request *request, uint64_t generation)
 {
     const struct backend *backend = &request->service->backend;
     struct command command = {.op_count = 1,
                               .requester = request->auth.principal.requester,
                               .actor = request->session.id,
-                              .proof = request->session.proof};
+                              .proof = request->session.proof,
+                              .tenure = generation + 1};
     struct op op = {.type = OP_SESSION_BIND,
                     .session = {.id = request->session.id,
                                 .grace_ms = (uint32_t)request->query.value[QUERY_GRACE]}};
     struct buffer encoded = {0};
 
+    if (!tether_may_bind(request, request->session.id))
+        return;
     backend->name_stream(backend->context, &op.session.binding);
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, &op);
     submit_command(request, &encoded, false, finish_bind);
     buffer_deinit(&encoded);
+}
+
+// Reads the generation without a barrier, so that the bind reaches the log in time even if this
+// node lags. A session that this node does not know yet is probably new.
+static void begin_bind(struct request *request)
+{
+    struct problem problem = {0};
+    struct session_info session;
+
+    if (request_deadline(request, &request->deadline_ns, &problem) != ERROR_OK) {
+        reply_problem(request, &problem);
+        return;
+    }
+    bool known = session_find(request, request->session.id, &session) == ERROR_OK;
+    bind_session(request, known ? session.generation : 0);
 }
 
 static void describe(struct request *request, struct view *view)
@@ -156,5 +180,5 @@ void session_stream_get(struct request *request)
     if (request->method == METHOD_HEAD)
         read_then(request, describe);
     else
-        bind_session(request);
+        begin_bind(request);
 }

@@ -13,6 +13,7 @@
 
 #include "api/access.h"
 #include "api/http/accept.h"
+#include "api/reply.h"
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/random.h"
@@ -31,6 +32,27 @@ const char *tether_event_type(const struct request *request)
     bool lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
 
     return lines ? "application/x-ndjson" : "text/event-stream";
+}
+
+bool tether_may_bind(struct request *request, uint64_t session)
+{
+    const struct service *service = request->service;
+    uint64_t bound_ns = service->backend.bound_ns(service->backend.context, session);
+    struct problem problem = {0};
+
+    if (rebind_is_allowed(service->inspect(request), bound_ns, clock_monotonic_ns()))
+        return true;
+    request->reply.replayed = false;
+    problem_set(&problem, ERROR_BEHIND,
+                "this request was delayed, and a newer connection may have taken over in the "
+                "meantime; if you have no such connection, send the request again");
+    reply_problem(request, &problem);
+    return false;
+}
+
+uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms)
+{
+    return rebind_grace_ms(request->service->inspect(request), asked_ms, clock_monotonic_ns());
 }
 
 void tether_open(struct tether *tether, const struct stream_source *source)

@@ -41,6 +41,11 @@ struct tether {
 
 // Returns the content type for events that the client prefers: JSON lines or Server-Sent Events.
 const char *tether_event_type(const struct request *request);
+// Returns whether the request may take the session over (edge/rebind.h). If not, the reply is a
+// problem. Call it after reading the generation for the command's `tenure`.
+bool tether_may_bind(struct request *request, uint64_t session);
+// Returns the grace period for a stream whose request has just taken a session over.
+uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms);
 // Turns the reply into a stream. The source's functions get the tether as their context.
 void tether_open(struct tether *tether, const struct stream_source *source);
 // Call this first in the source's `fill`. Returns false if the node is stopping.

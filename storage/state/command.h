@@ -228,7 +228,7 @@ struct command {
     uint64_t actor; // the requester's session, which owns the ephemerals that the command creates
     const uint8_t *proof; // the actor's, SESSION_PROOF_BYTES; NULL: there is no actor
     // The generation that the session must still have, plus one; 0: any. This stops a command from
-    // an old connection of a ZooKeeper client once a newer connection has taken over the session.
+    // an old connection once a newer connection has taken over the session.
     uint64_t tenure;
     uint8_t fence_count; // the number of tokens in `fence`
     // Curlew-Lock: tokens of lock entries that must all exist at execution, or else LOCK_LOST.

@@ -161,6 +161,10 @@ static void note_session(struct state *state, struct command command, const stru
         buffer_u64(&state->sessions, result->zxid);
     else if (op_subject(op.type) == ON_SESSION)
         buffer_u64(&state->sessions, op.session.id);
+    if (op.type == OP_ENTER && op.kind == ZNODE_EPHEMERAL)
+        buffer_u64(&state->bound, result->zxid);
+    else if (op.type == OP_SESSION_BIND && op.session.binding.counter != 0)
+        buffer_u64(&state->bound, op.session.id);
 }
 
 // A failed command needs a rollback only if it has several ops (see operations.h), or if a quota
@@ -494,6 +498,7 @@ enum error state_execute(struct state *state, const struct entry *entry, state_r
     enum error error = ERROR_OK;
 
     ASSERT(state->writer.handle != NULL);
+    buffer_clear(&state->bound);
     if (entry->slot != position->applied + 1 || !hash128_equal(entry->prev_hash, position->hash))
         return ERROR_CORRUPT;
     if (entry->type == ENTRY_BATCH)

@@ -92,6 +92,7 @@ void state_close(struct state *state)
     buffer_deinit(&state->results);
     buffer_deinit(&state->row);
     buffer_deinit(&state->sessions);
+    buffer_deinit(&state->bound);
     principal_deinit(&state->principal);
     pthread_mutex_destroy(&state->lock);
     free(state);
@@ -139,6 +140,16 @@ size_t state_changed_sessions(const struct state *state)
 uint64_t state_changed_session(const struct state *state, size_t index)
 {
     return bytes_get_u64(state->sessions.data + index * sizeof(uint64_t));
+}
+
+size_t state_bound_sessions(const struct state *state)
+{
+    return state->bound.length / sizeof(uint64_t);
+}
+
+uint64_t state_bound_session(const struct state *state, size_t index)
+{
+    return bytes_get_u64(state->bound.data + index * sizeof(uint64_t));
 }
 
 bool state_changed_members(const struct state *state)

@@ -97,6 +97,9 @@ enum error state_reset(struct state *state);
 // state_begin. An id can appear more than once.
 size_t state_changed_sessions(const struct state *state);
 uint64_t state_changed_session(const struct state *state, size_t index);
+// The same for the sessions that the last state_execute has tied to a new connection.
+size_t state_bound_sessions(const struct state *state);
+uint64_t state_bound_session(const struct state *state, size_t index);
 
 // Returns whether the members (members.h) may have changed since state_begin. The zxid does not
 // show this.

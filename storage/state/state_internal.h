@@ -18,6 +18,7 @@ struct state {
     struct tree tree;
     struct buffer results;      // scratch: the op results of a command
     struct buffer sessions;     // u64 ids of the sessions changed since state_begin
+    struct buffer bound;        // u64 ids of the sessions that the last entry tied to a connection
     bool members_changed;       // since state_begin
     struct principal principal; // the requester of the current command
     // The generation in which `principal` was looked up; UINT64_MAX: look it up again.

@@ -1,36 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Parts of some nodes hang or are slow, while enough of the cluster works."""
-import contextlib
-import ctypes
-import os
-import pathlib
 import random
 import threading
 import time
 
 import pytest
 
-from netns import libc
+from nemesis import hanging
 from power import Power
-
-PTRACE_ATTACH, PTRACE_DETACH = 16, 17
-WALL = 0x40000000  # __WALL: wait for any kind of child, including threads
-
-
-@contextlib.contextmanager
-def hanging(process, name):
-    """Stops the thread `name` of the process, as if its file system hung."""
-    tasks = pathlib.Path(f'/proc/{process.pid}/task')
-    found = [int(task.name) for task in tasks.iterdir() if (task / 'comm').read_text().strip() == name]
-    assert len(found) == 1, f'{len(found)} threads are called {name}'
-    thread = ctypes.c_long(found[0])
-    if libc.ptrace(ctypes.c_long(PTRACE_ATTACH), thread, None, None) != 0:
-        pytest.skip('CANNOT STOP A THREAD (ptrace): hanging parts were not tested')
-    os.waitpid(found[0], WALL)
-    try:
-        yield
-    finally:
-        libc.ptrace(ctypes.c_long(PTRACE_DETACH), thread, None, None)
 
 
 def is_written(node, path='/v1/znodes/a', timeout_s=30):

@@ -84,6 +84,12 @@ static bool touch(void *context, uint64_t session, const uint8_t *proof)
     return true;
 }
 
+static uint64_t bound_ns(void *context, uint64_t session)
+{
+    (void)context, (void)session;
+    return 0;
+}
+
 static void name_stream(void *context, struct session_binding *binding)
 {
     (void)context;
@@ -321,6 +327,7 @@ static void begin(struct harness *harness)
                                                 .in_contact = in_contact,
                                                 .figures = get_figures,
                                                 .touch = touch,
+                                                .bound_ns = bound_ns,
                                                 .name_stream = name_stream};
     harness->service.frontend = &harness->frontend;
     atomic_store(&harness->service.live, live_new(harness->fixture->state));

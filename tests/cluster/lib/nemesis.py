@@ -2,9 +2,19 @@
 """Fault injection. Each fault is a context manager that lasts until the end of its `with` block. Nemesis chooses
 faults at random, from a seed that is printed."""
 import contextlib
+import ctypes
+import os
+import pathlib
 import random
 import threading
 import time
+
+import pytest
+
+from netns import libc
+
+PTRACE_ATTACH, PTRACE_DETACH = 16, 17
+WALL = 0x40000000  # __WALL: wait for any kind of child, including threads
 
 # ---- Processes ----
 
@@ -19,6 +29,22 @@ def killed(*nodes):
     for node in nodes:
         if not node.alive():
             node.spawn()
+
+
+@contextlib.contextmanager
+def hanging(process, name):
+    """Stops the thread `name` of the process, as if its file system hung."""
+    tasks = pathlib.Path(f'/proc/{process.pid}/task')
+    found = [int(task.name) for task in tasks.iterdir() if (task / 'comm').read_text().strip() == name]
+    assert len(found) == 1, f'{len(found)} threads are called {name}'
+    thread = ctypes.c_long(found[0])
+    if libc.ptrace(ctypes.c_long(PTRACE_ATTACH), thread, None, None) != 0:
+        pytest.skip('CANNOT STOP A THREAD (ptrace): hanging parts were not tested')
+    os.waitpid(found[0], WALL)
+    try:
+        yield
+    finally:
+        libc.ptrace(ctypes.c_long(PTRACE_DETACH), thread, None, None)
 
 
 @contextlib.contextmanager

@@ -118,6 +118,12 @@ static bool touch(void *context, uint64_t session, const uint8_t *proof)
     return !((struct fake_backend *)context)->forgetful;
 }
 
+static uint64_t bound_ns(void *context, uint64_t session)
+{
+    (void)context, (void)session;
+    return 0;
+}
+
 static void name_stream(void *context, struct session_binding *binding)
 {
     struct fake_backend *backend = context;
@@ -174,6 +180,7 @@ void backend_start(struct fake_backend *backend)
                                      .read = read_later,
                                      .staleness_ms = staleness_ms,
                                      .touch = touch,
+                                     .bound_ns = bound_ns,
                                      .name_stream = name_stream,
                                      .depart = depart,
                                      .in_contact = in_contact};

@@ -7,6 +7,9 @@ check_PROGRAMS += tests/unit/edge/test_hangup
 tests_unit_edge_test_hangup_SOURCES = tests/unit/edge/test_hangup.c tests/unit/api/check.h
 tests_unit_edge_test_hangup_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/edge/test_rebind
+tests_unit_edge_test_rebind_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/edge/test_admission
 tests_unit_edge_test_admission_SOURCES = tests/unit/edge/test_admission.c tests/unit/api/check.h
 tests_unit_edge_test_admission_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)

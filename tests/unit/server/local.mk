@@ -110,6 +110,9 @@ tests_unit_server_members_test_report_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/members/test_node_status
 tests_unit_server_members_test_node_status_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/test_bind_times
+tests_unit_server_test_bind_times_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/sessions/test_departures
 tests_unit_server_sessions_test_departures_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
