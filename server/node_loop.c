@@ -16,6 +16,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "server/members/joining.h"
 #include "server/node_parts.h"
 
 enum {
@@ -46,6 +47,7 @@ static void note_leader(struct node *node, const struct paxos_status *status)
     if (!node_is_alone(node))
         log_leader(node->core.noted_leader, status);
     node->core.noted_leader = status->leader;
+    node->core.was_led = true;
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -110,6 +112,18 @@ static void send_parcels(struct node *node, struct fifo *bulk_frames)
     }
 }
 
+// These requests have not reached the replica, so they are certainly not applied.
+static void refuse_requests(struct inbox *inbox)
+{
+    struct fifo_link *link;
+
+    while ((link = fifo_pop(&inbox->submissions)) != NULL) {
+        struct submission *submission = CONTAINER_OF(link, struct submission, link);
+        submission->complete(submission, ERROR_NO_LEADER, NULL);
+    }
+    read_waits_complete(&inbox->reads, ERROR_NO_LEADER);
+}
+
 static void process_inbox(struct node *node, struct inbox *inbox)
 {
     struct replica *replica = node->replica;
@@ -132,6 +146,8 @@ static void process_inbox(struct node *node, struct inbox *inbox)
     node->core.sessions_due |= inbox->sessions_due;
     if (inbox->drain)
         replica_drain(replica, clock_monotonic_ns() + DRAIN_MS * 1000000ull, node_now());
+    if (node->core.removed)
+        refuse_requests(inbox);
     while ((link = fifo_pop(&inbox->submissions)) != NULL)
         replica_submit(replica, CONTAINER_OF(link, struct submission, link));
     while ((link = fifo_pop(&inbox->reads)) != NULL)
@@ -216,13 +232,35 @@ static void tick_registration(struct node *node)
     registration_tick(node->registration, found ? &moved : NULL);
 }
 
+static bool is_removed(const struct node *node)
+{
+    for (size_t i = 0; i < node->roster.count; i++) {
+        if (joining_says_removed(node->roster.peers[i].connection.refused, node->identity.node))
+            return true;
+    }
+    return atomic_load(&node->left);
+}
+
+// A node that was down or cut off never executes its own removal. Commands that it has sent to a
+// leader may have been executed before that, so they keep their deadline and get OUTCOME_UNKNOWN. A
+// node that has had no leader since its start has sent none.
+static void note_removal(struct node *node)
+{
+    if (node->core.removed || !is_removed(node))
+        return;
+    node->core.removed = true;
+    session_expiry_retire(node->session_expiry);
+    if (!node->core.was_led && replica_status(node->replica)->leader == 0)
+        replica_retire(node->replica);
+}
+
 static void tick(struct node *node, uint64_t now_ns)
 {
-    bool is_unavailable = atomic_load(&node->draining) || atomic_load(&node->left);
-
     node->core.tick_ns = now_ns;
     node->core.ticked = node->core.sessions_due = true;
     node_peers_publish(node);
+    note_removal(node);
+    bool is_unavailable = atomic_load(&node->draining) || node->core.removed;
     waiters_check(&node->waiters, replica_status(node->replica)->leader,
                   replica_format(node->replica), is_unavailable ? UINT64_MAX : now_ns);
     node_check_upgrade(node);

@@ -53,6 +53,8 @@ struct core_thread {
     // Ballot of the working leader that session expiry last saw; zero: none.
     struct ballot sessions_ballot;
     uint16_t noted_leader;
+    bool was_led; // this run of the node has known a leader
+    bool removed; // the member rows or a peer's refusal show that this node has left the cluster
     struct freshness freshness;
 };
 

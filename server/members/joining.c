@@ -2,6 +2,7 @@
 // A node that joins receives all data, so it must authenticate, be listed in --peers or be invited.
 #include "server/members/joining.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "server/members/bootstrap_rules.h"
@@ -12,6 +13,9 @@ enum {
     AWAITED_MS = 60000, // time for an admitted node to connect
     RESERVED_NUMBERS = 1000,
 };
+
+// A refusal has no code, so nodes of all releases recognise this one by its first words.
+#define REMOVED "node %u was removed from the cluster"
 
 static enum error judge_member(const struct identity *identity, const struct members *members,
                                const struct hello *hello, struct failure *failure)
@@ -29,10 +33,17 @@ enum error joining_require_member(const struct members *members, const struct he
 {
     if (members_is_former(members, hello->node, hello->incarnation, hello->boot))
         return failure_set(failure, ERROR_FOREIGN,
-                           "node %u was removed from the cluster: stop it; with an empty data "
-                           "directory it can join again",
+                           REMOVED ": stop it; with an empty data directory it can join again",
                            (unsigned)hello->node);
     return ERROR_OK;
+}
+
+bool joining_says_removed(const char *refusal, uint16_t node)
+{
+    char start[sizeof REMOVED + 8];
+
+    snprintf(start, sizeof start, REMOVED, (unsigned)node);
+    return strncmp(refusal, start, strlen(start)) == 0;
 }
 
 bool joining_address(const struct hello *hello, char address[HOST_PORT_MAX])

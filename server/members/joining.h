@@ -15,6 +15,9 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello);
 // FOREIGN, with a message.
 enum error joining_require_member(const struct members *members, const struct hello *hello,
                                   struct failure *failure);
+// Returns whether `refusal` is that message, about the node with this number.
+bool joining_says_removed(const char *refusal, uint16_t node);
+
 // What this node knows when an unknown peer connects.
 struct joining_view {
     const struct identity *identity;

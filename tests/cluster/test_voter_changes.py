@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The voters change repeatedly while clients use the cluster. Without a fault, clients of the nodes that stay must
 not notice."""
+import contextlib
 import json
+import math
 import os
 import random
 import shutil
+import socket
 import threading
 import time
 
@@ -12,8 +15,8 @@ import pytest
 
 from cluster import DEADLINE_S
 from crowd import Crowd
-from nemesis import Nemesis, killed, split
-from pace import patience
+from nemesis import Nemesis, hanging, killed, paused, split
+from pace import leisure, patience
 from power import Power
 from test_leader import hand_over
 from test_members import MEMBERS, await_voters, invite, start_founders, voters, why
@@ -171,27 +174,71 @@ def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
 
 # ---- Faults that clients may notice, and from which the cluster recovers ----
 
-def test_removed_node_refuses_requests_without_waiting(make_cluster):
-    """Otherwise a session would expire while its renewal waits there."""
+def check_refuses_without_waiting(node, session):
+    for method, target, problem in (
+            ('PUT', f'/v1/sessions/{session["id"]}', 'no-leader'),
+            ('GET', '/v1/znodes', 'no-leader'),
+            ('GET', '/v1/znodes?consistency=local&min_zxid=1000', 'behind'),
+            ('PUT', '/v1/znodes/a', 'no-leader')):
+        holder = {'Curlew-Session': session['credential']} if 'sessions' in target else {}
+        began = time.monotonic()
+        reply = node.ask(method, target, None, {'Prefer': 'wait=60', **holder})
+        assert reply is not None and time.monotonic() - began < 50, f'{method} {target} was held'
+        assert (reply.status, reply.problem) == (503, problem), reply
+
+
+def start_with_spare(make_cluster):
+    """Returns a cluster, its voter, its spare, and a session."""
     cluster = make_cluster(2, initial=1)
     first, = start_founders(cluster)
     spare, = join(cluster, first, 2)
-    session = spare.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': 600_000}).encode()).json
+    return cluster, first, spare, spare.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': 600_000}).encode()).json
+
+
+def begin_write(node, path, wait_s):
+    """Sends a write, and returns a function that waits for the status of its reply."""
+    connection = node.connection(timeout_s=30)
+    connection.socket.sendall(f'PUT /v1/znodes{path} HTTP/1.1\r\nHost: {node.address}\r\nPrefer: wait={wait_s}\r\n'
+                              'Content-Length: 0\r\n\r\n'.encode())
+
+    def status():
+        with contextlib.closing(connection):
+            return int(connection.socket.recv(12, socket.MSG_WAITALL)[9:])
+    return status
+
+
+def test_removed_node_refuses_requests_without_waiting(make_cluster):
+    """Otherwise a session would expire while its renewal waits there. The same holds after a restart, even for a
+    write that arrives before the node has reached a member."""
+    cluster, first, spare, session = start_with_spare(make_cluster)
     remove(first, spare)
     cluster.wait(lambda: 'removed from the cluster' in why(spare) and spare.status()['leader'] is None,
                  'it knows that it was removed, and the leader no longer answers it')
+    check_refuses_without_waiting(spare, session)
 
-    holder = {'Curlew-Session': session['credential']}
-    for method, target, headers, problem in (
-            ('PUT', f'/v1/sessions/{session["id"]}', holder, 'no-leader'),
-            ('GET', '/v1/znodes', {}, 'no-leader'),
-            ('GET', '/v1/znodes?consistency=local&min_zxid=1000', {}, 'behind'),
-            ('PUT', '/v1/znodes/a', {}, 'no-leader')):
-        began = time.monotonic()
-        reply = spare.ask(method, target, None, {'Prefer': 'wait=60', **headers})
-        assert reply is not None and time.monotonic() - began < 50, f'{method} {target} was held'
-        assert (reply.status, reply.json['type']) == (503, f'/problems/{problem}'), reply
-    assert first.ask('PUT', f'/v1/sessions/{session["id"]}', None, holder).status == 200
+    spare.kill()
+    with paused(first):
+        spare.spawn()
+        cluster.wait(spare.status, 'it has started')
+        early_write = begin_write(spare, '/early', 60)
+    cluster.wait(lambda: 'removed from the cluster' in why(spare), 'it knows again that it was removed')
+    check_refuses_without_waiting(spare, session)
+    assert early_write() == 503
+    assert first.ask('PUT', f'/v1/sessions/{session["id"]}', None, {'Curlew-Session': session['credential']}).status == 200
+
+
+@pytest.mark.takes_turns
+def test_node_that_has_not_executed_its_removal_refuses_only_new_requests(make_cluster):
+    """The node learns of its removal from a refusal. Its earlier write was applied, so it must not get 503."""
+    cluster, first, spare, session = start_with_spare(make_cluster)
+    wait_s = math.ceil(leisure(3))
+    with hanging(spare.process, 'apply'):
+        write = begin_write(spare, '/applied', wait_s)
+        cluster.wait(lambda: first.ask('GET', '/v1/znodes/applied').status == 200, 'the write is applied')
+        remove(first, spare)
+        cluster.wait(lambda: 'removed from the cluster' in json.dumps(spare.status()), 'the voter refuses it')
+        check_refuses_without_waiting(spare, session)
+        assert write() == 504
 
 
 @pytest.mark.long
