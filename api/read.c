@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A reply reports the zxid of its own view, because a later one would make the client skip changes.
+// A renewal on a lagging node is the exception: its barrier names a zxid at which it is true too.
 #include "api/read.h"
 
 #include <inttypes.h>
@@ -86,10 +87,11 @@ bool read_needs_barrier(const struct request *request)
 }
 
 // Returns whether the next step should run after the wait. If not, sets the reply to a problem.
-// BEHIND is left to the next step, which can report this node's position.
+// Except after a barrier, BEHIND is left to the next step, which can report this node's position.
 static bool check_wait_outcome(struct request *request)
 {
-    if (request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND)
+    if (request->outcome == ERROR_OK ||
+        (request->outcome == ERROR_BEHIND && !request->read.barrier))
         return true;
     reply_problem(request, &(struct problem){.error = request->outcome});
     return false;
@@ -121,7 +123,7 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
     uint32_t changes = request->auth.changes;
     struct problem problem = {0};
 
-    reply_set_zxid(request, zxid);
+    reply_set_zxid(request, zxid > request->read.zxid ? zxid : request->read.zxid);
     if (access_renew(request, view, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
@@ -203,8 +205,10 @@ void read_again(struct request *request, read_answer answer)
 
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer)
 {
+    const struct requester *user = &request->auth.principal.requester;
+
     request->answer = answer;
-    read_park(request, (struct read_wait){.barrier = true, .renew = session}, answer_after_wait);
+    read_park(request, read_wait_renewal(session, user, request->session.id), answer_after_wait);
 }
 
 // ---- Steps without a view ----------------------------------------------------------------------

@@ -23,7 +23,8 @@ void read_if(struct request *request, bool (*may)(struct request *request), read
 // Like read_then, but never waits. For a request that has already had a view or passed a barrier.
 void read_again(struct request *request, read_answer answer);
 // Like read_then, but first makes the leader renew `session` (0 for none), and then always waits at
-// a barrier. `answer` finds the session in request->read.renew.
+// a barrier. `answer` finds the session in request->read.renew. If that is not 0, the view may be
+// old in everything but that session, its lock entry, and the request's own session and user.
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer);
 // Takes over the view, for an `answer` that needs it after returning. The caller must close it with
 // live_release.

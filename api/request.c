@@ -73,6 +73,7 @@ static void reset_reply(struct reply *reply)
 
 void request_reset(struct request *request)
 {
+    request->read.zxid = 0;
     request_hold(request, 0);
     request->expected = 0;
     request->route = NULL;

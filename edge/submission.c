@@ -14,6 +14,12 @@ struct blob *submission_encode(const struct op *op)
     return blob;
 }
 
+struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor)
+{
+    return (struct read_wait){
+        .barrier = true, .renew = session, .uses = {actor, user->user, user->token}};
+}
+
 void read_waits_complete(struct fifo *waits, enum error error)
 {
     struct fifo_link *link;

@@ -30,24 +30,36 @@ struct submission {
     void (*complete)(struct submission *submission, enum error error, struct blob *result);
 };
 
+enum { READ_USES_MAX = 3 };
+
 struct read_wait {
     struct fifo_link link; // used by the backend while it holds the wait
     bool barrier;          // linearizable: all writes acknowledged so far must be visible
     uint64_t min_zxid;     // wait until this zxid is visible; 0: none. Not with a barrier
-    uint64_t renew;  // The leader must hear of this session before the barrier begins; 0: none.
+    // The leader must hear of this session before the barrier begins; 0: none. Such a barrier holds
+    // only for this session, its lock entry, and the sessions, users and tokens in `uses`.
+    uint64_t renew;
+    uint64_t uses[READ_USES_MAX]; // ids; 0: unused
     uint16_t leader; // Hand leadership to this node and wait until it leads; 0: any leader will do.
     struct format_request
         wish;             // ask the leader to switch to this format, and wait until it is active
     uint64_t deadline_ns; // clock_monotonic_ns by which it must be completed
     uint64_t number; // set by the backend: the first request to the leader that covers the barrier
     paxos_slot slot; // set by the backend: the read may proceed once this slot is executed
-    // Called once, from any thread. `error` is OK, NO_LEADER (`barrier`), BEHIND (`min_zxid`,
-    // `leader`, `wish`) or DRAINING.
+    bool answered;   // set by the backend: a voter has said whether `slot` can be lower
+    // Set by the backend for `renew`: what the barrier holds for is the same up to this zxid, even
+    // if the database has not reached it.
+    uint64_t zxid;
+    // Called once, from any thread. `error` is OK, NO_LEADER (`barrier`), BEHIND (this node
+    // did not get there in time) or DRAINING.
     void (*complete)(struct read_wait *wait, enum error error);
 };
 
 // Encodes a command with one operation and no user, for the node's own maintenance. The caller owns
 // the reference.
 struct blob *submission_encode(const struct op *op);
+// Returns the wait that renews `session` for a request of this user. `actor` is the session that
+// the request names; 0: none.
+struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor);
 // Completes all waits in the queue, which is empty afterwards.
 void read_waits_complete(struct fifo *waits, enum error error);

@@ -32,6 +32,7 @@ enum {
     TRANSFER_ENTRIES_MAX = 200000, // for a larger lag, a checkpoint is faster
     CHECKPOINT_CHANGES = 1000000,  // recovery executes this many in about two seconds
     ROUND_US = 1000,               // the timeout of server/replication/round.h
+    CHANGES_KEPT = 65536,          // ids in server/replication/recent_changes.h
     TRANSFER_SILENCE_MS = 1000,    // timeout before a checkpoint range is requested again
 };
 
@@ -229,7 +230,8 @@ static enum error prepare_loop(struct node *node, struct paxos *paxos, struct fa
     struct replica_settings settings = {.heartbeat_us = node->options->heartbeat_ms * 1000,
                                         .seed = random_u64(),
                                         .round_us = ROUND_US,
-                                        .flush_us = node->opening_ns / 1000};
+                                        .flush_us = node->opening_ns / 1000,
+                                        .changes_kept = CHANGES_KEPT};
     struct network_settings network = network_of(node);
 
     node->replica = replica_new(paxos, &node->identity, &settings, &ports);

@@ -177,6 +177,7 @@ static void install(struct node *node, struct job *job)
     bind_times_note_all(node->bind_times, job->decided_ns);
     free(job);
     live_replace(node->live, state);
+    recent_changes_restart(replica_changes(node->replica), &info.position);
     digests_note(&node->digests, &info.position);
     note_format(node, info.position.format);
     note_members(node);
@@ -223,6 +224,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
         ASSERT(slot == 0 || job->entry.slot == slot + 1);
         node->applier->committed_ns = job->committed_ns;
         require(state_execute(state, &job->entry, keep_outcome, node));
+        recent_changes_add(replica_changes(node->replica), state);
         digests_note(&node->digests, state_writing_position(state));
         for (size_t i = 0; i < state_bound_sessions(state); i++)
             bind_times_note(node->bind_times, state_bound_session(state, i), job->decided_ns);
@@ -274,6 +276,7 @@ static void note_recovered(struct node *node)
     atomic_store(&node->zxid, position.zxid);
     waiters_advance(&node->waiters, position.zxid);
     digests_note(&node->digests, &position);
+    recent_changes_restart(replica_changes(node->replica), &position);
     replica_note_format(node->replica, position.format);
     note_members(node);
     require_sessions(session_expiry_load(node->session_expiry, node->live));

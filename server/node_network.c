@@ -363,6 +363,8 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     switch (*(const uint8_t *)data) {
     case FRAME_PAXOS:
     case FRAME_FORWARD:
+    case FRAME_WHEN_CHANGED:
+    case FRAME_LAST_CHANGED:
         replica_receive(node->replica, from, data, length, node_now());
         node->core.due = true;
         break;

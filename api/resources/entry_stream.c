@@ -47,6 +47,7 @@ enum lock_entry_state { WAITING, FIRST, PROVING, HOLDING };
 struct lock_entry {
     struct tether tether;
     struct entry_settings settings;
+    struct requester user; // a copy, because renewals begin on another thread
     _Atomic enum lock_entry_state state;
     struct buffer path;          // the entry's path; set by the first check
     struct lock_entry_name name; // the last component of that path
@@ -131,10 +132,9 @@ static void renew(struct lock_entry *entry)
         return;
     if (within_ns > LOCK_ENTRY_WAITING_MS * ns_per_ms)
         within_ns = LOCK_ENTRY_WAITING_MS * ns_per_ms;
-    entry->renewal = (struct read_wait){.barrier = true,
-                                        .renew = entry->settings.token,
-                                        .deadline_ns = entry->sent_ns + within_ns / 3,
-                                        .complete = renewed};
+    entry->renewal = read_wait_renewal(entry->settings.token, &entry->user, 0);
+    entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3;
+    entry->renewal.complete = renewed;
     backend->read(backend->context, &entry->renewal);
 }
 
@@ -486,6 +486,7 @@ void entry_stream_open(struct request *request, const struct entry_settings *set
         .text = !accept_prefers_lines(accept) && !accept_prefers_events(accept),
         .renew = keep_alive};
     entry->settings = *settings;
+    entry->user = request->auth.principal.requester;
     entry->written_ahead = UINT32_MAX;
     entry->heartbeat_ns = clock_monotonic_ns();
     pthread_mutex_init(&entry->lock, NULL);

@@ -119,8 +119,8 @@ static void gone(struct request *request)
 static void answer_or_wait(struct request *request, struct view *view);
 static void check_after_barrier(struct request *request);
 
-// If the barrier timed out without a leader, tries again while the poll has time left, because a
-// failover may take longer than an ordinary request waits.
+// If the barrier timed out, tries again while the poll has time left, because a failover or a
+// catch-up may take longer than an ordinary request waits.
 static void finish_barrier(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
@@ -129,7 +129,7 @@ static void finish_barrier(struct request *request)
 
     if (problem.error == ERROR_OK)
         read_again(request, answer_or_wait);
-    else if (problem.error == ERROR_NO_LEADER && has_time &&
+    else if ((problem.error == ERROR_NO_LEADER || problem.error == ERROR_BEHIND) && has_time &&
              now_ns + DEADLINE_SLACK_NS >= request->read.deadline_ns)
         check_after_barrier(request);
     else

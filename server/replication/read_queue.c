@@ -75,24 +75,24 @@ void read_queue_complete(struct read_queue *queue, paxos_slot applied)
     }
 }
 
-static void expire(struct fifo *reads, uint64_t now_ns)
+static void expire(struct fifo *reads, uint64_t now_ns, enum error error)
 {
     struct fifo all = fifo_take(reads);
     struct fifo_link *link;
 
     while ((link = fifo_pop(&all)) != NULL) {
         if (read_of(link)->deadline_ns <= now_ns)
-            read_of(link)->complete(read_of(link), ERROR_NO_LEADER);
+            read_of(link)->complete(read_of(link), error);
         else
             fifo_push(reads, link);
     }
 }
 
-void read_queue_expire(struct read_queue *queue, uint64_t now_ns)
+void read_queue_expire(struct read_queue *queue, uint64_t now_ns, bool has_leader)
 {
-    expire(&queue->fresh, now_ns);
-    expire(&queue->asked, now_ns);
-    expire(&queue->ready, now_ns);
+    expire(&queue->fresh, now_ns, ERROR_NO_LEADER);
+    expire(&queue->asked, now_ns, ERROR_NO_LEADER);
+    expire(&queue->ready, now_ns, has_leader ? ERROR_BEHIND : ERROR_NO_LEADER);
 }
 
 void read_queue_end(struct read_queue *queue)

@@ -29,7 +29,8 @@ void read_queue_answer(struct read_queue *queue, const struct paxos_output *outp
 void read_queue_complete(struct read_queue *queue, paxos_slot applied);
 // Stops waiting for an answer that may be lost, so that the leader is asked again.
 void read_queue_ask_again(struct read_queue *queue);
-// Completes the reads whose deadline has passed with NO_LEADER.
-void read_queue_expire(struct read_queue *queue, uint64_t now_ns);
+// Completes the reads whose deadline has passed with NO_LEADER. If there is a leader and only
+// execution is missing, the error is BEHIND.
+void read_queue_expire(struct read_queue *queue, uint64_t now_ns, bool has_leader);
 // Completes all reads with DRAINING.
 void read_queue_end(struct read_queue *queue);

@@ -21,6 +21,7 @@
 #include "server/replication/pending.h"
 #include "server/replication/read_queue.h"
 #include "server/replication/round.h"
+#include "server/replication/shortcut.h"
 
 enum {
     WAITING_MAX = 16384,           // submissions
@@ -32,6 +33,7 @@ enum {
     HELD_MS = 50,         // pause in proposals, so that a voter change can be retried
     COMMAND_OVERHEAD = 4,
     READ_HEARTBEATS = 3, // heartbeats after which the leader is asked again about reads
+    SHORTCUT_MS = 50,    // time between the questions of shortcut.h
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -76,6 +78,8 @@ struct replica {
     struct in_flight in_flight; // FOLLOWER
     struct held_learn held;
     struct read_queue reads;
+    struct recent_changes *changes;
+    uint64_t shortcut_ns; // when the next question of shortcut.h may be sent
 
     struct buffer batch;        // scratch
     struct buffer frame;        // scratch
@@ -97,6 +101,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     replica->random = settings->seed;
     fitness_expect(&replica->fitness.flush, settings->flush_us * 1000);
     replica->pending = pending_new();
+    replica->changes = recent_changes_new(settings->changes_kept);
     replica->deadline_ns = UINT64_MAX;
     replica->format = FORMAT_FIRST;
     return replica;
@@ -455,6 +460,22 @@ static void ask_reads(struct replica *replica, struct replica_time now)
     carry_out(replica, now);
 }
 
+// Any voter can answer, so this also helps a leader whose own disk pauses.
+static void ask_for_shortcuts(struct replica *replica, uint64_t now_ns)
+{
+    const struct paxos_members *voters = &replica->status.members;
+    struct buffer *frame = &replica->frame;
+
+    if (now_ns < replica->shortcut_ns || !shortcut_ask(&replica->reads.ready, frame))
+        return;
+    replica->shortcut_ns = now_ns + SHORTCUT_MS * NS_PER_MS;
+    for (size_t i = 0; i < voters->count; i++) {
+        if (voters->node[i] != replica->identity.node)
+            replica->ports.send_heartbeat(replica->ports.context, voters->node[i], frame->data,
+                                          frame->length);
+    }
+}
+
 void replica_run(struct replica *replica, struct replica_time now)
 {
     if (replica->status.leader != 0) {
@@ -495,20 +516,12 @@ static void receive_forward(struct replica *replica, uint16_t from, const uint8_
     forwarded_add(&replica->forwarded, &batch, PAXOS_VALUE_MAX - BATCH_OVERHEAD);
 }
 
-void replica_receive(struct replica *replica, uint16_t from, const void *data, size_t length,
-                     struct replica_time now)
+static void receive_message(struct replica *replica, uint16_t from, const uint8_t *data,
+                            size_t length, struct replica_time now)
 {
-    const uint8_t *bytes = data;
     struct paxos_message message;
 
-    if (length == 0)
-        return;
-    if (bytes[0] == FRAME_FORWARD) {
-        receive_forward(replica, from, data, length);
-        return;
-    }
-    if (bytes[0] != FRAME_PAXOS ||
-        paxos_message_decode(bytes + 1, length - 1, &message) != ERROR_OK)
+    if (paxos_message_decode(data + 1, length - 1, &message) != ERROR_OK)
         return;
     if (message.from == from && message.to == replica->identity.node &&
         !held_learn_keep(&replica->held, replica->paxos, &message)) {
@@ -516,6 +529,22 @@ void replica_receive(struct replica *replica, uint16_t from, const void *data, s
         step(replica, &input, now);
     }
     paxos_message_release(&message);
+}
+
+void replica_receive(struct replica *replica, uint16_t from, const void *data, size_t length,
+                     struct replica_time now)
+{
+    uint8_t kind = length > 0 ? *(const uint8_t *)data : 0;
+    struct buffer *frame = &replica->frame;
+
+    if (kind == FRAME_PAXOS)
+        receive_message(replica, from, data, length, now);
+    else if (kind == FRAME_FORWARD)
+        receive_forward(replica, from, data, length);
+    else if (kind == FRAME_LAST_CHANGED)
+        shortcut_take(&replica->reads.ready, data, length);
+    else if (kind == FRAME_WHEN_CHANGED && shortcut_answer(replica->changes, data, length, frame))
+        replica->ports.send_heartbeat(replica->ports.context, from, frame->data, frame->length);
 }
 
 // ---- Events -------------------------------------------------------------------------------------
@@ -658,6 +687,11 @@ void replica_read(struct replica *replica, struct read_wait *read)
     read_queue_add(&replica->reads, read);
 }
 
+static bool has_leader(const struct replica *replica)
+{
+    return replica->status.leader != 0 && !atomic_load(&replica->retired);
+}
+
 // Fails the waiting submissions whose deadline has passed, and those that a full disk rules out.
 static void fail_hopeless_waiting(struct replica *replica, uint64_t now_ns)
 {
@@ -732,7 +766,8 @@ void replica_tick(struct replica *replica, struct replica_time now)
         read_queue_ask_again(&replica->reads);
     fail_hopeless_waiting(replica, late_ns);
     answer_expired(replica, late_ns, retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
-    read_queue_expire(&replica->reads, late_ns);
+    read_queue_expire(&replica->reads, late_ns, has_leader(replica));
+    ask_for_shortcuts(replica, now.monotonic_ns);
     if (replica->drain_ns != 0 && now.monotonic_ns >= replica->drain_ns)
         answer_all(replica);
     replica_run(replica, now);
@@ -759,6 +794,11 @@ void replica_result(struct replica *replica, const struct origin *origin, struct
 const struct paxos_status *replica_status(const struct replica *replica)
 {
     return &replica->status;
+}
+
+struct recent_changes *replica_changes(const struct replica *replica)
+{
+    return replica->changes;
 }
 
 const struct fitness *replica_fitness(const struct replica *replica)
@@ -791,6 +831,7 @@ void replica_free(struct replica *replica)
     forwarded_drop(&replica->forwarded);
     held_learn_drop(&replica->held);
     pending_free(replica->pending);
+    recent_changes_free(replica->changes);
     paxos_free(replica->paxos);
     buffer_deinit(&replica->batch);
     buffer_deinit(&replica->frame);

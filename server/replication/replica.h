@@ -9,6 +9,7 @@
 #include "edge/submission.h"
 #include "paxos/paxos.h"
 #include "server/replication/fitness.h"
+#include "server/replication/recent_changes.h"
 #include "storage/state/command.h"
 
 struct replica;
@@ -49,6 +50,7 @@ struct replica_settings {
     uint64_t seed;         // for the random numbers that the core gets
     uint64_t round_us;     // the timeout of server/replication/round.h
     uint64_t flush_us;     // first estimate of a flush: the time of a few at startup; 0: unknown
+    size_t changes_kept;   // see recent_changes_new
 };
 
 // Takes ownership of the recovered core.
@@ -142,8 +144,9 @@ uint32_t replica_format(const struct replica *replica);
 void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica_time now);
 
 // Queues a linearizable read. replica_run asks the leader once for all waiting reads. `complete` is
-// called once: with OK when the database may be read, with NO_LEADER when the deadline has passed,
-// or with DRAINING at shutdown. The driver ignores the other conditions in `read`.
+// called once: with OK when the database may be read, with NO_LEADER or BEHIND when the deadline
+// has passed, or with DRAINING at shutdown. With `renew`, the read waits only for the slots that
+// concern it (shortcut.h). The driver ignores the other conditions in `read`.
 void replica_read(struct replica *replica, struct read_wait *read);
 
 // Reports the result of an executed command, and answers its submission if it is from this node.
@@ -160,6 +163,9 @@ void replica_retire(struct replica *replica);
 
 // Returns a pointer into the replica, which updates the status at every step of the core.
 const struct paxos_status *replica_status(const struct replica *replica);
+// Returns the record from which this node answers the questions of shortcut.h. The thread that
+// executes entries keeps it up to date. Thread: any.
+struct recent_changes *replica_changes(const struct replica *replica);
 // Returns how long this node takes to flush and to execute.
 const struct fitness *replica_fitness(const struct replica *replica);
 // Returns whether the replica is waiting for more slots to be executed.

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/map.h"
@@ -191,6 +192,7 @@ static void barrier_passed(struct read_wait *read, enum error error)
     }
     expiry->ports.get_status(expiry->ports.context, &status);
     if (ballot_compare(status.ballot, renewal->ballot) == 0) {
+        renewal->wait->zxid = read->zxid;
         answer(renewal, ERROR_OK);
         return;
     }
@@ -200,8 +202,11 @@ static void barrier_passed(struct read_wait *read, enum error error)
 
 static void begin_barrier(struct session_expiry *expiry, struct renewal *renewal)
 {
-    renewal->read =
-        (struct read_wait){.deadline_ns = renewal->wait->deadline_ns, .complete = barrier_passed};
+    const struct read_wait *wait = renewal->wait;
+
+    renewal->read = (struct read_wait){
+        .renew = wait->renew, .deadline_ns = wait->deadline_ns, .complete = barrier_passed};
+    memcpy(renewal->read.uses, wait->uses, sizeof wait->uses);
     expiry->ports.barrier(expiry->ports.context, &renewal->read);
 }
 

@@ -62,7 +62,7 @@ bool session_expiry_touch(struct session_expiry *expiry, uint64_t id, const uint
 // Renews the session wait->renew. Completes the wait with OK once the leader has recorded the
 // renewal, and a later read barrier has passed under the same leader. If the session still exists
 // then, it has its full timeout, counted from this call. Errors, through the wait: NO_LEADER,
-// DRAINING.
+// BEHIND, DRAINING.
 void session_expiry_renew(struct session_expiry *expiry, struct read_wait *wait);
 // Starts the shutdown: stops proposing, and answers renewals with DRAINING.
 void session_expiry_drain(struct session_expiry *expiry);

@@ -350,6 +350,7 @@ static enum error put_user(const struct step *step)
     if (error != ERROR_OK)
         return error;
     set_result(step, &user, exists ? &existing : NULL);
+    transaction_changes_id(step->transaction, user.id);
     if (!created)
         error = drop_certificate_tokens(step, &user);
     if (error == ERROR_OK)
@@ -387,6 +388,7 @@ static enum error delete_user(const struct step *step)
     if (error != ERROR_OK || step->position->user_count == 0)
         return error == ERROR_NOT_FOUND || error == ERROR_OK ? ERROR_CORRUPT : error;
     step->position->user_count--;
+    transaction_changes_id(step->transaction, user.id);
     note_change(step);
     return user_remove(step->transaction, &user);
 }

@@ -357,6 +357,7 @@ enum error token_remove(struct transaction *transaction, const struct token *tok
     uint8_t key[TABLE_KEY_MAX];
     struct token ids = *token; // a copy, because the first write can invalidate the pointers
 
+    transaction_changes_id(transaction, ids.id);
     enum error error = remove_row(transaction, TABLE_ACCESS,
                                   text_key(key, ROW_HASH, token->hash, TOKEN_HASH_BYTES));
     if (error == ERROR_OK && ids.due_us != 0)

@@ -501,6 +501,7 @@ enum error state_execute(struct state *state, const struct entry *entry, state_r
     buffer_clear(&state->bound);
     if (entry->slot != position->applied + 1 || !hash128_equal(entry->prev_hash, position->hash))
         return ERROR_CORRUPT;
+    buffer_clear(&state->writer.changed_ids);
     if (entry->type == ENTRY_BATCH)
         error = execute_batch(state, entry, receive, context);
     else if (entry->type == ENTRY_MEMBERS)

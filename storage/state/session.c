@@ -83,6 +83,7 @@ static enum error session_write(struct transaction *transaction, const struct se
     size_t name_length = strlen(info->name), address_length = strlen(info->address);
     uint8_t key[SESSION_KEY_BYTES], at[SESSION_RECORD_MAX];
 
+    transaction_changes_id(transaction, info->id);
     memcpy(at, info->proof, SESSION_PROOF_BYTES);
     bytes_put_u32(at + 32, info->timeout_ms);
     bytes_put_u32(at + 36, info->grace_ms);
@@ -278,6 +279,7 @@ static enum error close_session(struct tree *tree, uint64_t id, const struct sta
     enum error error;
     struct owned_row owned;
 
+    transaction_changes_id(tree->transaction, id);
     while ((error = take_ephemeral(tree->transaction, id, &owned, &tree->path)) == ERROR_OK) {
         error = remove_ephemeral(tree, &owned, stamp);
         if (error != ERROR_OK)

@@ -89,6 +89,7 @@ void state_close(struct state *state)
     tables_close(state->tables);
     tree_deinit(&state->tree);
     buffer_deinit(&state->writer.undo);
+    buffer_deinit(&state->writer.changed_ids);
     buffer_deinit(&state->results);
     buffer_deinit(&state->row);
     buffer_deinit(&state->sessions);
@@ -152,6 +153,16 @@ uint64_t state_bound_session(const struct state *state, size_t index)
     return bytes_get_u64(state->bound.data + index * sizeof(uint64_t));
 }
 
+size_t state_changed_ids(const struct state *state)
+{
+    return state->writer.changed_ids.length / sizeof(uint64_t);
+}
+
+uint64_t state_changed_id(const struct state *state, size_t index)
+{
+    return bytes_get_u64(state->writer.changed_ids.data + index * sizeof(uint64_t));
+}
+
 bool state_changed_members(const struct state *state)
 {
     return state->members_changed;
@@ -161,6 +172,7 @@ enum error state_begin(struct state *state)
 {
     state->committed = state->position;
     buffer_clear(&state->sessions);
+    buffer_clear(&state->writer.changed_ids);
     state->members_changed = false;
     state->auth_zxid = UINT64_MAX; // the cached requester may have been rolled back
     past_forget(&state->tree.past);

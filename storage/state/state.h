@@ -101,6 +101,12 @@ uint64_t state_changed_session(const struct state *state, size_t index);
 size_t state_bound_sessions(const struct state *state);
 uint64_t state_bound_session(const struct state *state, size_t index);
 
+// These return the ids of what the last state_execute may have changed, among the rows that a
+// renewal reads: sessions, lock entries (by token), users, and tokens that have ended. An id can
+// appear more than once, and is never 0.
+size_t state_changed_ids(const struct state *state);
+uint64_t state_changed_id(const struct state *state, size_t index);
+
 // Returns whether the members (members.h) may have changed since state_begin. The zxid does not
 // show this.
 bool state_changed_members(const struct state *state);

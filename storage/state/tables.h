@@ -65,7 +65,14 @@ struct transaction {
     uint64_t bytes;             // sum of the sizes of the same rows
     struct hash128 mark_digest; // `digest` and `bytes` at transaction_mark
     uint64_t mark_bytes;
+    struct buffer changed_ids; // u64 each: see state_changed_ids
 };
+
+// Records that the session, lock entry, user or token with this id changes.
+static inline void transaction_changes_id(struct transaction *transaction, uint64_t id)
+{
+    buffer_u64(&transaction->changed_ids, id);
+}
 
 // Opens an empty environment in the files "curlew.mdb" and "curlew.mdb-lock" of the directory, and
 // discards their old content. Errors: LOCKED (another process uses the directory), IO, DISK_FULL,
@@ -101,7 +108,7 @@ enum error transaction_renew(struct transaction *transaction);
 void transaction_end_read(struct transaction *transaction);
 
 // Begins a write transaction, and leaves `digest` and `bytes` as they are. The caller frees `undo`
-// with buffer_deinit.
+// and `changed_ids` with buffer_deinit.
 enum error transaction_begin(struct tables *tables, struct transaction *transaction);
 enum error transaction_commit(struct transaction *transaction);
 void transaction_abort(struct transaction *transaction);

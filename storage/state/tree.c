@@ -361,9 +361,16 @@ void tree_forget(struct tree *tree)
 
 // ---- Changes -----------------------------------------------------------------------------------
 
+static void note_if_lock_entry(struct tree *tree, const struct node *node)
+{
+    if ((node->flags & NODE_LOCK_ENTRY) != 0)
+        transaction_changes_id(tree->transaction, node->czxid);
+}
+
 static enum error put_row(struct tree *tree, const struct spot *spot, const uint8_t *data,
                           size_t length)
 {
+    note_if_lock_entry(tree, &spot->node);
     buffer_clear(&tree->row);
     node_encode(&tree->row, &spot->node);
     buffer_append(&tree->row, data, length);
@@ -396,6 +403,7 @@ enum error tree_put_fields(struct tree *tree, struct spot *spot)
     size_t head = record_bytes(spot->node.kind);
     struct bytes value;
 
+    note_if_lock_entry(tree, &spot->node);
     buffer_clear(&tree->row);
     node_encode(&tree->row, &spot->node);
     spot->inline_data = NULL;
@@ -575,6 +583,7 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
 
     if (parent->node.num_children == 0)
         return ERROR_CORRUPT;
+    note_if_lock_entry(tree, &spot->node);
     doom_blob(tree, &spot->node);
     enum error error = quota_note(tree, path, length, -1, -(int64_t)spot->node.data_length);
     if (error == ERROR_OK)

@@ -123,6 +123,7 @@ static paxos_slot execute_one(struct node *node, struct outcomes *outcomes)
     if (error != ERROR_OK)
         world_fail(node->world, SIM_CORRECTNESS, "executes", "node %u cannot execute slot %lu: %s",
                    node->id, slot, error_entry(error)->title);
+    recent_changes_add(replica_changes(node->replica), node->state);
     releases_executed(node, format, state_writing_position(node->state)->format);
     oracle_executed(node, slot, state_writing_position(node->state), outcomes->hash);
     if (outcomes->skipped > 0)
@@ -188,6 +189,7 @@ static void install(struct node *node)
     }
     live_replace(node->live, state);
     node->state = state;
+    recent_changes_restart(replica_changes(node->replica), &info.position);
     node_sessions_installed(node);
     notifier_changed(node);
     ASSERT(view_open(state, &view) == ERROR_OK);

@@ -397,7 +397,8 @@ static void plug_in(struct node *node, const struct recovery_result *result)
     struct replica_settings settings = {.heartbeat_us = node->world->swarm.heartbeat_us,
                                         .seed = random_u64(),
                                         .flush_us = node->world->swarm.flush_least_ns / 1000,
-                                        .round_us = node->world->swarm.round_us};
+                                        .round_us = node->world->swarm.round_us,
+                                        .changes_kept = node->world->seed % 3 == 0 ? 8 : 1024};
 
     node->journal = result->journal;
     node->retention =
@@ -469,6 +470,7 @@ static void check_position(struct node *node)
         abort();
     oracle_position(node, view_position(view));
     replica_note_format(node->replica, view_position(view)->format);
+    recent_changes_restart(replica_changes(node->replica), view_position(view));
     releases_start(node, view_position(view)->format);
     view_close(view);
 }

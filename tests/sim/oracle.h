@@ -33,6 +33,8 @@ bool oracle_contradicts(const struct node *node);
 paxos_slot oracle_last(const struct world *world);
 const struct entry *oracle_entry(const struct world *world, paxos_slot slot);
 struct hash128 oracle_digest(const struct world *world, paxos_slot slot, bool *known);
+// Returns an executed slot after which the state has this zxid, or 0 if there is none.
+paxos_slot oracle_slot_of_zxid(const struct world *world, uint64_t zxid);
 
 // ---- oracle_disk.c: disks and votes ------------------------------------------------------------
 

@@ -189,7 +189,7 @@ static uint64_t content_of(struct view *view, const struct operation *operation)
 {
     uint64_t value;
 
-    return operation->asks == ASKS_RENEWAL ? session_client_hash(view, operation->session)
+    return operation->asks == ASKS_RENEWAL ? session_client_hash(view, operation)
                                            : workload_read(view, operation->key, &value);
 }
 

@@ -13,6 +13,7 @@ struct decided_slot {
     bool quiet;            // the cluster was quiet then
     struct hash128 digest; // digest of the state after this slot
     uint64_t position;     // hash of that state's position
+    uint64_t zxid;         // zxid of that state
     uint64_t results;      // hash of the results of its commands
 };
 

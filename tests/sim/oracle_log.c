@@ -151,6 +151,7 @@ void oracle_executed(struct node *node, paxos_slot slot, const struct state_posi
         decided->executed = true;
         decided->digest = position->digest;
         decided->position = hash;
+        decided->zxid = position->zxid;
         decided->results = results;
     }
     if (!hash128_equal(decided->digest, position->digest))
@@ -207,6 +208,15 @@ struct hash128 oracle_digest(const struct world *world, paxos_slot slot, bool *k
 {
     *known = slot_of(world, slot)->executed;
     return slot_of(world, slot)->digest;
+}
+
+paxos_slot oracle_slot_of_zxid(const struct world *world, uint64_t zxid)
+{
+    paxos_slot slot = oracle_last(world);
+
+    while (slot > 0 && slot_of(world, slot)->zxid != zxid)
+        slot--;
+    return slot;
 }
 
 bool oracle_contradicts(const struct node *node)

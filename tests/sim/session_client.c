@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "storage/state/access.h"
 
 enum {
     PATH_BYTES = 32,
@@ -266,14 +267,26 @@ void session_client_end(struct world *world, struct session_client *session_clie
         session_client->id = 0;
 }
 
-uint64_t session_client_hash(struct view *view, uint64_t session)
+// Returns a hash of the user's grants, or 0 if the user or the token has ended.
+static uint64_t rights_hash(struct view *view, const struct requester *user)
+{
+    struct principal principal = {0};
+    uint64_t hash = 0;
+
+    if (user->kind == REQUESTER_USER && view_principal(view, user, &principal) == ERROR_OK)
+        hash = hash64(principal.grants.data, principal.grants.length, 0) | 1;
+    principal_deinit(&principal);
+    return hash;
+}
+
+uint64_t session_client_hash(struct view *view, const struct operation *renewal)
 {
     struct session_info info;
 
-    if (view_session(view, session, &info) != ERROR_OK)
+    if (view_session(view, renewal->session, &info) != ERROR_OK)
         return 0;
     uint64_t said[] = {info.id,           info.timeout_ms,      info.grace_ms,
                        info.binding.node, info.binding.counter, info.generation,
                        info.created_ms,   info.ephemeral_count};
-    return hash64(said, sizeof said, 0) | 1;
+    return hash64(said, sizeof said, rights_hash(view, &renewal->user)) | 1;
 }

@@ -23,5 +23,5 @@ bool session_client_begin(struct world *world, struct session_client *session_cl
 // Updates the client with the result of a finished operation.
 void session_client_end(struct world *world, struct session_client *session_client,
                         const struct operation *operation);
-// Returns a hash of the session's data in `view`, or 0 if the session does not exist.
-uint64_t session_client_hash(struct view *view, uint64_t session);
+// Returns a hash of what the renewal reads in `view`, or 0 if its session does not exist.
+uint64_t session_client_hash(struct view *view, const struct operation *renewal);

@@ -359,7 +359,9 @@ uint64_t workload_read(struct view *view, uint32_t key, uint64_t *value)
     return hash64(znode.data, znode.stat.data_length, hash) | 1;
 }
 
-static void serve_read(struct world *world, struct node *node, struct client *client)
+// A renewal on a lagging node reports `later_zxid`, and the oracles hold it to that state.
+static void serve_read(struct world *world, struct node *node, struct client *client,
+                       uint64_t later_zxid)
 {
     struct operation *operation = operation_of(world, client);
     struct view *view;
@@ -367,8 +369,13 @@ static void serve_read(struct world *world, struct node *node, struct client *cl
     ASSERT(view_open(node->state, &view) == ERROR_OK);
     operation->zxid = view_position(view)->zxid;
     operation->slot = view_position(view)->applied;
+    if (later_zxid > operation->zxid) {
+        operation->zxid = later_zxid;
+        operation->slot = oracle_slot_of_zxid(world, later_zxid);
+        world_count(world, COUNT_SHORTCUTS);
+    }
     if (operation->asks == ASKS_RENEWAL) {
-        operation->content = session_client_hash(view, operation->session);
+        operation->content = session_client_hash(view, operation);
         operation->gone = operation->content == 0;
     } else {
         operation->content = workload_read(view, operation->key, &operation->value);
@@ -384,10 +391,11 @@ static void on_read(struct read_wait *read, enum error error)
     struct request *request = CONTAINER_OF(read, struct request, read);
     struct node *node = request->node;
     struct client *client = request->client;
+    uint64_t later_zxid = request->renewal.zxid;
 
     free(request);
     if (error == ERROR_OK && !node->dying)
-        serve_read(node->world, node, client);
+        serve_read(node->world, node, client, later_zxid);
     else
         finish_refused(node->world, client, error);
 }
@@ -401,12 +409,16 @@ static void on_renewal(struct read_wait *wait, enum error error)
 
 static void renew(struct request *request)
 {
-    const struct operation *operation = operation_of(request->node->world, request->client);
+    struct operation *operation = operation_of(request->node->world, request->client);
+    const struct user_client *user_client = &request->client->user_client;
 
-    request->renewal = (struct read_wait){.barrier = true,
-                                          .renew = operation->session,
-                                          .deadline_ns = request->read.deadline_ns,
-                                          .complete = on_renewal};
+    operation->user = (struct requester){.kind = REQUESTER_OPEN};
+    if (user_client->token != 0)
+        operation->user = (struct requester){
+            .kind = REQUESTER_USER, .user = user_client->user, .token = user_client->token};
+    request->renewal = read_wait_renewal(operation->session, &operation->user, 0);
+    request->renewal.deadline_ns = request->read.deadline_ns;
+    request->renewal.complete = on_renewal;
     node_sessions_renew(request->node, &request->renewal);
 }
 

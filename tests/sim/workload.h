@@ -35,6 +35,7 @@ struct operation {
     bool keyed;
     uint32_t key;          // number of the znode that is read or written, or NO_KEY
     uint64_t session;      // the session that it uses or has opened; 0: none
+    struct requester user; // for a renewal: the user and the token that it also reads
     struct blob *command;  // NULL for reads
     uint64_t command_hash; // unique
     uint64_t invoked_ns;

@@ -287,6 +287,7 @@ struct epochs;
     N(READS_OK, reads_answered)                                                                    \
     N(READS_FAILED, reads_failed)                                                                  \
     N(OPENED, sessions_opened)                                                                     \
+    N(SHORTCUTS, renewals_on_lagging_nodes)                                                        \
     N(RENEWED, sessions_renewed)                                                                   \
     N(BOUND, sessions_bound)                                                                       \
     N(CLOSED, sessions_closed)                                                                     \
