@@ -59,8 +59,8 @@ static void write_requests(struct buffer *text, const struct api_metrics *metric
 
 static void write_failures(struct buffer *text, const struct api_metrics *metrics)
 {
-    static const enum error reasons[] = {ERROR_NO_LEADER, ERROR_OUTCOME_UNKNOWN, ERROR_DISK_FULL,
-                                         ERROR_OVERLOADED, ERROR_DRAINING};
+    static const enum error reasons[] = {ERROR_NO_LEADER,  ERROR_OUTCOME_UNKNOWN, ERROR_DISK_FULL,
+                                         ERROR_OVERLOADED, ERROR_DRAINING,        ERROR_BEHIND};
     char labels[64];
 
     exposition_family(

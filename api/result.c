@@ -36,6 +36,11 @@ bool result_open(struct request *request, struct result *result)
     problem.error = request->outcome;
     if (problem.error == ERROR_UPGRADE_UNFINISHED)
         explain_format(request, &problem);
+    if (problem.error == ERROR_OVERLOADED)
+        problem_set(&problem, ERROR_OVERLOADED,
+                    "clients send more %s than the cluster can take in time; send this request "
+                    "again later, or give it more time with Prefer: wait",
+                    request->submission.bulk ? "large writes and recursive deletes" : "writes");
     if (problem.error == ERROR_OK)
         problem.error = result_decode(request->result->data, request->result->length, result);
     if (problem.error != ERROR_OK) {

@@ -127,6 +127,23 @@ static void complete(struct submission *submission, enum error error, struct blo
     request->service->unpark(request);
 }
 
+// The commands of locks and groups are never bulk, even if their label is long.
+static void classify(struct request *request, struct command command, size_t length)
+{
+    struct submission *submission = &request->submission;
+    bool of_lock = query_has(&request->query, QUERY_TOKEN);
+    struct op op;
+
+    submission->heavy = false;
+    for (uint32_t i = 0; i < command.op_count; i++) {
+        command_next_op(&command, &op);
+        submission->heavy |= op.type == OP_DELETE_TREE || op.type == OP_HISTORY_ERASE;
+        of_lock |= op.type == OP_ENTER;
+    }
+    submission->bulk = submission->heavy || (length > SUBMISSION_SMALL_BYTES && !of_lock);
+    submission->client = submission->bulk ? submission_client(&command.requester) : 0;
+}
+
 static bool fill_submission(struct request *request, struct buffer *encoded, bool shrinks,
                             struct problem *problem)
 {
@@ -152,6 +169,7 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
     request->result = NULL;
     submission->received_ns = clock_monotonic_ns();
     submission->shrinks = shrinks;
+    classify(request, command, encoded->length);
     submission->complete = complete;
     submission->command = blob_copy(encoded->data, encoded->length);
     if (encoded->length > BUDGET_SMALL_BYTES) { // keep only one copy of a large write

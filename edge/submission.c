@@ -14,6 +14,13 @@ struct blob *submission_encode(const struct op *op)
     return blob;
 }
 
+uint64_t submission_client(const struct requester *requester)
+{
+    if (requester->user != 0)
+        return hash64(&requester->user, sizeof requester->user, 0);
+    return hash64(requester->address, requester->address_length, 0);
+}
+
 struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor)
 {
     return (struct read_wait){

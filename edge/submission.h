@@ -12,14 +12,21 @@
 #include "base/fifo.h"
 #include "edge/status.h"
 
+// A client's command is bulk if it has more bytes than this, together with the earlier commands of
+// its connection that are not answered.
+enum { SUBMISSION_SMALL_BYTES = 2 << 10 };
+
 struct submission {
     struct fifo_link link; // used by the backend while it holds the submission
     struct blob *command;  // encoded (storage/state/command.h); the submission owns a reference
     uint64_t deadline_ns;  // clock_monotonic_ns by which it must be answered
     bool shrinks;          // accepted even while the disk is nearly full, as deletes are
-    // Never refuse it for overload, because later submissions of the same client could then
-    // overtake it. The submitter must limit how many there are.
-    bool ordered;
+    bool bulk;             // it waits until the cluster has room, and other commands overtake it
+    bool heavy;            // bulk that can take long to execute although it is short
+    uint64_t client;       // for bulk: clients share the cluster equally; see submission_client
+    // Not 0: the submissions with this number are executed in their order. None is refused for
+    // overload or has a deadline, so the submitter must limit how many there are.
+    uint64_t connection;
     // Times of its stages, by clock_monotonic_ns; 0: not reached, or not known on this node.
     uint64_t received_ns;  // the request was complete
     uint64_t proposed_ns;  // set by the backend: proposed, or sent to the leader
@@ -58,6 +65,8 @@ struct read_wait {
 // Encodes a command with one operation and no user, for the node's own maintenance. The caller owns
 // the reference.
 struct blob *submission_encode(const struct op *op);
+// Returns the number of the client: the same for one user, or for one address if there is no user.
+uint64_t submission_client(const struct requester *requester);
 // Returns the wait that renews `session` for a request of this user. `actor` is the session that
 // the request names; 0: none.
 struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor);

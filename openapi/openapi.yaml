@@ -3694,7 +3694,8 @@ components:
       in: query
       description: |
         `linearizable` sees every write that was acknowledged before the request, through any node. In a cluster, the
-        node first asks the leader. It waits as long as `Prefer` allows, and then returns `503 no-leader`.
+        node first asks the leader. It waits as long as `Prefer` allows, and then returns `503 no-leader`, or
+        `503 behind` if the node itself lags.
 
         `local` reads this node's state without asking other nodes, and works even without a leader. `X-Staleness-Ms`
         says how old that state can be.
@@ -4113,9 +4114,10 @@ components:
     Unavailable:
       description: |
         `starting`, `draining`, `no-leader`, `behind`, `overloaded`: nothing was applied. Retry, on this node or another
-        one. A linearizable read gets `no-leader` if no leader confirmed it in time. A local read gets `behind` if this
-        node did not reach `min_zxid` in time. A request for a session's stream, a lock or a group gets `behind` if it was
-        delayed, and a newer connection may have taken over.
+        one. A linearizable read gets `no-leader` if no leader confirmed it in time. A request gets `behind` if this node
+        did not execute the earlier writes, or reach `min_zxid`, in time. A request for a session's stream, a lock or a
+        group also gets `behind` if it was delayed, and a newer connection may have taken over. A write above 2 KiB or a
+        recursive delete gets `overloaded` if it would miss its deadline behind other such requests.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}

@@ -43,6 +43,15 @@ void paxos__on_health(struct paxos *paxos, const struct paxos_message *message)
         health->flush.usual_us = USUAL_MAX_US;
 }
 
+uint64_t paxos_flush_us(const struct paxos *paxos, uint16_t node)
+{
+    for (size_t i = 0; i < paxos->peer_count; i++) {
+        if (paxos->peers[i].node == node)
+            return paxos->peers[i].health.flush.usual_us;
+    }
+    return 0;
+}
+
 static bool gave_up_lately(const struct paxos *paxos)
 {
     return paxos->election.gave_up_us != 0 &&

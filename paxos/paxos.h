@@ -244,6 +244,9 @@ struct paxos_status {
 };
 void paxos_status(const struct paxos *paxos, struct paxos_status *status);
 
+// Returns how long a flush usually takes on the peer, as it has reported; 0: unknown.
+uint64_t paxos_flush_us(const struct paxos *paxos, uint16_t node);
+
 // On the leader, returns the bytes of values that `node` has not acknowledged, or UINT64_MAX if it
 // is not synchronised and must catch up before it gets new entries. Otherwise returns 0.
 uint64_t paxos_unacknowledged_bytes(const struct paxos *paxos, uint16_t node);

@@ -80,8 +80,12 @@ server_libserver_a_SOURCES = \
 	server/replication/pace.c server/replication/pace.h \
 	server/replication/pending.c server/replication/pending.h \
 	server/replication/read_queue.c server/replication/read_queue.h \
+	server/replication/backlog.c server/replication/backlog.h \
+	server/replication/bulk_queue.c server/replication/bulk_queue.h \
+	server/replication/bulk_window.c server/replication/bulk_window.h \
 	server/replication/recent_changes.c server/replication/recent_changes.h \
 	server/replication/shortcut.c server/replication/shortcut.h \
+	server/replication/replica_parts.h server/replication/replica_step.c \
 	server/replication/replica.c server/replication/replica.h \
 	server/replication/round.c server/replication/round.h \
 	server/replication/waiters.c server/replication/waiters.h \

@@ -81,6 +81,15 @@ static void write_log(struct buffer *text, const struct paxos_status *status, si
                      "Commands from this node's clients that are in flight.", pending);
 }
 
+static void write_bulk(struct buffer *text, const struct backlog_size *waiting)
+{
+    exposition_gauge(text, "curlew_bulk_waiting_commands",
+                     "Large writes and recursive deletes that wait at this node for their turn.",
+                     waiting->count);
+    exposition_gauge(text, "curlew_bulk_waiting_bytes", "Size of the commands that wait so.",
+                     waiting->bytes);
+}
+
 // ---- Peers -------------------------------------------------------------------------------------
 
 static void peer_labels(char into[LABELS_MAX], const struct core_loop_peer *peer)
@@ -249,6 +258,7 @@ void node_metrics_write(struct node *node, const struct node_status *now, uint64
     core_loop_status(node->loop, &status);
     write_leadership(text, node, &status.paxos, staleness_ms);
     write_log(text, &status.paxos, replica_outstanding(node->replica));
+    write_bulk(text, &status.waiting_bulk);
     write_peers(text, node, &status);
     write_durations(text, &node->metrics);
     write_state(text, node->live);

@@ -133,6 +133,12 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
         peer->round_trip_us = round_trip_us;
         histogram_observe(&node->metrics.round_trip[peer->index], round_trip_us * 1000);
     }
+    struct bulk_report progress = {.node = from,
+                                   .executed = report->applied,
+                                   .round_trip_ns = round_trip_us * 1000,
+                                   .has_window = report->has_window};
+    replica_peer_reports(node->replica, &progress, node_now());
+    node->core.due |= replica_waiting_bulk(node->replica).count > 0;
     if (report->role == PAXOS_LEADER)
         freshness_note(&node->core.freshness, report, peer->heard_ns / 1000);
     access_setup_compare(&node->access_setup, from, report->closed);
@@ -184,6 +190,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->closed = facts.closed;
+    report->has_window = true;
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;
     report->wish = wishes.format;

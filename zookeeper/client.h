@@ -83,15 +83,16 @@ struct zk_client {
     struct fifo waiting; // struct zk_pending
     size_t waiting_count;
     size_t waiting_bytes;
-    size_t under_way;  // submissions and barriers in flight
-    size_t held;       // bytes counted in the budget (edge/budget.h)
-    uint64_t asked_ns; // when the next request arrived; 0: there is none
-    bool asks;         // a barrier is in flight for the next request
-    bool asked;        // that barrier has passed
-    bool paced;        // the next request was checked against the user's rate limit
-    bool is_too_fast;  // and it exceeded the limit
-    bool reads_long;   // the next request is a long read (long_read.h)
-    size_t renewed;    // paths of the current SET_WATCHES that earlier iterations handled
+    size_t submitted_bytes; // of the commands in flight
+    size_t under_way;       // submissions and barriers in flight
+    size_t held;            // bytes counted in the budget (edge/budget.h)
+    uint64_t asked_ns;      // when the next request arrived; 0: there is none
+    bool asks;              // a barrier is in flight for the next request
+    bool asked;             // that barrier has passed
+    bool paced;             // the next request was checked against the user's rate limit
+    bool is_too_fast;       // and it exceeded the limit
+    bool reads_long;        // the next request is a long read (long_read.h)
+    size_t renewed;         // paths of the current SET_WATCHES that earlier iterations handled
     struct read_wait read;
     enum error read_outcome;
     bool ignores_input;  // it has sent its last request; later ones are not handled

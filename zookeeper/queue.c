@@ -141,12 +141,17 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
                      const struct buffer *command, bool shrinks)
 {
     const struct zk_ports *ports = client->ports;
+    const struct requester *requester = &client->identity.principal.requester;
 
-    pending->submission = (struct submission){.command = blob_copy(command->data, command->length),
-                                              .deadline_ns = UINT64_MAX,
-                                              .shrinks = shrinks,
-                                              .ordered = true,
-                                              .complete = complete};
+    client->submitted_bytes += command->length;
+    pending->submission =
+        (struct submission){.command = blob_copy(command->data, command->length),
+                            .deadline_ns = UINT64_MAX,
+                            .shrinks = shrinks,
+                            .bulk = client->submitted_bytes > SUBMISSION_SMALL_BYTES,
+                            .client = submission_client(requester),
+                            .connection = (uintptr_t)client,
+                            .complete = complete};
     push(client, pending, command->length);
     client->under_way++;
     atomic_fetch_add(&ports->service->waiting, 1);
@@ -173,6 +178,7 @@ void zk_queue_close_session(struct zk_client *client, int32_t xid)
 void zk_queue_settle(struct zk_client *client, struct zk_pending *pending)
 {
     client->under_way--;
+    client->submitted_bytes -= pending->submission.command->length;
     atomic_fetch_sub(&client->ports->service->waiting, 1);
     pending->done = true;
     finish_done(client);

@@ -13,7 +13,8 @@ enum {
     FLAG_DRAINING = 4,
     FLAG_CONFIRMED = 8,
     FLAG_BUSY = 16,
-    FLAG_CLOSED = 32
+    FLAG_CLOSED = 32,
+    FLAG_HAS_WINDOW = 64
 };
 
 static void write_tail(const struct report *report, struct buffer *into)
@@ -89,11 +90,12 @@ void report_encode(const struct report *report, struct buffer *into)
     buffer_clear(into);
     buffer_u8(into, FRAME_REPORT);
     buffer_u8(into, (uint8_t)report->role);
-    buffer_u8(into, (uint8_t)((report->serving ? FLAG_SERVING : 0) |
-                              (report->disk_full ? FLAG_DISK_FULL : 0) |
-                              (report->draining ? FLAG_DRAINING : 0) |
-                              (report->confirmed ? FLAG_CONFIRMED : 0) |
-                              (report->busy ? FLAG_BUSY : 0) | (report->closed ? FLAG_CLOSED : 0)));
+    buffer_u8(
+        into,
+        (uint8_t)((report->serving ? FLAG_SERVING : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
+                  (report->draining ? FLAG_DRAINING : 0) |
+                  (report->confirmed ? FLAG_CONFIRMED : 0) | (report->busy ? FLAG_BUSY : 0) |
+                  (report->closed ? FLAG_CLOSED : 0) | (report->has_window ? FLAG_HAS_WINDOW : 0)));
     buffer_u64(into, report->ballot.round);
     buffer_u16(into, report->ballot.node);
     buffer_u64(into, report->zxid);
@@ -127,7 +129,8 @@ enum error report_decode(const void *data, size_t length, struct report *report)
                               .draining = flags & FLAG_DRAINING,
                               .confirmed = flags & FLAG_CONFIRMED,
                               .busy = flags & FLAG_BUSY,
-                              .closed = flags & FLAG_CLOSED};
+                              .closed = flags & FLAG_CLOSED,
+                              .has_window = flags & FLAG_HAS_WINDOW};
     report->ballot.round = reader_u64(&reader);
     report->ballot.node = reader_u16(&reader);
     report->zxid = reader_u64(&reader);

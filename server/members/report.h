@@ -18,7 +18,8 @@ struct report {
     bool draining;
     bool closed; // clients need a token on the sender
     bool busy;   // the sender may be too busy to hear its clients; see server/sessions/heard_time.h
-    uint64_t zxid; // the last one applied on the sender
+    bool has_window; // it limits its bulk (server/replication/bulk_window.h), unlike 0.3.0
+    uint64_t zxid;   // the last one applied on the sender
     paxos_slot applied;
     // Leader only: how long ago the newest round that a quorum confirmed began, and the slot that
     // was decided then.

@@ -265,6 +265,7 @@ void core_loop_publish(struct core_loop *loop, const struct replica *replica, ui
         pthread_cond_broadcast(&loop->changed);
     loop->status.paxos = *status;
     loop->status.fitness = *replica_fitness(replica);
+    loop->status.waiting_bulk = replica_waiting_bulk(replica);
     loop->waits_for_applied =
         (status->role == PAXOS_LEADER && !status->serving) || replica_blocked(replica);
     loop->awaited = replica_awaited(replica);

@@ -57,6 +57,7 @@ struct core_loop_peer {
 struct core_loop_status {
     struct paxos_status paxos;
     struct fitness fitness;
+    struct backlog_size waiting_bulk;
     size_t peer_count;
     struct core_loop_peer peers[PAXOS_NODES_MAX];
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Submissions wait in a queue until a leader is known. Then they become one batch, which this node
-// proposes or forwards to the leader. The next batch fills during a round (round.h).
+// Submissions wait in the backlog until a leader is known. Then they become a batch, which this
+// node proposes or forwards to the leader. The next batch fills during a round (round.h).
 //
 // Each submission in a batch has a sequence number of this node, and execution runs a node's
 // sequences in order, each once. So after a change of leader or a timeout, the driver simply
@@ -14,23 +14,20 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "server/replication/in_flight.h"
 #include "server/replication/forward.h"
-#include "server/replication/forwarded.h"
-#include "server/replication/held_learn.h"
-#include "server/replication/pending.h"
-#include "server/replication/read_queue.h"
-#include "server/replication/round.h"
+#include "server/replication/replica_parts.h"
 #include "server/replication/shortcut.h"
 
 enum {
-    WAITING_MAX = 16384,           // submissions
-    WAITING_BYTES_MAX = 128 << 20, // of their commands
-    BATCH_BYTES = 256 << 10,       // a batch ends after the command that exceeds this
     BATCH_COMMANDS = 2048,
-    BATCH_OVERHEAD = 64,  // bytes of a batch besides its commands
-    PACE_BURST = 1 << 20, // bytes that may be proposed ahead of the pace
-    HELD_MS = 50,         // pause in proposals, so that a voter change can be retried
+    BATCH_OVERHEAD = 64, // bytes of a batch besides its commands
+    // Bytes that may be proposed ahead of the pace. Small commands may go further than any bulk
+    // can, so they wait only if they exceed the pace by themselves.
+    PACE_BURST = 1 << 20,
+    PACE_SMALL_BURST = 2 * PACE_BURST + PAXOS_VALUE_MAX,
+    PACE_SMALL_BATCH = 32 << 10, // a forwarded batch up to this size counts as small
+    HANGING_US = 1000000,        // a flush or execution that takes longer explains a timeout
+    HELD_MS = 50,                // pause in proposals, so that a voter change can be retried
     COMMAND_OVERHEAD = 4,
     READ_HEARTBEATS = 3, // heartbeats after which the leader is asked again about reads
     SHORTCUT_MS = 50,    // time between the questions of shortcut.h
@@ -43,48 +40,6 @@ _Static_assert(BATCH_BYTES + COMMAND_BYTES_MAX + BATCH_OVERHEAD +
                    PAXOS_VALUE_MAX,
                "a batch is one value");
 _Static_assert((int)BATCH_COMMANDS <= (int)PENDING_CAPACITY, "a batch can be pending");
-
-struct replica {
-    struct paxos *paxos;
-    struct paxos_status status; // of the core, after its last step
-    struct identity identity;
-    struct replica_ports ports;
-    uint64_t heartbeat_ns;
-    uint64_t random; // state of the generator of the core's random numbers
-    uint64_t deadline_ns;
-    uint64_t drain_ns; // deadline of the shutdown; 0: not shutting down
-
-    struct round round;
-    size_t awaited; // result of round_awaits at the end of the last replica_run
-
-    struct pending *pending;
-    uint64_t sent; // lower sequences were sent to the leader of `sent_ballot`
-    struct ballot sent_ballot;
-    struct fifo waiting; // submissions without a sequence
-    size_t waiting_count;
-    size_t waiting_bytes;
-    atomic_size_t outstanding; // submissions that are waiting or pending
-    bool disk_full;
-    atomic_bool retired;
-    struct fitness fitness;
-
-    atomic_uint format;   // the active one, as far as this node has executed
-    uint32_t next_format; // set during replica_switch_format; otherwise 0
-
-    uint64_t bytes_per_ms;      // limit on proposals; 0: none
-    uint64_t paced_ns;          // when the bytes proposed so far are within that limit
-    uint64_t held_until_ns;     // nothing is proposed before this time
-    struct forwarded forwarded; // LEADER: batches from other nodes
-    struct in_flight in_flight; // FOLLOWER
-    struct held_learn held;
-    struct read_queue reads;
-    struct recent_changes *changes;
-    uint64_t shortcut_ns; // when the next question of shortcut.h may be sent
-
-    struct buffer batch;        // scratch
-    struct buffer frame;        // scratch
-    struct paxos_output output; // of the current step
-};
 
 struct replica *replica_new(struct paxos *paxos, const struct identity *identity,
                             const struct replica_settings *settings,
@@ -116,23 +71,12 @@ static void answer(struct replica *replica, struct submission *submission, enum 
     submission->complete(submission, error, result);
 }
 
-static struct submission *take_waiting(struct replica *replica)
+static void answer_each(struct replica *replica, struct fifo submissions, enum error error)
 {
-    struct fifo_link *link = fifo_pop(&replica->waiting);
+    struct fifo_link *link;
 
-    if (link == NULL)
-        return NULL;
-    struct submission *submission = CONTAINER_OF(link, struct submission, link);
-    replica->waiting_count--;
-    replica->waiting_bytes -= submission->command->length;
-    return submission;
-}
-
-static void push_waiting(struct replica *replica, struct submission *submission)
-{
-    fifo_push(&replica->waiting, &submission->link);
-    replica->waiting_count++;
-    replica->waiting_bytes += submission->command->length;
+    while ((link = fifo_pop(&submissions)) != NULL)
+        answer(replica, CONTAINER_OF(link, struct submission, link), error, NULL);
 }
 
 // Returns whether the command needs a later format than the active one. An older node would stop at
@@ -150,124 +94,19 @@ static bool is_too_new(const struct replica *replica, const struct blob *encoded
 void replica_submit(struct replica *replica, struct submission *submission)
 {
     atomic_fetch_add(&replica->outstanding, 1);
-    bool full =
-        replica->waiting_count >= WAITING_MAX || replica->waiting_bytes >= WAITING_BYTES_MAX;
-
     if (is_too_new(replica, submission->command))
         answer(replica, submission, ERROR_UPGRADE_UNFINISHED, NULL);
-    else if (full && !submission->ordered)
-        answer(replica, submission, ERROR_OVERLOADED, NULL);
     else if (replica->disk_full && !submission->shrinks)
         answer(replica, submission, ERROR_DISK_FULL, NULL);
-    else
-        push_waiting(replica, submission);
-}
-
-// ---- Steps of the core --------------------------------------------------------------------------
-
-static uint64_t next_random(struct replica *replica)
-{
-    uint64_t mixed = replica->random += 0x9e3779b97f4a7c15u;
-
-    mixed = (mixed ^ mixed >> 30) * 0xbf58476d1ce4e5b9u;
-    mixed = (mixed ^ mixed >> 27) * 0x94d049bb133111ebu;
-    return mixed ^ mixed >> 31;
-}
-
-static const struct entry *entry_of(const void *context, paxos_slot slot)
-{
-    return paxos_entry(context, slot);
-}
-
-// Returns whether a message may bypass queued values. These types are small, and useless if a full
-// link delays them. No other message has to arrive before them (docs/paxos.md, Reads).
-static bool overtakes_values(enum paxos_message_type type)
-{
-    return type == MESSAGE_HEARTBEAT || type == MESSAGE_HEARTBEAT_REPLY || type == MESSAGE_HEALTH ||
-           type == MESSAGE_READ_REQUEST || type == MESSAGE_READ_CHECK || type == MESSAGE_READ_ACK ||
-           type == MESSAGE_READ_REPLY;
-}
-
-static void send_message(struct replica *replica, const struct paxos_message *message)
-{
-    const struct replica_ports *ports = &replica->ports;
-    bool urgent = overtakes_values(message->type);
-
-    buffer_clear(&replica->frame);
-    buffer_u8(&replica->frame, FRAME_PAXOS);
-    paxos_message_encode(&replica->frame, message, entry_of, replica->paxos);
-    (urgent ? ports->send_heartbeat : ports->send)(ports->context, message->to, replica->frame.data,
-                                                   replica->frame.length);
-}
-
-static void send_messages(struct replica *replica)
-{
-    const struct paxos_output *output = &replica->output;
-
-    for (size_t i = 0; i < output->message_count; i++)
-        send_message(replica, &output->messages[i]);
-    if (replica->frame.capacity > 2 * (size_t)BATCH_BYTES)
-        buffer_deinit(&replica->frame);
-}
-
-static void note_issued(struct replica *replica, struct replica_time now)
-{
-    const struct paxos_output *output = &replica->output;
-
-    if (output->record_count > 0)
-        fitness_issue(&replica->fitness.flush, output->persist_sequence, now.monotonic_ns);
-    if (output->install > 0)
-        fitness_issue(&replica->fitness.execute, output->install, now.monotonic_ns);
-    if (output->apply_from > 0)
-        fitness_issue(&replica->fitness.execute, output->apply_to, now.monotonic_ns);
-}
-
-static void carry_out(struct replica *replica, struct replica_time now)
-{
-    const struct paxos_output *output = &replica->output;
-
-    if (output->fault != PAXOS_NO_FAULT) {
-        replica->ports.fault(replica->ports.context, output->fault);
-        return;
-    }
-    note_issued(replica, now);
-    if (output->record_count > 0)
-        replica->ports.persist(replica->ports.context, output);
-    send_messages(replica);
-    if (output->install > 0)
-        replica->ports.install(replica->ports.context, output->install);
-    if (output->apply_from > 0) {
-        for (paxos_slot slot = output->apply_from; slot <= output->apply_to; slot++)
-            replica->ports.apply(replica->ports.context, paxos_entry(replica->paxos, slot));
-    }
-    for (size_t i = 0; i < output->lagging_count; i++)
-        replica->ports.catch_up(replica->ports.context, output->lagging[i].node,
-                                output->lagging[i].from);
-    read_queue_answer(&replica->reads, output);
-    replica->deadline_ns =
-        output->deadline_us < UINT64_MAX / 1000 ? output->deadline_us * 1000 : UINT64_MAX;
-}
-
-static void feed(struct replica *replica, struct paxos_input *input, struct replica_time now)
-{
-    input->now_us = now.monotonic_ns / 1000;
-    input->wall_ms = now.wall_ms;
-    input->random = next_random(replica);
-    paxos_step(replica->paxos, input, &replica->output);
-    paxos_status(replica->paxos, &replica->status);
-}
-
-static void step(struct replica *replica, struct paxos_input *input, struct replica_time now)
-{
-    feed(replica, input, now);
-    carry_out(replica, now);
+    else if (!backlog_add(&replica->backlog, submission))
+        answer(replica, submission, ERROR_OVERLOADED, NULL);
 }
 
 // ---- Rounds -------------------------------------------------------------------------------------
 
 static size_t count_waiting(const struct replica *replica)
 {
-    return replica->waiting_count + replica->forwarded.commands;
+    return backlog_ready(&replica->backlog).count + replica->forwarded.commands;
 }
 
 static size_t count_awaited(struct replica *replica, struct replica_time now)
@@ -278,7 +117,9 @@ static size_t count_awaited(struct replica *replica, struct replica_time now)
 
 static bool fills_a_batch(const struct replica *replica)
 {
-    return replica->waiting_count >= BATCH_COMMANDS || replica->waiting_bytes >= BATCH_BYTES ||
+    struct backlog_size ready = backlog_ready(&replica->backlog);
+
+    return ready.count >= BATCH_COMMANDS || ready.bytes >= BATCH_BYTES ||
            replica->forwarded.bytes >= BATCH_BYTES;
 }
 
@@ -287,7 +128,8 @@ static bool fills_a_batch(const struct replica *replica)
 // Builds a batch from sequence `sent` on: first from pending commands, then from waiting
 // submissions, which get their sequences here. Returns the sequence after the batch, and its size
 // in *bytes.
-static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *bytes)
+static uint64_t extend_batch(struct replica *replica, bool with_bulk, uint64_t now_ns,
+                             size_t *bytes)
 {
     uint64_t next = pending_next(replica->pending);
     uint64_t end = replica->sent;
@@ -298,9 +140,11 @@ static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *b
             *bytes += COMMAND_OVERHEAD + pending_command_length(replica->pending, end++);
             continue;
         }
-        if (replica->waiting_count == 0 || !pending_has_room(replica->pending, 1))
+        struct submission *submission = pending_has_room(replica->pending, 1)
+                                            ? backlog_take(&replica->backlog, next, with_bulk)
+                                            : NULL;
+        if (submission == NULL)
             break;
-        struct submission *submission = take_waiting(replica);
         *bytes += COMMAND_OVERHEAD + submission->command->length;
         submission->proposed_ns = now_ns;
         pending_put(replica->pending, submission);
@@ -349,10 +193,10 @@ uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node)
     return paxos_unacknowledged_bytes(replica->paxos, node);
 }
 
-static bool keeps_pace(const struct replica *replica, uint64_t now_ns)
+static bool keeps_pace(const struct replica *replica, uint64_t burst, uint64_t now_ns)
 {
     return replica->bytes_per_ms == 0 ||
-           replica->paced_ns <= now_ns + PACE_BURST * NS_PER_MS / replica->bytes_per_ms;
+           replica->paced_ns <= now_ns + burst * NS_PER_MS / replica->bytes_per_ms;
 }
 
 static void note_proposed(struct replica *replica, uint64_t now_ns)
@@ -367,6 +211,7 @@ static void note_proposed(struct replica *replica, uint64_t now_ns)
 static bool propose_once(struct replica *replica, struct replica_time now)
 {
     size_t bytes;
+    bool with_bulk = keeps_pace(replica, PACE_BURST, now.monotonic_ns);
     size_t least = forwarded_next(&replica->forwarded);
     size_t room = paxos_room(replica->paxos);
     size_t waiting = count_waiting(replica);
@@ -375,11 +220,15 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     // always in a round.
     bool is_urgent = fills_a_batch(replica) || (switches && waiting > 0);
 
-    if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||
+    if (room < BATCH_OVERHEAD || !keeps_pace(replica, PACE_SMALL_BURST, now.monotonic_ns) ||
         now.monotonic_ns < replica->held_until_ns ||
         (count_awaited(replica, now) > 0 && !is_urgent))
         return false;
-    uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
+    uint64_t end = extend_batch(replica, with_bulk, now.monotonic_ns, &bytes);
+    if (!with_bulk) {
+        least = least <= PACE_SMALL_BATCH ? least : 0;
+        room = room < bytes + PACE_SMALL_BATCH ? room : bytes + PACE_SMALL_BATCH;
+    }
     if (bytes + least > PAXOS_VALUE_MAX) {
         end = replica->sent; // our own commands go into the next batch
         bytes = BATCH_OVERHEAD;
@@ -398,7 +247,7 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     struct paxos_input input = {.type = PAXOS_PROPOSE,
                                 .value = blob_copy(replica->batch.data, replica->batch.length)};
     trim_batch(replica);
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
     ASSERT(!replica->output.refused);
     blob_unref(input.value);
     return true;
@@ -410,7 +259,7 @@ static bool forward_once(struct replica *replica, struct replica_time now)
 
     if (!in_flight_has_room(&replica->in_flight))
         return false;
-    uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
+    uint64_t end = extend_batch(replica, true, now.monotonic_ns, &bytes);
 
     if (end == replica->sent)
         return false;
@@ -436,6 +285,7 @@ static void rewind_if_needed(struct replica *replica, struct replica_time now)
 
     if (replica->sent < oldest)
         replica->sent = oldest;
+    backlog_update(&replica->backlog, status, oldest, now.monotonic_ns);
     in_flight_update(&replica->in_flight, oldest, status->decided, now.monotonic_ns);
     if (other) {
         replica->sent_ballot = status->ballot;
@@ -455,9 +305,9 @@ static void ask_reads(struct replica *replica, struct replica_time now)
 
     if (!read_queue_needs_request(&replica->reads))
         return;
-    feed(replica, &input, now);
+    replica__feed(replica, &input, now);
     read_queue_asked(&replica->reads, replica->output.read, now.monotonic_ns);
-    carry_out(replica, now);
+    replica__carry_out(replica, now);
 }
 
 // Any voter can answer, so this also helps a leader whose own disk pauses.
@@ -526,7 +376,7 @@ static void receive_message(struct replica *replica, uint16_t from, const uint8_
     if (message.from == from && message.to == replica->identity.node &&
         !held_learn_keep(&replica->held, replica->paxos, &message)) {
         struct paxos_input input = {.type = PAXOS_MESSAGE, .message = &message};
-        step(replica, &input, now);
+        replica__step(replica, &input, now);
     }
     paxos_message_release(&message);
 }
@@ -553,7 +403,7 @@ void replica_start(struct replica *replica, struct replica_time now)
 {
     struct paxos_input input = {.type = PAXOS_START};
 
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
 }
 
 void replica_persisted(struct replica *replica, uint64_t persist_sequence, struct replica_time now)
@@ -561,7 +411,7 @@ void replica_persisted(struct replica *replica, uint64_t persist_sequence, struc
     struct paxos_input input = {.type = PAXOS_PERSISTED, .persist_sequence = persist_sequence};
 
     fitness_done(&replica->fitness.flush, persist_sequence, now.monotonic_ns);
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
 }
 
 void replica_applied(struct replica *replica, paxos_slot slot, struct replica_time now)
@@ -569,11 +419,11 @@ void replica_applied(struct replica *replica, paxos_slot slot, struct replica_ti
     struct paxos_input input = {.type = PAXOS_APPLIED, .slot = slot};
 
     fitness_done(&replica->fitness.execute, slot, now.monotonic_ns);
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
     read_queue_complete(&replica->reads, replica->status.applied);
     const struct paxos_message *learn = held_learn_due(&replica->held, replica->paxos);
     if (learn != NULL) {
-        step(replica, &(struct paxos_input){.type = PAXOS_MESSAGE, .message = learn}, now);
+        replica__step(replica, &(struct paxos_input){.type = PAXOS_MESSAGE, .message = learn}, now);
         held_learn_drop(&replica->held);
     }
 }
@@ -582,7 +432,16 @@ void replica_peer_down(struct replica *replica, uint16_t node, struct replica_ti
 {
     struct paxos_input input = {.type = PAXOS_PEER_DOWN, .node = node};
 
-    step(replica, &input, now);
+    bulk_window_forget(&replica->backlog.window, node);
+    replica__step(replica, &input, now);
+}
+
+void replica_peer_reports(struct replica *replica, const struct bulk_report *report,
+                          struct replica_time now)
+{
+    bulk_window_hear(&replica->backlog.window, report,
+                     paxos_flush_us(replica->paxos, report->node) * 1000, replica->status.applied,
+                     now.monotonic_ns);
 }
 
 void replica_set_spares(struct replica *replica, const struct paxos_spares *spares,
@@ -590,7 +449,7 @@ void replica_set_spares(struct replica *replica, const struct paxos_spares *spar
 {
     struct paxos_input input = {.type = PAXOS_SPARES, .spares = spares};
 
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
 }
 
 // Data sent over the old connection may be lost. If the peer is the leader, commands and reads are
@@ -599,7 +458,7 @@ void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time
 {
     struct paxos_input input = {.type = PAXOS_PEER_UP, .node = node};
 
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
     if (replica->status.leader == node) {
         replica->sent_ballot = (struct ballot){0};
         read_queue_ask_again(&replica->reads);
@@ -611,7 +470,7 @@ void replica_peer_busy(struct replica *replica, uint16_t node, struct replica_ti
 {
     struct paxos_input input = {.type = PAXOS_PEER_BUSY, .node = node};
 
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
 }
 
 bool replica_install(struct replica *replica, const struct paxos_install *install,
@@ -619,10 +478,7 @@ bool replica_install(struct replica *replica, const struct paxos_install *instal
 {
     struct paxos_input input = {.type = PAXOS_INSTALL, .install = install};
 
-    feed(replica, &input, now);
-    bool taken = !replica->output.refused;
-    carry_out(replica, now);
-    return taken;
+    return replica__step(replica, &input, now);
 }
 
 bool replica_change_members(struct replica *replica, const struct paxos_change *change,
@@ -630,10 +486,8 @@ bool replica_change_members(struct replica *replica, const struct paxos_change *
 {
     struct paxos_input input = {.type = PAXOS_CHANGE, .change = change};
 
-    feed(replica, &input, now);
-    bool taken = !replica->output.refused;
+    bool taken = replica__step(replica, &input, now);
     replica->held_until_ns = taken ? 0 : now.monotonic_ns + HELD_MS * NS_PER_MS;
-    carry_out(replica, now);
     return taken;
 }
 
@@ -668,10 +522,7 @@ bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_ti
 {
     struct paxos_input input = {.type = PAXOS_TRANSFER, .node = node};
 
-    feed(replica, &input, now);
-    bool taken = !replica->output.refused;
-    carry_out(replica, now);
-    return taken;
+    return replica__step(replica, &input, now);
 }
 
 void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica_time now)
@@ -679,7 +530,7 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
     struct paxos_input input = {.type = PAXOS_TRANSFER};
 
     replica->drain_ns = deadline_ns;
-    step(replica, &input, now);
+    replica__step(replica, &input, now);
 }
 
 void replica_read(struct replica *replica, struct read_wait *read)
@@ -692,20 +543,26 @@ static bool has_leader(const struct replica *replica)
     return replica->status.leader != 0 && !atomic_load(&replica->retired);
 }
 
-// Fails the waiting submissions whose deadline has passed, and those that a full disk rules out.
-static void fail_hopeless_waiting(struct replica *replica, uint64_t now_ns)
+// Returns why submissions have waited too long for a sequence.
+static enum error cause_of_delay(const struct replica *replica, uint64_t now_ns)
 {
-    size_t count = replica->waiting_count;
+    struct paxos_health health = fitness_health(&replica->fitness, now_ns);
 
-    for (size_t i = 0; i < count; i++) {
-        struct submission *submission = take_waiting(replica);
-        if (submission->deadline_ns <= now_ns)
-            answer(replica, submission, ERROR_NO_LEADER, NULL);
-        else if (replica->disk_full && !submission->shrinks)
-            answer(replica, submission, ERROR_DISK_FULL, NULL);
-        else
-            push_waiting(replica, submission);
-    }
+    if (!has_leader(replica))
+        return ERROR_NO_LEADER;
+    bool hangs = health.flush.waiting_us > HANGING_US || health.execute.waiting_us > HANGING_US;
+    return hangs ? ERROR_BEHIND : ERROR_OVERLOADED;
+}
+
+static bool grows(const struct submission *submission)
+{
+    return !submission->shrinks;
+}
+
+static bool is_any(const struct submission *submission)
+{
+    (void)submission;
+    return true;
 }
 
 // Waiting submissions are refused too, because they might not fit into the remaining reserve.
@@ -715,17 +572,7 @@ void replica_set_disk_full(struct replica *replica, bool full)
 
     replica->disk_full = full;
     if (risen)
-        fail_hopeless_waiting(replica, 0);
-}
-
-// Answers the pending submissions (those with a sequence) whose deadline has passed.
-static void answer_expired(struct replica *replica, uint64_t now_ns, enum error error)
-{
-    struct fifo expired = pending_take_expired(replica->pending, now_ns);
-    struct fifo_link *link;
-
-    while ((link = fifo_pop(&expired)) != NULL)
-        answer(replica, CONTAINER_OF(link, struct submission, link), error, NULL);
+        answer_each(replica, backlog_take_if(&replica->backlog, grows), ERROR_DISK_FULL);
 }
 
 void replica_retire(struct replica *replica)
@@ -735,11 +582,8 @@ void replica_retire(struct replica *replica)
 
 static void answer_all(struct replica *replica)
 {
-    struct submission *submission;
-
-    while ((submission = take_waiting(replica)) != NULL)
-        answer(replica, submission, ERROR_DRAINING, NULL);
-    answer_expired(replica, UINT64_MAX, ERROR_OUTCOME_UNKNOWN);
+    answer_each(replica, backlog_take_if(&replica->backlog, is_any), ERROR_DRAINING);
+    answer_each(replica, pending_take_expired(replica->pending, UINT64_MAX), ERROR_OUTCOME_UNKNOWN);
     read_queue_end(&replica->reads);
 }
 
@@ -751,12 +595,15 @@ static void tick_core(struct replica *replica, struct replica_time now)
 
     fitness_tick(&replica->fitness, now.monotonic_ns);
     health.health = fitness_health(&replica->fitness, now.monotonic_ns);
-    step(replica, &health, now);
-    step(replica, &tick, now);
+    bulk_window_note_flush(&replica->backlog.window, health.health.flush.usual_us * 1000,
+                           now.monotonic_ns);
+    replica__step(replica, &health, now);
+    replica__step(replica, &tick, now);
 }
 
 void replica_tick(struct replica *replica, struct replica_time now)
 {
+    struct backlog *backlog = &replica->backlog;
     bool retired = atomic_load(&replica->retired);
     uint64_t late_ns = retired ? UINT64_MAX : now.monotonic_ns;
 
@@ -764,8 +611,12 @@ void replica_tick(struct replica *replica, struct replica_time now)
     if (replica->reads.number != 0 &&
         now.monotonic_ns - replica->reads.asked_ns > READ_HEARTBEATS * replica->heartbeat_ns)
         read_queue_ask_again(&replica->reads);
-    fail_hopeless_waiting(replica, late_ns);
-    answer_expired(replica, late_ns, retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
+    answer_each(replica,
+                retired ? backlog_take_if(backlog, is_any)
+                        : backlog_take_late(backlog, has_leader(replica), now.monotonic_ns),
+                cause_of_delay(replica, now.monotonic_ns));
+    answer_each(replica, pending_take_expired(replica->pending, late_ns),
+                retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
     read_queue_expire(&replica->reads, late_ns, has_leader(replica));
     ask_for_shortcuts(replica, now.monotonic_ns);
     if (replica->drain_ns != 0 && now.monotonic_ns >= replica->drain_ns)
@@ -808,9 +659,16 @@ const struct fitness *replica_fitness(const struct replica *replica)
 
 bool replica_blocked(const struct replica *replica)
 {
-    bool waiting = replica->waiting_count > 0 || replica->sent < pending_next(replica->pending);
+    const struct backlog *backlog = &replica->backlog;
+    bool waiting = backlog->small_count > 0 || replica->sent < pending_next(replica->pending);
 
-    return (waiting && replica->awaited == 0) || !fifo_empty(&replica->reads.ready);
+    return ((waiting || backlog->bulk.count > 0) && replica->awaited == 0) ||
+           !fifo_empty(&replica->reads.ready);
+}
+
+struct backlog_size replica_waiting_bulk(const struct replica *replica)
+{
+    return (struct backlog_size){replica->backlog.bulk.count, replica->backlog.bulk.bytes};
 }
 
 bool replica_is_asking(const struct replica *replica)
@@ -828,6 +686,7 @@ void replica_free(struct replica *replica)
     if (replica == NULL)
         return;
     answer_all(replica);
+    backlog_deinit(&replica->backlog);
     forwarded_drop(&replica->forwarded);
     held_learn_drop(&replica->held);
     pending_free(replica->pending);

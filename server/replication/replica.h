@@ -8,6 +8,7 @@
 
 #include "edge/submission.h"
 #include "paxos/paxos.h"
+#include "server/replication/backlog.h"
 #include "server/replication/fitness.h"
 #include "server/replication/recent_changes.h"
 #include "storage/state/command.h"
@@ -64,7 +65,7 @@ void replica_free(struct replica *replica);
 void replica_start(struct replica *replica, struct replica_time now);
 // Queues a submission; replica_run proposes or forwards it. Answers immediately with:
 // - UPGRADE_UNFINISHED if the command needs a later format than the active one;
-// - OVERLOADED if the queue is full and the submission is not `ordered`;
+// - OVERLOADED if the backlog is full and the submission has no `connection`;
 // - DISK_FULL: see replica_set_disk_full.
 void replica_submit(struct replica *replica, struct submission *submission);
 // Proposes or forwards as many waiting submissions as there is room for, and asks the leader about
@@ -83,6 +84,9 @@ void replica_receive(struct replica *replica, uint16_t from, const void *data, s
                      struct replica_time now);
 // Reports that the connection to a peer was reset or closed.
 void replica_peer_down(struct replica *replica, uint16_t node, struct replica_time now);
+// Passes on what a peer has reported. Bulk waits for the voters that report regularly.
+void replica_peer_reports(struct replica *replica, const struct bulk_report *report,
+                          struct replica_time now);
 // Sets the spares (members that do not vote) that this node sends entries to; see struct
 // paxos_spares.
 void replica_set_spares(struct replica *replica, const struct paxos_spares *spares,
@@ -102,13 +106,14 @@ bool replica_install(struct replica *replica, const struct paxos_install *instal
 // executed (for the current boot_count; see view_origin). Those still pending get OUTCOME_UNKNOWN.
 // Thread: that of replica_result.
 void replica_installed(struct replica *replica, uint64_t next);
-// Sends heartbeats, retransmits, and answers requests whose deadline has passed: with NO_LEADER if
-// they were never proposed or forwarded, otherwise with OUTCOME_UNKNOWN. Call it by
-// replica_deadline_ns, and at least a few times a second.
+// Sends heartbeats, retransmits, and answers submissions whose deadline has passed. Those that were
+// proposed or forwarded get OUTCOME_UNKNOWN, and the others NO_LEADER, BEHIND or OVERLOADED. Bulk
+// that cannot meet its deadline is answered early. Call it by replica_deadline_ns, and at least a
+// few times a second.
 void replica_tick(struct replica *replica, struct replica_time now);
 uint64_t replica_deadline_ns(const struct replica *replica);
-// Limits proposals to `bytes_per_ms`, apart from a short burst; 0: no limit. Submissions wait
-// longer as a result.
+// Limits proposals to `bytes_per_ms`, apart from a short burst; 0: no limit. Bulk waits longer as a
+// result, and small commands only if they exceed the limit by themselves.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
@@ -170,6 +175,8 @@ struct recent_changes *replica_changes(const struct replica *replica);
 const struct fitness *replica_fitness(const struct replica *replica);
 // Returns whether the replica is waiting for more slots to be executed.
 bool replica_blocked(const struct replica *replica);
+// Returns the bulk that has no sequence yet.
+struct backlog_size replica_waiting_bulk(const struct replica *replica);
 // Returns whether reads await an answer from the leader. New reads are sent only after that answer,
 // or once it counts as lost.
 bool replica_is_asking(const struct replica *replica);

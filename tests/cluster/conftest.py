@@ -8,7 +8,7 @@ import sys
 import pytest
 
 HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE / 'lib'), str(HERE.parent / 'crash'), str(HERE.parent / 'rest')]
+sys.path[:0] = [str(HERE / 'lib'), str(HERE.parent / 'crash'), str(HERE.parent / 'rest'), str(HERE.parent / 'zookeeper')]
 
 import netns  # noqa: E402
 import powerloss  # noqa: E402

@@ -19,10 +19,14 @@ MUTATED_SOURCES = \
 	$(MUTATED)/server_catchup_catchup_tasks.c \
 	$(MUTATED)/server_catchup_piece.c \
 	$(MUTATED)/server_members_voter_rules.c \
+	$(MUTATED)/server_replication_bulk_window.c \
 	$(MUTATED)/server_replication_flush_group.c \
 	$(MUTATED)/server_replication_pace.c \
 	$(MUTATED)/server_replication_read_queue.c \
+	$(MUTATED)/server_replication_recent_changes.c \
 	$(MUTATED)/server_replication_replica.c \
+	$(MUTATED)/server_replication_replica_step.c \
+	$(MUTATED)/server_replication_shortcut.c \
 	$(MUTATED)/server_sessions_session_clock.c \
 	$(MUTATED)/server_sessions_session_expiry.c \
 	$(MUTATED)/storage_state_access.c \

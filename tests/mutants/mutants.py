@@ -161,11 +161,21 @@ MUTANTS = [
     ('leader_is_never_stuck', 'paxos/health.c', S, 'since_us = paxos->leadership.decided_us;', ';'),
     ('slow_node_is_never_detected', 'paxos/health.c', E, 'length_us(own) > timeout_us(paxos)', 'false'),
     ('slow_disks_get_no_time', 'paxos/health.c', E, 'FLUSHES * quorum_usual_us(paxos)', '0'),
-    ('execution_is_not_watched', 'server/replication/replica.c', S,
+    ('execution_is_not_watched', 'server/replication/replica_step.c', S,
      'fitness_issue(&replica->fitness.execute, output->apply_to, now.monotonic_ns);', ';'),
     # Saturated links.
-    ('heartbeats_wait_behind_values', 'server/replication/replica.c', E, 'overtakes_values(message->type)', 'false'),
+    ('heartbeats_wait_behind_values', 'server/replication/replica_step.c', E, 'overtakes_values(message->type)', 'false'),
     ('decisions_are_sent_to_lagging_followers', 'paxos/replication.c', E, 'peer->next <= paxos->decided', 'false'),
+    ('bulk_has_no_window', 'server/replication/bulk_window.c', E, 'window->used < LEAST_BYTES + window->recent', 'true'),
+    ('bulk_does_not_wait_for_slow_voters', 'server/replication/bulk_window.c', E, 'grant_at(window, 0)->slot <= slowest', 'true'),
+    ('bulk_waits_for_voters_out_of_step', 'server/replication/bulk_window.c', E, '!peer->in_step || is_late(peer, now_ns)', 'false'),
+    # Renewals on a node that lags.
+    ('renewal_waits_for_unrelated_slots', 'server/replication/shortcut.c', E, 'last < read->slot', 'false'),
+    ('renewal_trusts_a_voter_that_lags', 'server/replication/shortcut.c', E, 'end.slot < read->slot', 'false'),
+    ('renewal_reports_its_old_zxid', 'server/replication/shortcut.c', S, 'read->zxid = end.zxid;', ''),
+    ('renewal_overlooks_forgotten_changes', 'server/replication/recent_changes.c', E, 'changes->older.began', '0'),
+    ('renewal_overlooks_the_end_of_its_session', 'storage/state/session.c', S, 'transaction_changes_id(tree->transaction, id);', ''),
+    ('renewal_overlooks_its_user', 'server/replication/shortcut.c', E, 'i < READ_USES_MAX ? read->uses[i] : read->renew', 'read->renew'),
     # Sessions.
     ('touch_is_ignored', 'server/sessions/session_expiry.c', S,
      'session_clock_touch(expiry->clock, id);\n    return true;', 'return true;'),

@@ -17,6 +17,7 @@ enum {
     PIECE_BYTES = 4096,
     TIMEOUT_LEAST_MS = 1000,
     TIMEOUT_MOST_MS = 2000,
+    LASTING_TIMEOUT_MS = 4000,              // with `locks_last`
     LONG_MS = LOCK_ENTRY_WAITING_MS + 1000, // applies in full only to a holder of the lock
 };
 
@@ -102,8 +103,16 @@ static void resume(void *context)
     later(lock_client, READ_NS);
 }
 
-static struct node *choose_node(struct world *world)
+// With `locks_last`, the first client holds the lock at the node behind the narrow link.
+static struct node *choose_node(const struct lock_client *lock_client)
 {
+    struct world *world = lock_client->world;
+    uint32_t last = (uint32_t)world->swarm.nodes - 1;
+
+    if (world->swarm.locks_last)
+        return &world->nodes[lock_client->index == 0 && lock_client->token == 0
+                                 ? last
+                                 : choose(&world->choices, last)];
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
 
     for (size_t i = 0; i < world->swarm.nodes && world->healing; i++) {
@@ -175,6 +184,8 @@ static void enter(struct lock_client *lock_client)
         !world->healing && choose(&world->choices, 8) == 7
             ? LONG_MS
             : (uint32_t)choose_between(&world->choices, TIMEOUT_LEAST_MS, TIMEOUT_MOST_MS);
+    if (world->swarm.locks_last)
+        settings->timeout_ms = LASTING_TIMEOUT_MS;
     settings->give_up_ns = UINT64_MAX;
     settings->binding = (struct session_binding){
         .node = lock_client->node->id, .boot = 1, .counter = ++world->lock_clients->streams};
@@ -195,7 +206,7 @@ static void attach(struct lock_client *lock_client)
 {
     static const struct route route = {.pattern = "/v1/locks/{path}", .needs = NEEDS_NOTHING};
     struct world *world = lock_client->world;
-    struct node *node = choose_node(world);
+    struct node *node = choose_node(lock_client);
 
     if (!node->up || node->paused_until_ns > world->now_ns) {
         later(lock_client, 10 * MILLISECOND_NS);
@@ -231,6 +242,8 @@ static void on_granted(struct lock_client *lock_client)
     bool stays = !world->healing && choose(&world->choices, 3) == 2;
     lock_client->leave_ns =
         world->now_ns + choose_delay(&world->choices, stays ? 2 * SECOND_NS : HOLD_NS);
+    if (world->swarm.locks_last && !world->healing)
+        lock_client->leave_ns = world->swarm.faults_ns;
     schedule_in(lock_client, lock_client->leave_ns - world->now_ns);
 }
 
@@ -277,6 +290,10 @@ static void read_some(struct lock_client *lock_client)
     ssize_t length = stream_read(lock_client->stream, piece, sizeof piece);
     notifier_wake(lock_client->node);
     if (length < 0) {
+        if (lock_client->held > 0 && lock_client->world->swarm.locks_last)
+            world_fail(lock_client->world, SIM_CORRECTNESS, "holds",
+                       "node %u has cut the holder of %" PRIu64 ", although nothing has failed",
+                       lock_client->node->id, lock_client->token);
         detach(lock_client);
         return;
     }
@@ -329,7 +346,10 @@ void lock_clients_make(struct world *world)
     for (uint16_t i = 0; i < lock_clients->count; i++) {
         lock_clients->all[i].world = world;
         lock_clients->all[i].index = i;
-        later(&lock_clients->all[i], 20 * MILLISECOND_NS);
+        if (world->swarm.locks_last)
+            schedule_in(&lock_clients->all[i], world->swarm.large_from_ns - (i == 0) * SECOND_NS);
+        else
+            later(&lock_clients->all[i], 20 * MILLISECOND_NS);
     }
 }
 

@@ -15,6 +15,9 @@ MARKED = \
 	server/catchup/catchup_tasks.c \
 	server/catchup/piece.c \
 	server/catchup/transfer.c \
+	server/replication/backlog.c \
+	server/replication/bulk_queue.c \
+	server/replication/bulk_window.c \
 	server/replication/fitness.c \
 	server/replication/flush_group.c \
 	server/replication/held_learn.c \
@@ -23,7 +26,10 @@ MARKED = \
 	server/replication/pending.c \
 	server/replication/read_queue.c \
 	server/replication/round.c \
+	server/replication/recent_changes.c \
 	server/replication/replica.c \
+	server/replication/replica_step.c \
+	server/replication/shortcut.c \
 	server/sessions/renewals.c \
 	server/sessions/session_clock.c \
 	server/sessions/session_expiry.c \

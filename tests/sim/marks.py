@@ -20,7 +20,8 @@ PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
               'replication'],
     'server/catchup': ['catchup_tasks', 'piece', 'transfer'],
-    'server/replication': ['fitness', 'flush_group', 'held_learn', 'in_flight', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
+    'server/replication': ['backlog', 'bulk_queue', 'bulk_window', 'fitness', 'flush_group', 'held_learn', 'in_flight', 'forwarded', 'pending',
+                           'read_queue', 'recent_changes', 'replica', 'replica_step', 'round', 'shortcut'],
     'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame'],
 }
 

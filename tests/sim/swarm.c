@@ -175,6 +175,27 @@ static void draw_late_node(struct world *world)
     swarm->away_ns = choose_between(&world->choices, 3, 8) * SECOND_NS;
     swarm->change_ns = 0;       // the other nodes must remain a quorum
     swarm->read_strain_ns *= 2; // catch-up data doubles the backlog
+    swarm->strain_ns *= 3;      // bulk gets a third of the links during the catch-up
+}
+
+// The last node is a follower behind a narrow link, and a client holds a lock there before the load
+// begins. If the link can carry a value in time, all clients use that node. Otherwise it lags
+// further and further, and only the holder stays.
+static void draw_narrow_link(struct world *world)
+{
+    struct swarm *swarm = &world->swarm;
+
+    swarm->narrow_bytes_per_ms = choose(&world->choices, 2) == 1
+                                     ? choose_between(&world->choices, NARROW_IN_STEP, 4000)
+                                     : choose_between(&world->choices, 100, 300);
+    swarm->strain_ns *= 4;      // bulk runs at the rate of that link
+    swarm->away_ns = SECOND_NS; // so that another node leads
+    swarm->large_from_ns = 3 * SECOND_NS;
+    swarm->faults_ns += 3 * SECOND_NS;
+    swarm->change_ns = 0;
+    swarm->nodes = swarm->voters;
+    swarm->lock_clients = 3;
+    swarm->locks_last = true;
 }
 
 // Makes the clients saturate the uplinks.
@@ -196,6 +217,8 @@ static void draw_full_links(struct world *world)
     // The other nodes must form a quorum without the late one.
     if (swarm->nodes > 2 && choose(&world->choices, 2) == 1)
         draw_late_node(world);
+    else if (swarm->voters > 2 && choose(&world->choices, 4) != 0)
+        draw_narrow_link(world);
 }
 
 // Makes every flush on every disk slow, for the whole run.
@@ -204,7 +227,7 @@ static void draw_slow_disks(struct world *world)
     enum { HEARTBEATS_MAX = 30, FLUSHES = 10 };
     struct swarm *swarm = &world->swarm;
 
-    if (!strained(world, STRAIN_DISKS, 30))
+    if (!strained(world, STRAIN_DISKS, 30) || swarm->locks_last)
         return;
     swarm->flush_least_ns =
         choose_between(&world->choices, 1, HEARTBEATS_MAX) * swarm->heartbeat_us * MICROSECOND_NS;
@@ -438,7 +461,7 @@ void swarm_draw(struct world *world, size_t nodes)
         draw_tenants(world);
     world_log(world, NULL,
               "heartbeat_us=%" PRIu64 " large=%u uplink_bytes_per_ms=%" PRIu64
-              " flush_least_ms=%" PRIu64,
+              " narrow_bytes_per_ms=%" PRIu64 " flush_least_ms=%" PRIu64,
               world->swarm.heartbeat_us, world->swarm.large, world->swarm.uplink_bytes_per_ms,
-              world->swarm.flush_least_ns / MILLISECOND_NS);
+              world->swarm.narrow_bytes_per_ms, world->swarm.flush_least_ns / MILLISECOND_NS);
 }

@@ -11,6 +11,7 @@
 
 enum {
     PIECE_BYTES = 64 << 10,
+    NARROW_PIECE_MS = 10, // a piece for the node behind the narrow link takes this long there
     LANES = NODES_MAX * PEER_CHANNELS,
 };
 
@@ -35,9 +36,10 @@ struct lane {
 struct uplink {
     struct lane lanes[LANES];
     size_t current;   // index of the lane that is sending a piece
-    size_t piece;     // length of that piece; 0 if its connection has ended
+    size_t piece;     // length of that piece; 0 if there is none, or its connection has ended
     bool busy;        // an event is scheduled for the end of that piece
     uint64_t free_ns; // when everything sent so far has left
+    uint64_t narrow_free_ns; // when the narrow link can take the next piece
 };
 
 struct uplinks {
@@ -83,21 +85,53 @@ void uplinks_free(struct uplinks *uplinks)
     free(uplinks);
 }
 
+// The link is narrow only until the faults end, so that its node can catch up.
+static bool is_narrow(const struct world *world, size_t lane)
+{
+    return world->swarm.narrow_bytes_per_ms > 0 && !world->healing &&
+           lane / PEER_CHANNELS == world->swarm.nodes - 1;
+}
+
+static size_t piece_max(const struct world *world, size_t lane)
+{
+    return is_narrow(world, lane) ? NARROW_PIECE_MS * world->swarm.narrow_bytes_per_ms
+                                  : PIECE_BYTES;
+}
+
+// Returns the next connection that has data, or LANES. One that must wait comes last.
+static size_t next_lane(const struct world *world, const struct uplink *uplink)
+{
+    size_t waiting = LANES;
+
+    for (size_t behind = 1; behind <= LANES; behind++) {
+        size_t lane = (uplink->current + behind) % LANES;
+        if (uplink->lanes[lane].queued == 0)
+            continue;
+        if (!is_narrow(world, lane) || uplink->narrow_free_ns <= world->now_ns)
+            return lane;
+        waiting = waiting < LANES ? waiting : lane;
+    }
+    return waiting;
+}
+
 // Starts sending a piece from the next connection that has data.
 static void keep_going(struct world *world, uint16_t from)
 {
     struct uplink *uplink = &network_uplinks(world)->of[from];
-    size_t behind = 1;
+    size_t lane = next_lane(world, uplink);
 
-    while (behind <= LANES && uplink->lanes[(uplink->current + behind) % LANES].queued == 0)
-        behind++;
-    uplink->busy = behind <= LANES;
+    uplink->busy = lane < LANES;
     if (!uplink->busy)
         return;
-    uplink->current = (uplink->current + behind) % LANES;
-    size_t left = first_of(&uplink->lanes[uplink->current])->left;
-    uplink->piece = left < PIECE_BYTES ? left : PIECE_BYTES;
+    uplink->current = lane;
+    size_t left = first_of(&uplink->lanes[lane])->left;
+    uplink->piece = left < piece_max(world, lane) ? left : piece_max(world, lane);
     uint64_t start_ns = uplink->free_ns > world->now_ns ? uplink->free_ns : world->now_ns;
+    if (is_narrow(world, lane)) {
+        start_ns = uplink->narrow_free_ns > start_ns ? uplink->narrow_free_ns : start_ns;
+        uplink->narrow_free_ns =
+            start_ns + uplink->piece * MILLISECOND_NS / world->swarm.narrow_bytes_per_ms;
+    }
     uplink->free_ns = start_ns + duration_ns(world, uplink->piece);
     world_schedule(world, uplink->free_ns - world->now_ns,
                    (struct event){.kind = EVENT_UPLINK, .node = NODE_NONE, .a = from});
@@ -131,7 +165,7 @@ bool uplink_send(struct world *world, uint16_t from, uint16_t to, enum peer_chan
 
     if (lane->queued + length > queue_limits[channel])
         return false;
-    if (!uplink->busy && length <= PIECE_BYTES &&
+    if (!uplink->busy && length <= piece_max(world, (size_t)(lane - uplink->lanes)) &&
         uplink->free_ns <= now_ns + duration_ns(world, PIECE_BYTES)) {
         uplink->free_ns =
             (uplink->free_ns > now_ns ? uplink->free_ns : now_ns) + duration_ns(world, length);

@@ -99,7 +99,8 @@ static struct op with_data(struct world *world, struct op op, struct text *text)
     size_t length = 8 + choose(&world->choices, world->swarm.floods > 0 ? 1 : FILLER_MAX);
     uint8_t *data = text->data;
 
-    if (world->swarm.large > 0 && choose_chance(&world->choices, world->swarm.large)) {
+    if (world->swarm.large > 0 && world->now_ns >= world->swarm.large_from_ns &&
+        choose_chance(&world->choices, world->swarm.large)) {
         length += choose(&world->choices, WORKLOAD_LARGE_MAX - FILLER_MAX);
         data = text->large = memory_alloc(length);
     }
@@ -226,6 +227,25 @@ static void check_real_time(struct world *world, struct operation *operation)
         history->replied_zxid = operation->zxid;
 }
 
+// On saturated links, a read or a small write waits for a few values of each node, however many
+// clients send them.
+static void check_overtakes(struct world *world, const struct operation *operation)
+{
+    const struct swarm *swarm = &world->swarm;
+
+    if (!swarm->locks_last || world->healing || operation->invoked_ns < swarm->large_from_ns ||
+        (!operation->read && operation->command->length > SUBMISSION_SMALL_BYTES))
+        return;
+    uint64_t bytes_per_ms = swarm->uplink_bytes_per_ms / (swarm->nodes - 1);
+    if (swarm->narrow_bytes_per_ms >= NARROW_IN_STEP && swarm->narrow_bytes_per_ms < bytes_per_ms)
+        bytes_per_ms = swarm->narrow_bytes_per_ms;
+    uint64_t most_ms = 1000 + swarm->nodes * WORKLOAD_LARGE_MAX * 5 / 4 / bytes_per_ms;
+    uint64_t took_ms = (world->now_ns - operation->invoked_ns) / MILLISECOND_NS;
+    if (took_ms > most_ms)
+        world_fail(world, SIM_LIVENESS, "overtakes", "a %s took %" PRIu64 " ms",
+                   operation->read ? "read" : "small write", took_ms);
+}
+
 static void finish(struct world *world, struct client *client, enum operation_status status,
                    enum error error)
 {
@@ -242,6 +262,7 @@ static void finish(struct world *world, struct client *client, enum operation_st
     client->busy = false;
     if (status == OPERATION_OK)
         check_real_time(world, operation);
+    check_overtakes(world, operation);
     if (operation->asks == ASKS_USER)
         user_client_end(&client->user_client, operation);
     else if (operation->asks != ASKS_READ && !client->spare)
@@ -502,7 +523,9 @@ static void begin(struct world *world, struct client *client)
 // reach only one of them.
 static struct node *choose_node(struct world *world)
 {
-    uint32_t all = ((1u << world->swarm.nodes) - 1) & ~world->away;
+    bool is_back = world->swarm.narrow_bytes_per_ms >= NARROW_IN_STEP &&
+                   world->now_ns >= world->swarm.large_from_ns;
+    uint32_t all = ((1u << world->swarm.nodes) - 1) & ~(is_back ? 0 : world->away);
     uint32_t from = world->healing && world->healed_nodes != 0 ? world->healed_nodes & all : all;
 
     for (uint32_t left = choose(&world->choices, (uint32_t)__builtin_popcount(from)); left > 0;
@@ -559,6 +582,9 @@ static void submit(struct node *node, struct client *client, const struct operat
     request->submission.command = blob_ref(operation->command);
     request->submission.deadline_ns = request->read.deadline_ns;
     request->submission.shrinks = operation->asks == ASKS_CLOSE;
+    request->submission.bulk = operation->command->length > SUBMISSION_SMALL_BYTES;
+    request->submission.heavy = request->submission.bulk && operation->command_hash % 8 == 0;
+    request->submission.client = client->index % 3;
     request->submission.received_ns = now.monotonic_ns;
     request->submission.complete = on_complete;
     replica_submit(node->replica, &request->submission);

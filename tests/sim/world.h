@@ -13,6 +13,7 @@
 
 enum {
     NODES_MAX = PAXOS_VOTERS_MAX + 2,
+    NARROW_IN_STEP = 2000,  // bytes per ms of a narrow link at which bulk must wait for its node
     REPLAY_MAX = 128,       // bytes of the command that repeats a run
     NODE_NONE = UINT16_MAX, // the node of an event that belongs to no node
 };
@@ -186,6 +187,8 @@ struct swarm {
     uint64_t delay_ns;           // mean delay of a message, added to delay_least_ns
     uint64_t delay_least_ns;
     uint64_t uplink_bytes_per_ms; // a node's bandwidth, without heartbeats; 0: no limit
+    uint64_t narrow_bytes_per_ms; // what the last node can receive from each other one; 0: no limit
+    uint64_t large_from_ns;       // no value is large before this time
     uint32_t loss;
     uint32_t duplicates;
     uint32_t late_duplicates; // probability that a duplicate arrives much later
@@ -208,6 +211,7 @@ struct swarm {
     uint32_t quota_step;    // znodes that a quota counts in one step
     size_t watchers;
     size_t lock_clients;    // number of lock clients
+    bool locks_last;        // they hold their locks for seconds, and none may be cut
     uint64_t history_zxids; // limits of the history: see storage/state/history.h
     uint64_t history_bytes;
     uint64_t history_data;

@@ -31,6 +31,12 @@ tests_unit_server_catchup_test_catchup_tasks_LDADD = $(SERVER_LIBS) $(CMOCKA_LIB
 check_PROGRAMS += tests/unit/server/replication/test_flush_group
 tests_unit_server_replication_test_flush_group_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/replication/test_backlog
+tests_unit_server_replication_test_backlog_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/server/replication/test_shortcut
+tests_unit_server_replication_test_shortcut_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/replication/test_in_flight
 tests_unit_server_replication_test_in_flight_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

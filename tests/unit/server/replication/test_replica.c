@@ -164,22 +164,57 @@ static void proposals_resume_if_the_voter_change_is_not_retried(void **state)
     await_answer(fixture, &test);
 }
 
-static void command_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **state)
+static void submit_bulk_and_run(struct fixture *fixture, struct test_submission *test)
 {
-    enum { COUNT = 3, LONG = 900000, SLOW_PER_MS = 250, FAST_PER_MS = 4000 };
-    struct fixture *fixture = *state;
-    struct test_submission tests[COUNT];
+    init_submission(test, 1, 900000);
+    test->submission.bulk = true;
+    replica_submit(fixture->replica, &test->submission);
+    replica_run(fixture->replica, fixture->now);
+}
+
+// Uses up what may be proposed ahead of a slow pace, and leaves bulk waiting in `test`.
+static void exceed_the_pace(struct fixture *fixture, struct test_submission *test)
+{
+    struct test_submission first[2];
 
     become_leader(fixture);
-    replica_set_pace(fixture->replica, SLOW_PER_MS, fixture->now.monotonic_ns);
-    for (size_t i = 0; i < COUNT; i++)
-        submit_and_run(fixture, &tests[i], LONG);
-    assert_int_equal(proposed(fixture), 2);
-    replica_set_pace(fixture->replica, FAST_PER_MS, fixture->now.monotonic_ns);
-    fixture->now.monotonic_ns += UINT64_C(2) * LONG / FAST_PER_MS * 1000000;
+    replica_set_pace(fixture->replica, 250, fixture->now.monotonic_ns);
+    for (size_t i = 0; i < 2; i++) {
+        submit_bulk_and_run(fixture, &first[i]);
+        await_answer(fixture, &first[i]);
+    }
+    submit_bulk_and_run(fixture, test);
+    assert_int_equal(replica_waiting_bulk(fixture->replica).count, 1);
+}
+
+static void bulk_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_submission test;
+
+    exceed_the_pace(fixture, &test);
+    replica_set_pace(fixture->replica, 4000, fixture->now.monotonic_ns);
+    fixture->now.monotonic_ns += UINT64_C(450) * 1000000;
     replica_run(fixture->replica, fixture->now);
-    assert_int_equal(proposed(fixture), 3);
-    settle(fixture, tests, COUNT);
+    assert_int_equal(replica_waiting_bulk(fixture->replica).count, 0);
+    await_answer(fixture, &test);
+}
+
+static void pace_delays_no_small_command_and_bulk_times_out_as_overloaded(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_submission bulk, small;
+
+    exceed_the_pace(fixture, &bulk);
+    receive_forwarded(fixture, 0, 10);
+    receive_forwarded(fixture, 1, 900000);
+    submit_and_run(fixture, &small, 10);
+    await_answer(fixture, &small);
+    assert_int_equal(fixture->of_others, 1);
+    bulk.submission.deadline_ns = fixture->now.monotonic_ns;
+    replica_tick(fixture->replica, fixture->now);
+    assert_int_equal(bulk.error, ERROR_OVERLOADED);
+    blob_unref(bulk.submission.command);
 }
 
 // A leader that proposes more than its window has room for aborts, and so does the next leader.
@@ -507,7 +542,8 @@ int main(void)
         TEST(refused_voter_change_pauses_proposals_until_its_retry),
         TEST(proposals_resume_if_the_voter_change_is_not_retried),
         TEST(proposed_command_times_out_as_unknown_and_is_answered_once),
-        TEST(command_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one),
+        TEST(bulk_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one),
+        TEST(pace_delays_no_small_command_and_bulk_times_out_as_overloaded),
         TEST(forwarded_commands_wait_for_room_in_the_window),
         TEST(command_that_is_forwarded_twice_is_proposed_once),
         TEST(command_that_was_forwarded_after_a_gap_is_proposed_again),

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// The bulk submissions that wait at this node, in a fair order. Clients get equal shares of the
+// bytes, and a client's connections share its part equally. So a short command overtakes long ones,
+// and no command waits for ever. The submissions of one `connection` keep their order.
+#pragma once
+
+#include "base/map.h"
+#include "edge/deadlines.h"
+#include "edge/submission.h"
+
+enum { BULK_SHARES = 1024 }; // clients whose numbers are equal modulo this have one share
+
+// A zeroed struct is empty.
+struct bulk_queue {
+    struct deadlines lanes; // each connection that has submissions here, by its next turn
+    struct map connections; // the lanes of those that have a `connection`
+    uint32_t lanes_of[BULK_SHARES];
+    size_t shares;   // how many of them have a lane
+    uint64_t served; // the bytes that a client would have got if it had always been waiting
+    size_t count, bytes;
+    size_t refusable_count, refusable_bytes; // the same without those that have a `connection`
+};
+
+// Requires that the queue is empty.
+void bulk_queue_deinit(struct bulk_queue *queue);
+// Returns whether earlier submissions of the same connection are in the queue.
+bool bulk_queue_has_earlier(const struct bulk_queue *queue, const struct submission *submission);
+void bulk_queue_add(struct bulk_queue *queue, struct submission *submission);
+// Returns the submission whose turn it is, or NULL if the queue is empty.
+struct submission *bulk_queue_first(const struct bulk_queue *queue);
+// Removes that submission. Requires that there is one.
+void bulk_queue_pop(struct bulk_queue *queue);
+// Moves submissions without a `connection` to `taken` if their deadline is no later than `until_ns`
+// plus their expected wait. `bytes_per_ms` is the rate at which the queue is served; 0: no wait is
+// expected.
+void bulk_queue_take_late(struct bulk_queue *queue, uint64_t until_ns, uint64_t bytes_per_ms,
+                          struct fifo *taken);
+typedef bool (*submission_test)(const struct submission *submission);
+// Moves the submissions for which `test` is true to `taken`.
+void bulk_queue_take_if(struct bulk_queue *queue, submission_test test, struct fifo *taken);

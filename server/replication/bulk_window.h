@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decides when this node may pass on its next bulk command. A command occupies the window until
+// this node and every voter that is in step have executed it. The window is about as large as what
+// left it within the target time. So the queues behind it hold about that much work, on any link or
+// disk, and a small command waits no longer in them.
+#pragma once
+
+#include "edge/submission.h"
+#include "paxos/paxos.h"
+
+enum {
+    BULK_GRANTS = 256,
+    BULK_HEAVY = 8, // heavy commands that this node may have passed on and not executed
+};
+
+// What a peer has reported, and what was measured of it.
+struct bulk_report {
+    uint16_t node;
+    paxos_slot executed;
+    uint64_t round_trip_ns; // 0: unknown
+    bool has_window;        // it runs a release that limits its own bulk
+};
+
+struct bulk_peer {
+    struct bulk_report report; // with the shortest round trip so far
+    uint64_t flush_ns;
+    uint64_t heard_ns;
+    uint64_t moved_ns; // when it last executed something, or had nothing to execute
+    paxos_slot goal;   // what this node had executed at `goal_ns`
+    uint64_t goal_ns;
+    bool in_step;
+};
+
+// Commands that were passed on together.
+struct bulk_grant {
+    uint64_t bytes;
+    uint64_t began_ns;
+    uint64_t end;    // this node's first sequence after them
+    paxos_slot slot; // they are in this slot or earlier ones; 0: not executed here yet
+};
+
+// A zeroed struct is an empty window.
+struct bulk_window {
+    struct bulk_grant grants[BULK_GRANTS]; // a ring, oldest first
+    size_t first, count;
+    uint64_t used;               // bytes of all grants
+    uint64_t newest_bytes;       // of the last command that passed
+    uint64_t took_ns;            // how long the last grant that was freed had been in the window
+    uint64_t recent;             // bytes that have left the window, fading with time
+    uint64_t faded_ns;           // when `recent` last faded
+    uint64_t passed;             // all bytes that have left the window
+    uint64_t target_ns;          // as of the last update
+    uint64_t heavy[BULK_HEAVY];  // a ring: the sequence after each of the last heavy commands
+    size_t heavy_count;          // all so far
+    uint64_t oldest;             // as of the last update
+    uint64_t flush_ns, noted_ns; // this node's flushes, and when they were last noted
+    uint64_t lifted_until_ns;    // there is no limit before this time
+    struct bulk_peer peers[PAXOS_NODES_MAX];
+};
+
+// Notes a report. `flush_ns` is the peer's usual flush, and `executed` this node's own slot.
+void bulk_window_hear(struct bulk_window *window, const struct bulk_report *report,
+                      uint64_t flush_ns, paxos_slot executed, uint64_t now_ns);
+// Stops waiting for a peer whose connection has ended.
+void bulk_window_forget(struct bulk_window *window, uint16_t node);
+// Notes this node's usual flush. Call it a few times a second.
+void bulk_window_note_flush(struct bulk_window *window, uint64_t flush_ns, uint64_t now_ns);
+// Notes a decided entry. While a peer without a window sends bulk, this node has no limit either.
+// Its own clients would get almost nothing otherwise, and small commands would gain nothing.
+void bulk_window_note_entry(struct bulk_window *window, const struct entry *entry, uint64_t now_ns);
+// Frees what is executed everywhere. This node has executed its sequences below `oldest`. Call it
+// before the next two functions.
+void bulk_window_update(struct bulk_window *window, const struct paxos_status *status,
+                        uint64_t oldest, uint64_t now_ns);
+// Returns whether the submission may pass. If any room is left, a command of any size does.
+bool bulk_window_admits(const struct bulk_window *window, const struct submission *submission);
+void bulk_window_take(struct bulk_window *window, const struct submission *submission,
+                      uint64_t sequence);

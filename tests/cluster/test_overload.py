@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Other clients overload the cluster, or one node lags. Holders keep their locks, and small requests are served."""
+import json
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import overloading
+import released
+from nemesis import hanging
+from pace import leisure
+
+ROOT_TOKEN = 'root-token-of-this-test-0123456789'
+NODE_RATE, SLOW_RATE = '100mbit', '20mbit'
+
+
+def roles(cluster):
+    leader = cluster.leader()
+    return [leader, *cluster.others(leader)]
+
+
+def expect_only_ok(clients):
+    overloading.stop(clients)
+    assert [str(client) for client in clients if set(client.outcomes) != {'ok'}] == []
+
+
+def await_outcomes(cluster, repeaters, count):
+    """Waits until each repeater has had so many outcomes, or has ended."""
+    cluster.wait(lambda: all(one.outcomes.total() >= count or not one.is_alive() for one in repeaters), f'{count} requests', 60)
+
+
+def await_load(cluster, load, count):
+    cluster.wait(lambda: overloading.outcomes(load).total() >= count, f'{count} requests of the load', 90)
+
+
+def metric(node, name):
+    lines = node.ask('GET', '/metrics').body.decode().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith(f'{name} '))
+
+
+# ---- A node whose disk hangs ----
+
+
+def test_holders_keep_their_locks_while_the_disk_of_their_node_hangs(make_cluster):
+    cluster = make_cluster(3).start()
+    leader, follower, _ = roles(cluster)
+    clients = overloading.renewers(follower, leisure(3))
+    target = f'/v1/locks/renewed{follower.number}'
+    token = leader.ask('GET', target).json['held'][0]['token']
+    with overloading.hanging_disk(follower, leader):
+        await_outcomes(cluster, clients, 9)  # heartbeats for one and a half timeouts
+        written = leader.ask('PUT', '/v1/znodes/later', b'x')
+        renewed = follower.ask('PUT', f'{target}?token={token}', b'')
+        assert renewed.status == 200 and renewed.zxid >= written.zxid
+        read = follower.ask('GET', '/v1/znodes/later', headers={'Prefer': 'wait=1'})
+        assert (read.status, read.problem) == (503, 'behind')
+        expect_only_ok(clients)
+    cluster.check_logs()
+
+
+class Holder:
+    """A user with a token, a lock and a session, all of which `node` knows."""
+
+    def __init__(self, node, name):
+        self.node, self.name = node, name
+        made = as_root(node, 'PUT', f'/v1/users/{name}', {'grants': {'/': 'write'}}).json
+        self.headers = {'Authorization': f'Bearer {made["token"]}'}
+        self.entry = overloading.take_lock(node, name, 'timeout=10s', self.headers)
+        self.target = f'/v1/locks/{name}?token={self.entry.token()}'
+        self.session = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': 60000}), self.headers).json
+        self.headers['Curlew-Session'] = self.session['credential']
+        self.path = node.ask('GET', self.target, headers=self.headers).json['path']
+        self.token_id = as_root(node, 'GET', f'/v1/tokens?user={name}').json['tokens'][0]['id']
+
+    def renew(self, wait_s):
+        reply = self.node.ask('PUT', self.target, b'', {**self.headers, 'Prefer': f'wait={wait_s}'})
+        return reply.problem or reply.json['value']
+
+
+def as_root(node, method, target, body=None):
+    reply = node.ask(method, target, json.dumps(body) if body is not None else None, {'Authorization': f'Bearer {ROOT_TOKEN}'})
+    assert reply.status < 300, reply
+    return reply
+
+
+# name: (a change that concerns the holder, what its renewal gets afterwards)
+CHANGES = {
+    'freed': (lambda holder: ('DELETE', holder.target), 'lock-lost'),
+    'closed': (lambda holder: ('DELETE', f'/v1/sessions/{holder.session["id"]}'), 'session-expired'),
+    'revoked': (lambda holder: ('DELETE', f'/v1/tokens/{holder.token_id}?user={holder.name}'), 'unauthenticated'),
+    'deleted': (lambda holder: ('DELETE', f'/v1/users/{holder.name}'), 'unauthenticated'),
+    'demoted': (lambda holder: ('PUT', f'/v1/users/{holder.name}', {'grants': {'/': 'read'}}), 'no-auth'),
+    'hidden': (lambda holder: ('PUT', f'/v1/acl{holder.path}', {'acl': ['sasl:other:r']}), 'no-auth'),
+    'labelled': (lambda holder: ('PUT', f'/v1/znodes{holder.path}', 12), '12'),
+}
+
+
+def test_lagging_node_confirms_nothing_that_has_changed(make_cluster, tmp_path):
+    (tmp_path / 'token').touch(0o600)
+    (tmp_path / 'token').write_text(ROOT_TOKEN)
+    cluster = make_cluster(3, '--root-token-file', tmp_path / 'token').start()
+    leader, follower, _ = roles(cluster)
+    holders, bystander = [Holder(follower, name) for name in CHANGES], Holder(follower, 'bystander')
+    with ThreadPoolExecutor(len(holders)) as pool:
+        with hanging(follower.process, 'journal'):
+            for holder in holders:
+                as_root(leader, *CHANGES[holder.name][0](holder))
+            as_root(leader, 'POST', '/v1/tokens', {'user': 'bystander'})
+            assert bystander.renew(10) == 'me'
+            assert dict(zip(CHANGES, pool.map(lambda holder: holder.renew(1), holders))) == dict.fromkeys(CHANGES, 'behind')
+        assert list(pool.map(lambda holder: holder.renew(10), holders)) == [after for _, after in CHANGES.values()]
+
+
+# ---- Bulk ----
+
+
+def ordinary_clients(nodes):
+    return [client for node in nodes for make in (overloading.renewers, overloading.small_clients) for client in make(node, leisure(8))]
+
+
+def test_import_does_not_leave_a_slow_follower_behind(make_cluster):
+    cluster = make_cluster(3).start()
+    leader, follower, _ = roles(cluster)
+    cluster.network.narrow(follower.number, SLOW_RATE)
+    clients = ordinary_clients([follower])
+    with overloading.imports(leader, 16) as load:
+        await_load(cluster, load, 1)
+        expect_only_ok(clients + load)
+
+
+@pytest.mark.long
+def test_many_short_writes_do_not_leave_a_slow_follower_behind(make_cluster):
+    cluster = make_cluster(3).start()
+    leader, follower, _ = roles(cluster)
+    cluster.network.narrow(follower.number, SLOW_RATE)
+    clients = ordinary_clients([follower])
+    with overloading.writers(leader, 16, 7000) as load:
+        await_load(cluster, load, 4000)
+        expect_only_ok(clients + load)
+
+
+def narrow(cluster):
+    for node in cluster:
+        cluster.network.narrow(node.number, NODE_RATE)
+
+
+@pytest.mark.takes_turns
+def test_small_requests_overtake_large_writes_and_the_excess_is_not_applied(make_cluster):
+    cluster = make_cluster(3).start()
+    follower = roles(cluster)[1]
+    narrow(cluster)
+    clients = ordinary_clients(cluster)
+    with ThreadPoolExecutor(100) as pool:
+        writes = [pool.submit(follower.ask, 'PUT', f'/v1/znodes/large/{i}?parents', bytes(1000000), timeout_s=30) for i in range(100)]
+        cluster.wait(lambda: metric(follower, 'curlew_bulk_waiting_bytes') > 20000000, 'bulk waits')
+        replies = [write.result() for write in writes]
+    expect_only_ok(clients)
+    stored = set(follower.ask('GET', '/v1/znodes/large?view=children').json['children'])
+    refused = {str(i) for i, reply in enumerate(replies) if reply.problem == 'overloaded'}
+    assert {reply.problem for reply in replies} - {'outcome-unknown'} == {'', 'overloaded'}
+    assert not stored & refused
+    assert metric(follower, 'curlew_bulk_waiting_commands') == 0
+
+
+@pytest.mark.takes_turns
+def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
+    cluster = make_cluster(3).start()
+    narrow(cluster)
+    clients = ordinary_clients(cluster)
+    with overloading.pipelines(list(cluster), 24, 20000, 120) as load:
+        await_outcomes(cluster, load, 60)
+        expect_only_ok(clients + load)
+
+
+@pytest.mark.long(60)
+@pytest.mark.parametrize('release', released.RELEASES)
+def test_writers_share_the_links_with_those_of_an_older_node(make_cluster, release):
+    """The older node has no window for bulk, and does not answer questions about renewals."""
+    cluster = make_cluster(3)
+    cluster[1].program = released.programs(release) / 'curlewd'
+    cluster.start()
+    narrow(cluster)
+    patient = {'Prefer': f'wait={leisure(10):.0f}'}
+    clients = [client for node in cluster for client in overloading.renewers(node, leisure(20))]
+    with overloading.writers(cluster[1], 6, 1000000, patient) as old, overloading.writers(cluster[2], 12, 1000000, patient) as new:
+        await_outcomes(cluster, new, 4)
+        expect_only_ok(clients + old + new)
