@@ -7,6 +7,7 @@
 
 enum {
     WINDOW_MS = 1000,
+    LAG_MS = 2500,     // see is_behind
     WAITING_SHARE = 4, // a limit needs queued bytes in at least 1/4 of a window's samples
     // The limit, in percent of the rate at which a member receives, if it is far behind.
     FAR_PERCENT = 33,
@@ -39,9 +40,14 @@ static uint64_t gain(uint64_t before, uint64_t after)
     return after > before ? after - before : 0;
 }
 
-static bool is_behind(const struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
+// On a slow link, a small backlog takes so long that bulk_window.h does not wait for the member. It
+// would then keep that backlog for ever.
+static bool is_behind(const struct pace *pace, const struct pace_sample *sample,
+                      uint64_t given_per_ms, uint64_t now_ns)
 {
-    return sample->owed > (pace->bytes_per_ms != 0 ? SMALL_BYTES : CAUGHT_UP_BYTES) &&
+    bool lags = sample->owed > CAUGHT_UP_BYTES || sample->owed > given_per_ms * LAG_MS;
+
+    return sample->owed > SMALL_BYTES && (lags || pace->bytes_per_ms != 0) &&
            pace->waiting * WAITING_SHARE >= pace->samples && now_ns >= pace->paused_until_ns;
 }
 
@@ -82,7 +88,7 @@ static void decide(struct pace *pace, const struct pace_sample *sample, uint64_t
     uint64_t given_per_ms = (sample->given - pace->given) / passed_ms;
     bool far = sample->owed > CAUGHT_UP_BYTES;
 
-    if (!is_behind(pace, sample, now_ns)) {
+    if (!is_behind(pace, sample, given_per_ms, now_ns)) {
         pace->bytes_per_ms = 0;
         return;
     }
@@ -101,13 +107,14 @@ static void decide(struct pace *pace, const struct pace_sample *sample, uint64_t
 void pace_add_link(struct pace_sample *sample, const struct pace_link *link)
 {
     uint64_t given = gain(link->queued, link->handed);
+    uint64_t owed = larger(link->owed, link->queued); // the core counts only what it still holds
 
     sample->members++;
     sample->carried += given;
-    if (link->owed <= sample->owed)
+    if (owed <= sample->owed)
         return;
     sample->node = link->node;
-    sample->owed = link->owed;
+    sample->owed = owed;
     sample->given = given;
     sample->waiting = link->queued > 0;
 }

@@ -173,9 +173,27 @@ static void member_that_is_furthest_behind_counts(void **state)
     assert_false(sample.waiting);
 }
 
+// The member is five seconds behind, and the core holds none of the entries that are queued for it.
+static void short_backlog_on_a_slow_link_limits_writes(void **state)
+{
+    enum { PER_MS = 2000, BACKLOG = 5000 * PER_MS };
+    struct pace pace = {0};
+
+    (void)state;
+    for (uint64_t ms = LOOK_MS; ms < 3000; ms += LOOK_MS) {
+        struct pace_sample sample = {0};
+        pace_add_link(&sample, &(struct pace_link){.node = 2, .handed = ms * PER_MS});
+        pace_add_link(&sample, &(struct pace_link){
+                                   .node = 3, .handed = BACKLOG + ms * PER_MS, .queued = BACKLOG});
+        pace_update(&pace, &sample, ms * 1000000);
+    }
+    assert_in_range(pace.bytes_per_ms, PER_MS / 2, PER_MS * 9 / 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(short_backlog_on_a_slow_link_limits_writes),
         cmocka_unit_test(member_that_is_furthest_behind_counts),
         cmocka_unit_test(member_that_receives_nothing_rarely_limits_writes),
         cmocka_unit_test(repeated_piece_is_not_taken_for_a_high_write_rate),
