@@ -136,7 +136,8 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
     struct bulk_report progress = {.node = from,
                                    .executed = report->applied,
                                    .round_trip_ns = round_trip_us * 1000,
-                                   .has_window = report->has_window};
+                                   .pace = report->pace,
+                                   .has_window = report->has_pace};
     replica_peer_reports(node->replica, &progress, node_now());
     node->core.due |= replica_waiting_bulk(node->replica).count > 0;
     if (report->role == PAXOS_LEADER)
@@ -190,7 +191,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->closed = facts.closed;
-    report->has_window = true;
+    report->pace = node->roster.pace.bytes_per_ms;
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;
     report->wish = wishes.format;

@@ -13,8 +13,7 @@ enum {
     FLAG_DRAINING = 4,
     FLAG_CONFIRMED = 8,
     FLAG_BUSY = 16,
-    FLAG_CLOSED = 32,
-    FLAG_HAS_WINDOW = 64
+    FLAG_CLOSED = 32
 };
 
 static void write_tail(const struct report *report, struct buffer *into)
@@ -34,6 +33,7 @@ static void write_tail(const struct report *report, struct buffer *into)
     }
     buffer_string(into, report->name.name, strlen(report->name.name));
     buffer_string(into, report->name.colour, strlen(report->name.colour));
+    buffer_u64(into, report->pace);
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -83,6 +83,10 @@ static void read_tail(struct reader *reader, struct report *report)
     report->has_name = true;
     read_text(reader, report->name.name, sizeof report->name.name);
     read_text(reader, report->name.colour, sizeof report->name.colour);
+    if (reader_done(reader))
+        return;
+    report->has_pace = true;
+    report->pace = reader_u64(reader);
 }
 
 void report_encode(const struct report *report, struct buffer *into)
@@ -90,12 +94,11 @@ void report_encode(const struct report *report, struct buffer *into)
     buffer_clear(into);
     buffer_u8(into, FRAME_REPORT);
     buffer_u8(into, (uint8_t)report->role);
-    buffer_u8(
-        into,
-        (uint8_t)((report->serving ? FLAG_SERVING : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
-                  (report->draining ? FLAG_DRAINING : 0) |
-                  (report->confirmed ? FLAG_CONFIRMED : 0) | (report->busy ? FLAG_BUSY : 0) |
-                  (report->closed ? FLAG_CLOSED : 0) | (report->has_window ? FLAG_HAS_WINDOW : 0)));
+    buffer_u8(into, (uint8_t)((report->serving ? FLAG_SERVING : 0) |
+                              (report->disk_full ? FLAG_DISK_FULL : 0) |
+                              (report->draining ? FLAG_DRAINING : 0) |
+                              (report->confirmed ? FLAG_CONFIRMED : 0) |
+                              (report->busy ? FLAG_BUSY : 0) | (report->closed ? FLAG_CLOSED : 0)));
     buffer_u64(into, report->ballot.round);
     buffer_u16(into, report->ballot.node);
     buffer_u64(into, report->zxid);
@@ -129,8 +132,7 @@ enum error report_decode(const void *data, size_t length, struct report *report)
                               .draining = flags & FLAG_DRAINING,
                               .confirmed = flags & FLAG_CONFIRMED,
                               .busy = flags & FLAG_BUSY,
-                              .closed = flags & FLAG_CLOSED,
-                              .has_window = flags & FLAG_HAS_WINDOW};
+                              .closed = flags & FLAG_CLOSED};
     report->ballot.round = reader_u64(&reader);
     report->ballot.node = reader_u16(&reader);
     report->zxid = reader_u64(&reader);

@@ -18,8 +18,7 @@ struct report {
     bool draining;
     bool closed; // clients need a token on the sender
     bool busy;   // the sender may be too busy to hear its clients; see server/sessions/heard_time.h
-    bool has_window; // it limits its bulk (server/replication/bulk_window.h), unlike 0.3.0
-    uint64_t zxid;   // the last one applied on the sender
+    uint64_t zxid; // the last one applied on the sender
     paxos_slot applied;
     // Leader only: how long ago the newest round that a quorum confirmed began, and the slot that
     // was decided then.
@@ -44,6 +43,8 @@ struct report {
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
     bool has_name; // set by report_decode: the report includes `name`, which may be empty
+    uint64_t pace; // the limit of server/replication/pace.h, in bytes per ms; 0: none
+    bool has_pace; // set by report_decode: the sender is later than 0.3.0, and limits its bulk
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

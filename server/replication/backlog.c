@@ -83,11 +83,11 @@ struct backlog_size backlog_ready(const struct backlog *backlog)
                                  .bytes = backlog->small_bytes + (open ? backlog->bulk.bytes : 0)};
 }
 
-struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, bool with_bulk)
+struct submission *backlog_take(struct backlog *backlog, uint64_t sequence)
 {
     if (backlog->small_count > 0)
         return pop_small(backlog);
-    struct submission *submission = with_bulk ? next_bulk(backlog) : NULL;
+    struct submission *submission = next_bulk(backlog);
     if (submission != NULL) {
         bulk_queue_pop(&backlog->bulk);
         bulk_window_take(&backlog->window, submission, sequence);

@@ -33,7 +33,7 @@ struct backlog_size {
 // Returns the size of the small submissions, plus that of all bulk if some may leave.
 struct backlog_size backlog_ready(const struct backlog *backlog);
 // Removes the submission that gets this sequence. Returns NULL if none may leave.
-struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, bool with_bulk);
+struct submission *backlog_take(struct backlog *backlog, uint64_t sequence);
 
 // Removes the submissions whose deadline has passed. If there is a leader, it also removes bulk
 // that would not be executed by its deadline. Call it a few times a second.

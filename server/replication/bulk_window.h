@@ -3,6 +3,9 @@
 // this node and every voter that is in step have executed it. The window is about as large as what
 // left it within the target time. So the queues behind it hold about that much work, on any link or
 // disk, and a small command waits no longer in them.
+//
+// The window is also closed while the whole log is ahead of the leader's pace (pace.h). If bulk
+// waited for that at the leader, the later commands of its node would have to wait too.
 #pragma once
 
 #include "edge/submission.h"
@@ -18,6 +21,7 @@ struct bulk_report {
     uint16_t node;
     paxos_slot executed;
     uint64_t round_trip_ns; // 0: unknown
+    uint64_t pace;          // the limit of pace.h, in bytes per ms; 0: none
     bool has_window;        // it runs a release that limits its own bulk
 };
 
@@ -55,6 +59,9 @@ struct bulk_window {
     uint64_t oldest;             // as of the last update
     uint64_t flush_ns, noted_ns; // this node's flushes, and when they were last noted
     uint64_t lifted_until_ns;    // there is no limit before this time
+    uint64_t own_pace;           // the owner sets it: like a peer's `pace`
+    uint64_t pace;               // that of the leader, as of the last update
+    uint64_t ahead;              // bytes that the cluster has written beyond that pace
     struct bulk_peer peers[PAXOS_NODES_MAX];
 };
 

@@ -21,13 +21,11 @@
 enum {
     BATCH_COMMANDS = 2048,
     BATCH_OVERHEAD = 64, // bytes of a batch besides its commands
-    // Bytes that may be proposed ahead of the pace. Small commands may go further than any bulk
-    // can, so they wait only if they exceed the pace by themselves.
-    PACE_BURST = 1 << 20,
-    PACE_SMALL_BURST = 2 * PACE_BURST + PAXOS_VALUE_MAX,
-    PACE_SMALL_BATCH = 32 << 10, // a forwarded batch up to this size counts as small
-    HANGING_US = 1000000,        // a flush or execution that takes longer explains a timeout
-    HELD_MS = 50,                // pause in proposals, so that a voter change can be retried
+    // Bytes that may be proposed ahead of the pace. Each node holds its bulk back much earlier, so
+    // this limit is reached only by floods of small commands, or by nodes without a window.
+    PACE_BURST = PAXOS_WINDOW_BYTES_MAX,
+    HANGING_US = 1000000, // a flush or execution that takes longer explains a timeout
+    HELD_MS = 50,         // pause in proposals, so that a voter change can be retried
     COMMAND_OVERHEAD = 4,
     READ_HEARTBEATS = 3, // heartbeats after which the leader is asked again about reads
     SHORTCUT_MS = 50,    // time between the questions of shortcut.h
@@ -128,8 +126,7 @@ static bool fills_a_batch(const struct replica *replica)
 // Builds a batch from sequence `sent` on: first from pending commands, then from waiting
 // submissions, which get their sequences here. Returns the sequence after the batch, and its size
 // in *bytes.
-static uint64_t extend_batch(struct replica *replica, bool with_bulk, uint64_t now_ns,
-                             size_t *bytes)
+static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *bytes)
 {
     uint64_t next = pending_next(replica->pending);
     uint64_t end = replica->sent;
@@ -140,9 +137,8 @@ static uint64_t extend_batch(struct replica *replica, bool with_bulk, uint64_t n
             *bytes += COMMAND_OVERHEAD + pending_command_length(replica->pending, end++);
             continue;
         }
-        struct submission *submission = pending_has_room(replica->pending, 1)
-                                            ? backlog_take(&replica->backlog, next, with_bulk)
-                                            : NULL;
+        struct submission *submission =
+            pending_has_room(replica->pending, 1) ? backlog_take(&replica->backlog, next) : NULL;
         if (submission == NULL)
             break;
         *bytes += COMMAND_OVERHEAD + submission->command->length;
@@ -185,7 +181,7 @@ void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t n
     if (replica->paced_ns > now_ns && bytes_per_ms != 0)
         replica->paced_ns =
             now_ns + (replica->paced_ns - now_ns) * replica->bytes_per_ms / bytes_per_ms;
-    replica->bytes_per_ms = bytes_per_ms;
+    replica->bytes_per_ms = replica->backlog.window.own_pace = bytes_per_ms;
 }
 
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node)
@@ -193,10 +189,10 @@ uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node)
     return paxos_unacknowledged_bytes(replica->paxos, node);
 }
 
-static bool keeps_pace(const struct replica *replica, uint64_t burst, uint64_t now_ns)
+static bool keeps_pace(const struct replica *replica, uint64_t now_ns)
 {
     return replica->bytes_per_ms == 0 ||
-           replica->paced_ns <= now_ns + burst * NS_PER_MS / replica->bytes_per_ms;
+           replica->paced_ns <= now_ns + PACE_BURST * NS_PER_MS / replica->bytes_per_ms;
 }
 
 static void note_proposed(struct replica *replica, uint64_t now_ns)
@@ -211,7 +207,6 @@ static void note_proposed(struct replica *replica, uint64_t now_ns)
 static bool propose_once(struct replica *replica, struct replica_time now)
 {
     size_t bytes;
-    bool with_bulk = keeps_pace(replica, PACE_BURST, now.monotonic_ns);
     size_t least = forwarded_next(&replica->forwarded);
     size_t room = paxos_room(replica->paxos);
     size_t waiting = count_waiting(replica);
@@ -220,15 +215,11 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     // always in a round.
     bool is_urgent = fills_a_batch(replica) || (switches && waiting > 0);
 
-    if (room < BATCH_OVERHEAD || !keeps_pace(replica, PACE_SMALL_BURST, now.monotonic_ns) ||
+    if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||
         now.monotonic_ns < replica->held_until_ns ||
         (count_awaited(replica, now) > 0 && !is_urgent))
         return false;
-    uint64_t end = extend_batch(replica, with_bulk, now.monotonic_ns, &bytes);
-    if (!with_bulk) {
-        least = least <= PACE_SMALL_BATCH ? least : 0;
-        room = room < bytes + PACE_SMALL_BATCH ? room : bytes + PACE_SMALL_BATCH;
-    }
+    uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
     if (bytes + least > PAXOS_VALUE_MAX) {
         end = replica->sent; // our own commands go into the next batch
         bytes = BATCH_OVERHEAD;
@@ -259,7 +250,7 @@ static bool forward_once(struct replica *replica, struct replica_time now)
 
     if (!in_flight_has_room(&replica->in_flight))
         return false;
-    uint64_t end = extend_batch(replica, true, now.monotonic_ns, &bytes);
+    uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
 
     if (end == replica->sent)
         return false;

@@ -112,8 +112,8 @@ void replica_installed(struct replica *replica, uint64_t next);
 // few times a second.
 void replica_tick(struct replica *replica, struct replica_time now);
 uint64_t replica_deadline_ns(const struct replica *replica);
-// Limits proposals to `bytes_per_ms`, apart from a short burst; 0: no limit. Bulk waits longer as a
-// result, and small commands only if they exceed the limit by themselves.
+// While this node leads, limits proposals to `bytes_per_ms`, apart from a burst; 0: no limit. Report
+// the limit to the peers. Then only bulk waits, unless small commands exceed it by themselves.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);

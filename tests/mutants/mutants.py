@@ -169,6 +169,7 @@ MUTANTS = [
     ('bulk_has_no_window', 'server/replication/bulk_window.c', E, 'window->used < LEAST_BYTES + window->recent', 'true'),
     ('bulk_does_not_wait_for_slow_voters', 'server/replication/bulk_window.c', E, 'grant_at(window, 0)->slot <= slowest', 'true'),
     ('bulk_waits_for_voters_out_of_step', 'server/replication/bulk_window.c', E, '!peer->in_step || is_late(peer, now_ns)', 'false'),
+    ('bulk_waits_for_the_pace_at_the_leader', 'server/replication/bulk_window.c', E, 'window->ahead <= AHEAD_BYTES', 'true'),
     # Renewals on a node that lags.
     ('renewal_waits_for_unrelated_slots', 'server/replication/shortcut.c', E, 'last < read->slot', 'false'),
     ('renewal_trusts_a_voter_that_lags', 'server/replication/shortcut.c', E, 'end.slot < read->slot', 'false'),

@@ -283,6 +283,7 @@ static void hear_reports(struct node *node)
             .node = peer->id,
             .executed = peer->status.applied,
             .round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns),
+            .pace = peer->pace.bytes_per_ms,
             .has_window = world->swarm.locks_last || releases_knows(peer, FORMAT_NEWEST)};
         if (peer != node && peer->up && network_passes(world, i, node->index))
             replica_peer_reports(node->replica, &report, node_time(node));

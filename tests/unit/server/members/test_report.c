@@ -126,12 +126,18 @@ static enum error decode_resized(const struct report *report, int change, struct
 
 static void the_tail_may_be_missing_or_longer(void **state)
 {
-    enum { NAME_BYTES = 15, EXPIRY_BYTES = 18 + NAME_BYTES, TAIL_BYTES = 39 + EXPIRY_BYTES };
+    enum {
+        PACE_BYTES = 8,
+        NAME_BYTES = 15 + PACE_BYTES,
+        EXPIRY_BYTES = 18 + NAME_BYTES,
+        TAIL_BYTES = 39 + EXPIRY_BYTES
+    };
     const struct report report = {.release = {.newest = 21, .frozen = 20, .way_back_ms = 1},
                                   .state = {.slot = 2, .digest = 3},
                                   .wish = {.format = 19, .without_count = 1, .without = {4}},
                                   .expiries = {{5, TLS_AUTHORITY}, {6, TLS_PARTS}},
-                                  .name = {"prod", "red"}};
+                                  .name = {"prod", "red"},
+                                  .pace = 7};
     struct report back;
 
     (void)state;
@@ -144,7 +150,10 @@ static void the_tail_may_be_missing_or_longer(void **state)
     assert_true(back.expiries[1].end_s == 6 && back.expiries[1].part == TLS_OWN);
     assert_true(back.has_name);
     assert_memory_equal(&back.name, &report.name, sizeof back.name);
+    assert_true(back.has_pace && back.pace == 7);
     assert_int_equal(decode_resized(&report, -1, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -PACE_BYTES, &back), ERROR_OK);
+    assert_true(back.has_name && !back.has_pace);
     assert_int_equal(decode_resized(&report, -NAME_BYTES, &back), ERROR_OK);
     assert_true(back.expiries[1].end_s == 6 && !back.has_name);
     assert_int_equal(decode_resized(&report, -EXPIRY_BYTES, &back), ERROR_OK);

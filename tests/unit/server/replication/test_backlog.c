@@ -97,7 +97,7 @@ static void add_large(struct fixture *fixture, size_t count, uint64_t client)
 static struct submission *take(struct fixture *fixture)
 {
     update(fixture);
-    struct submission *taken = backlog_take(&fixture->backlog, fixture->sequence, true);
+    struct submission *taken = backlog_take(&fixture->backlog, fixture->sequence);
 
     if (taken != NULL)
         fixture->status.applied = fixture->status.decided = ++fixture->sequence;
@@ -285,11 +285,11 @@ static void few_heavy_commands_are_in_flight(void **state)
         add(fixture, (struct submission){.command = fixture->small, .heavy = true});
     update(fixture);
     for (uint64_t sequence = 0; sequence < BULK_HEAVY; sequence++)
-        assert_non_null(backlog_take(&fixture->backlog, sequence, true));
-    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY, true));
+        assert_non_null(backlog_take(&fixture->backlog, sequence));
+    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY));
     backlog_update(&fixture->backlog, &fixture->status, 1, fixture->now_ns);
-    assert_non_null(backlog_take(&fixture->backlog, BULK_HEAVY, true));
-    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY + 1, true));
+    assert_non_null(backlog_take(&fixture->backlog, BULK_HEAVY));
+    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY + 1));
 }
 
 static void note_bulk_of_peer(struct fixture *fixture)
@@ -320,6 +320,23 @@ static void there_is_no_limit_while_an_older_release_sends_bulk(void **state)
     note_bulk_of_peer(fixture);
     for (size_t i = 0; i < 9; i++)
         assert_non_null(take(fixture));
+}
+
+static void bulk_waits_while_the_log_is_ahead_of_the_pace_of_the_leader(void **state)
+{
+    struct fixture *fixture = *state;
+
+    fixture->status.leader = PEER;
+    fixture->report.pace = 1000;
+    add_large(fixture, 3, 0);
+    pass(fixture);
+    update(fixture);
+    for (size_t i = 0; i < 15; i++)
+        note_bulk_of_peer(fixture);
+    fixture->now_ns += 400 * MS;
+    assert_null(pass(fixture));
+    fixture->now_ns += 100 * MS;
+    assert_non_null(pass(fixture));
 }
 
 // ---- Refusals -----------------------------------------------------------------------------------
@@ -400,6 +417,7 @@ int main(void)
         TEST(voter_without_a_connection_is_not_waited_for),
         TEST(few_heavy_commands_are_in_flight),
         TEST(there_is_no_limit_while_an_older_release_sends_bulk),
+        TEST(bulk_waits_while_the_log_is_ahead_of_the_pace_of_the_leader),
         TEST(bulk_that_would_be_late_is_refused_early),
         TEST(without_a_leader_bulk_waits_until_its_deadline),
         TEST(full_backlog_refuses_only_long_bulk),

@@ -187,6 +187,26 @@ static void exceed_the_pace(struct fixture *fixture, struct test_submission *tes
     assert_int_equal(replica_waiting_bulk(fixture->replica).count, 1);
 }
 
+static void flood_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **state)
+{
+    enum { COUNT = 11, LONG = 900000, SLOW_PER_MS = 250, FAST_PER_MS = 4000 };
+    struct fixture *fixture = *state;
+    struct test_submission tests[COUNT];
+
+    become_leader(fixture);
+    replica_set_pace(fixture->replica, SLOW_PER_MS, fixture->now.monotonic_ns);
+    for (size_t i = 0; i < COUNT - 1; i++) {
+        submit_and_run(fixture, &tests[i], LONG);
+        await_answer(fixture, &tests[i]);
+    }
+    paxos_slot last = replica_status(fixture->replica)->last;
+    submit_and_run(fixture, &tests[COUNT - 1], LONG);
+    assert_int_equal(replica_status(fixture->replica)->last, last);
+    replica_set_pace(fixture->replica, FAST_PER_MS, fixture->now.monotonic_ns);
+    fixture->now.monotonic_ns += UINT64_C(2) * LONG / FAST_PER_MS * 1000000;
+    await_answer(fixture, &tests[COUNT - 1]);
+}
+
 static void bulk_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **state)
 {
     struct fixture *fixture = *state;
@@ -207,7 +227,6 @@ static void pace_delays_no_small_command_and_bulk_times_out_as_overloaded(void *
 
     exceed_the_pace(fixture, &bulk);
     receive_forwarded(fixture, 0, 10);
-    receive_forwarded(fixture, 1, 900000);
     submit_and_run(fixture, &small, 10);
     await_answer(fixture, &small);
     assert_int_equal(fixture->of_others, 1);
@@ -542,6 +561,7 @@ int main(void)
         TEST(refused_voter_change_pauses_proposals_until_its_retry),
         TEST(proposals_resume_if_the_voter_change_is_not_retried),
         TEST(proposed_command_times_out_as_unknown_and_is_answered_once),
+        TEST(flood_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one),
         TEST(bulk_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one),
         TEST(pace_delays_no_small_command_and_bulk_times_out_as_overloaded),
         TEST(forwarded_commands_wait_for_room_in_the_window),
