@@ -9,6 +9,7 @@
 #include "api/access.h"
 #include "api/reply.h"
 #include "base/clock.h"
+#include "storage/state/lock_entries.h"
 #include "storage/state/session.h"
 
 enum { NS_PER_MS = 1000000 };
@@ -209,6 +210,33 @@ void read_after_renewal(struct request *request, uint64_t session, read_answer a
 
     request->answer = answer;
     read_park(request, read_wait_renewal(session, user, request->session.id), answer_after_wait);
+}
+
+// An entry that this node does not know gets an ordinary barrier. So clients cannot make the voters
+// remember any number of ids.
+static bool knows_entry(const struct request *request, uint64_t token)
+{
+    struct live *live = request->service->live;
+    struct lock_entry_info info;
+    struct live_view view;
+
+    if (live_acquire(live, &view) != ERROR_OK)
+        return false;
+    bool known = view_lock_entry(view.view, token, &info) == ERROR_OK;
+    live_release(live, &view);
+    return known;
+}
+
+void read_lock_entry(struct request *request, uint64_t token, read_answer answer)
+{
+    const struct requester *user = &request->auth.principal.requester;
+
+    if (!read_needs_barrier(request) || wanted_zxid(request) > 0 || !knows_entry(request, token)) {
+        read_then(request, answer);
+        return;
+    }
+    request->answer = answer;
+    read_park(request, read_wait_about(token, user, request->session.id), answer_after_wait);
 }
 
 // ---- Steps without a view ----------------------------------------------------------------------

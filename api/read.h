@@ -26,6 +26,9 @@ void read_again(struct request *request, read_answer answer);
 // a barrier. `answer` finds the session in request->read.renew. If that is not 0, the view may be
 // old in everything but that session, its lock entry, and the request's own session and user.
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer);
+// Like read_then, but the view may be old in everything but the lock entry with this token, and the
+// request's session and user.
+void read_lock_entry(struct request *request, uint64_t token, read_answer answer);
 // Takes over the view, for an `answer` that needs it after returning. The caller must close it with
 // live_release.
 struct live_view read_take_view(struct request *request);

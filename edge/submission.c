@@ -21,10 +21,17 @@ uint64_t submission_client(const struct requester *requester)
     return hash64(requester->address, requester->address_length, 0);
 }
 
-struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor)
+struct read_wait read_wait_about(uint64_t id, const struct requester *user, uint64_t actor)
 {
-    return (struct read_wait){
-        .barrier = true, .renew = session, .uses = {actor, user->user, user->token}};
+    return (struct read_wait){.barrier = true, .ids = {id, actor, user->user, user->token}};
+}
+
+struct read_wait read_wait_renewal(uint64_t id, const struct requester *user, uint64_t actor)
+{
+    struct read_wait wait = read_wait_about(id, user, actor);
+
+    wait.renew = id;
+    return wait;
 }
 
 void read_waits_complete(struct fifo *waits, enum error error)

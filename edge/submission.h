@@ -37,16 +37,16 @@ struct submission {
     void (*complete)(struct submission *submission, enum error error, struct blob *result);
 };
 
-enum { READ_USES_MAX = 3 };
+enum { READ_IDS_MAX = 4 };
 
 struct read_wait {
     struct fifo_link link; // used by the backend while it holds the wait
     bool barrier;          // linearizable: all writes acknowledged so far must be visible
     uint64_t min_zxid;     // wait until this zxid is visible; 0: none. Not with a barrier
-    // The leader must hear of this session before the barrier begins; 0: none. Such a barrier holds
-    // only for this session, its lock entry, and the sessions, users and tokens in `uses`.
-    uint64_t renew;
-    uint64_t uses[READ_USES_MAX]; // ids; 0: unused
+    uint64_t renew; // The leader must hear of this session before the barrier begins; 0: none.
+    // If the first is not 0, the barrier holds only for the sessions, lock entries, users and
+    // tokens with these ids. 0: unused.
+    uint64_t ids[READ_IDS_MAX];
     uint16_t leader; // Hand leadership to this node and wait until it leads; 0: any leader will do.
     struct format_request
         wish;             // ask the leader to switch to this format, and wait until it is active
@@ -54,8 +54,8 @@ struct read_wait {
     uint64_t number; // set by the backend: the first request to the leader that covers the barrier
     paxos_slot slot; // set by the backend: the read may proceed once this slot is executed
     bool answered;   // set by the backend: a voter has said whether `slot` can be lower
-    // Set by the backend for `renew`: what the barrier holds for is the same up to this zxid, even
-    // if the database has not reached it.
+    // Set by the backend for `ids`: their rows are the same up to this zxid, even if the database
+    // has not reached it.
     uint64_t zxid;
     // Called once, from any thread. `error` is OK, NO_LEADER (`barrier`), BEHIND (this node
     // did not get there in time) or DRAINING.
@@ -67,8 +67,10 @@ struct read_wait {
 struct blob *submission_encode(const struct op *op);
 // Returns the number of the client: the same for one user, or for one address if there is no user.
 uint64_t submission_client(const struct requester *requester);
-// Returns the wait that renews `session` for a request of this user. `actor` is the session that
-// the request names; 0: none.
-struct read_wait read_wait_renewal(uint64_t session, const struct requester *user, uint64_t actor);
+// Returns a barrier that holds only for one session or lock entry, and for the user and the session
+// (`actor`; 0: none) of the request. If `id` is 0, it holds for everything.
+struct read_wait read_wait_about(uint64_t id, const struct requester *user, uint64_t actor);
+// The same, but it first renews the session `id`.
+struct read_wait read_wait_renewal(uint64_t id, const struct requester *user, uint64_t actor);
 // Completes all waits in the queue, which is empty afterwards.
 void read_waits_complete(struct fifo *waits, enum error error);

@@ -298,7 +298,7 @@ void queue_get(struct request *request, read_answer list)
         poll_check_cluster(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else if (query_has(&request->query, QUERY_TOKEN))
-        read_then(request, queue_show);
+        read_lock_entry(request, queue_token(request), queue_show);
     else
         poll_get(request, POLL_CHILDREN, list);
 }

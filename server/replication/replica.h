@@ -112,8 +112,8 @@ void replica_installed(struct replica *replica, uint64_t next);
 // few times a second.
 void replica_tick(struct replica *replica, struct replica_time now);
 uint64_t replica_deadline_ns(const struct replica *replica);
-// While this node leads, limits proposals to `bytes_per_ms`, apart from a burst; 0: no limit. Report
-// the limit to the peers. Then only bulk waits, unless small commands exceed it by themselves.
+// While this node leads, limits proposals to `bytes_per_ms`, apart from a burst; 0: no limit.
+// Report it to the peers. Then only bulk waits, unless small commands exceed it by themselves.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
@@ -150,7 +150,7 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
 
 // Queues a linearizable read. replica_run asks the leader once for all waiting reads. `complete` is
 // called once: with OK when the database may be read, with NO_LEADER or BEHIND when the deadline
-// has passed, or with DRAINING at shutdown. With `renew`, the read waits only for the slots that
+// has passed, or with DRAINING at shutdown. With `ids`, the read waits only for the slots that
 // concern it (shortcut.h). The driver ignores the other conditions in `read`.
 void replica_read(struct replica *replica, struct read_wait *read);
 

@@ -17,7 +17,7 @@ static struct read_wait *read_of(struct fifo_link *link)
 
 static bool needs_answer(const struct read_wait *read)
 {
-    return read->renew != 0 && !read->answered;
+    return read->ids[0] != 0 && !read->answered;
 }
 
 bool shortcut_ask(const struct fifo *reads, struct buffer *frame)
@@ -28,12 +28,11 @@ bool shortcut_ask(const struct fifo *reads, struct buffer *frame)
     buffer_u8(frame, FRAME_WHEN_CHANGED);
     for (struct fifo_link *link = reads->head; link != NULL; link = link->next) {
         const struct read_wait *read = read_of(link);
-        if (!needs_answer(read) || count + 1 + READ_USES_MAX > IDS_MAX)
+        if (!needs_answer(read) || count + READ_IDS_MAX > IDS_MAX)
             continue;
-        buffer_u64(frame, read->renew);
-        for (size_t i = 0; i < READ_USES_MAX; i++) {
-            if (read->uses[i] != 0)
-                buffer_u64(frame, read->uses[i]);
+        for (size_t i = 0; i < READ_IDS_MAX; i++) {
+            if (read->ids[i] != 0)
+                buffer_u64(frame, read->ids[i]);
         }
         count = frame->length / sizeof(uint64_t);
     }
@@ -85,9 +84,8 @@ static paxos_slot last_change(const struct read_wait *read, const struct map *ch
 {
     paxos_slot last = 0;
 
-    for (size_t i = 0; i <= READ_USES_MAX; i++) {
-        uint64_t id = i < READ_USES_MAX ? read->uses[i] : read->renew;
-        const paxos_slot *slot = id != 0 ? map_get(changed, id) : &last;
+    for (size_t i = 0; i < READ_IDS_MAX; i++) {
+        const paxos_slot *slot = read->ids[i] != 0 ? map_get(changed, read->ids[i]) : &last;
         if (slot == NULL)
             return UINT64_MAX;
         last = *slot > last ? *slot : last;

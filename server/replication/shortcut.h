@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lets a renewal pass its read barrier on a node that lags. The node asks the voters which slot
-// last changed the rows that the renewal reads, and then waits only for that slot. The argument is
+// Lets a renewal, or another read with `ids`, pass its barrier on a node that lags. The node asks
+// the voters which slot last changed these rows, and then waits only for that slot. The argument is
 // in docs/paxos.md, Renewals.
 //
 // FRAME_WHEN_CHANGED holds u64 ids. FRAME_LAST_CHANGED holds the u64 slot and the u64 zxid that the

@@ -204,9 +204,9 @@ static void begin_barrier(struct session_expiry *expiry, struct renewal *renewal
 {
     const struct read_wait *wait = renewal->wait;
 
-    renewal->read = (struct read_wait){
-        .renew = wait->renew, .deadline_ns = wait->deadline_ns, .complete = barrier_passed};
-    memcpy(renewal->read.uses, wait->uses, sizeof wait->uses);
+    renewal->read =
+        (struct read_wait){.deadline_ns = wait->deadline_ns, .complete = barrier_passed};
+    memcpy(renewal->read.ids, wait->ids, sizeof wait->ids);
     expiry->ports.barrier(expiry->ports.context, &renewal->read);
 }
 

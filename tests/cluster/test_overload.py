@@ -50,8 +50,9 @@ def test_holders_keep_their_locks_while_the_disk_of_their_node_hangs(make_cluste
     with overloading.hanging_disk(follower, leader):
         await_outcomes(cluster, clients, 9)  # heartbeats for one and a half timeouts
         written = leader.ask('PUT', '/v1/znodes/later', b'x')
-        renewed = follower.ask('PUT', f'{target}?token={token}', b'')
-        assert renewed.status == 200 and renewed.zxid >= written.zxid
+        for method in ('PUT', 'GET'):
+            confirmed = follower.ask(method, f'{target}?token={token}')
+            assert confirmed.status == 200 and confirmed.zxid >= written.zxid
         read = follower.ask('GET', '/v1/znodes/later', headers={'Prefer': 'wait=1'})
         assert (read.status, read.problem) == (503, 'behind')
         expect_only_ok(clients)
@@ -72,8 +73,8 @@ class Holder:
         self.path = node.ask('GET', self.target, headers=self.headers).json['path']
         self.token_id = as_root(node, 'GET', f'/v1/tokens?user={name}').json['tokens'][0]['id']
 
-    def renew(self, wait_s):
-        reply = self.node.ask('PUT', self.target, b'', {**self.headers, 'Prefer': f'wait={wait_s}'})
+    def confirm(self, method, wait_s):
+        reply = self.node.ask(method, self.target, None, {**self.headers, 'Prefer': f'wait={wait_s}'})
         return reply.problem or reply.json['value']
 
 
@@ -89,7 +90,7 @@ CHANGES = {
     'closed': (lambda holder: ('DELETE', f'/v1/sessions/{holder.session["id"]}'), 'session-expired'),
     'revoked': (lambda holder: ('DELETE', f'/v1/tokens/{holder.token_id}?user={holder.name}'), 'unauthenticated'),
     'deleted': (lambda holder: ('DELETE', f'/v1/users/{holder.name}'), 'unauthenticated'),
-    'demoted': (lambda holder: ('PUT', f'/v1/users/{holder.name}', {'grants': {'/': 'read'}}), 'no-auth'),
+    'demoted': (lambda holder: ('PUT', f'/v1/users/{holder.name}', {'grants': {'/other': 'write'}}), 'no-auth'),
     'hidden': (lambda holder: ('PUT', f'/v1/acl{holder.path}', {'acl': ['sasl:other:r']}), 'no-auth'),
     'labelled': (lambda holder: ('PUT', f'/v1/znodes{holder.path}', 12), '12'),
 }
@@ -101,14 +102,19 @@ def test_lagging_node_confirms_nothing_that_has_changed(make_cluster, tmp_path):
     cluster = make_cluster(3, '--root-token-file', tmp_path / 'token').start()
     leader, follower, _ = roles(cluster)
     holders, bystander = [Holder(follower, name) for name in CHANGES], Holder(follower, 'bystander')
-    with ThreadPoolExecutor(len(holders)) as pool:
-        with hanging(follower.process, 'journal'):
-            for holder in holders:
-                as_root(leader, *CHANGES[holder.name][0](holder))
-            as_root(leader, 'POST', '/v1/tokens', {'user': 'bystander'})
-            assert bystander.renew(10) == 'me'
-            assert dict(zip(CHANGES, pool.map(lambda holder: holder.renew(1), holders))) == dict.fromkeys(CHANGES, 'behind')
-        assert list(pool.map(lambda holder: holder.renew(10), holders)) == [after for _, after in CHANGES.values()]
+
+    def confirm_all(wait_s):
+        with ThreadPoolExecutor(2 * len(holders)) as pool:
+            replies = {(one.name, method): pool.submit(one.confirm, method, wait_s) for one in holders for method in ('PUT', 'GET')}
+        return {request: reply.result() for request, reply in replies.items()}
+
+    with hanging(follower.process, 'journal'):
+        for holder in holders:
+            as_root(leader, *CHANGES[holder.name][0](holder))
+        as_root(leader, 'POST', '/v1/tokens', {'user': 'bystander'})
+        assert bystander.confirm('PUT', 10) == 'me'
+        assert {request: reply for request, reply in confirm_all(1).items() if reply != 'behind'} == {}
+    assert confirm_all(10) == {(name, method): after for name, (_, after) in CHANGES.items() for method in ('PUT', 'GET')}
 
 
 # ---- Bulk ----

@@ -176,7 +176,7 @@ MUTANTS = [
     ('renewal_reports_its_old_zxid', 'server/replication/shortcut.c', S, 'read->zxid = end.zxid;', ''),
     ('renewal_overlooks_forgotten_changes', 'server/replication/recent_changes.c', E, 'changes->older.began', '0'),
     ('renewal_overlooks_the_end_of_its_session', 'storage/state/session.c', S, 'transaction_changes_id(tree->transaction, id);', ''),
-    ('renewal_overlooks_its_user', 'server/replication/shortcut.c', E, 'i < READ_USES_MAX ? read->uses[i] : read->renew', 'read->renew'),
+    ('renewal_overlooks_its_user', 'server/replication/shortcut.c', E, 'map_get(changed, read->ids[i])', 'map_get(changed, read->ids[0])'),
     # Sessions.
     ('touch_is_ignored', 'server/sessions/session_expiry.c', S,
      'session_clock_touch(expiry->clock, id);\n    return true;', 'return true;'),

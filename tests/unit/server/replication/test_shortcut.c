@@ -15,7 +15,7 @@ enum { SESSION = 7, USER = 8, BARRIER = 100, ZXID = 500 };
 // Passes an answer with these numbers to a waiting renewal, and returns that.
 static struct read_wait answered(const uint64_t *numbers, size_t count)
 {
-    struct read_wait read = {.renew = SESSION, .uses = {0, USER}, .slot = BARRIER};
+    struct read_wait read = {.ids = {SESSION, 0, USER}, .slot = BARRIER};
     struct buffer frame = {0};
     struct fifo reads = {0};
 
@@ -97,7 +97,7 @@ static void many_renewals_are_answered_in_several_rounds(void **state)
     (void)state;
     recent_changes_restart(changes, &(struct state_position){.applied = 40});
     for (size_t i = 0; i < COUNT; i++) {
-        all[i] = (struct read_wait){.renew = i, .uses = {1, 2, 3}, .slot = 40};
+        all[i] = (struct read_wait){.ids = {i, 1, 2, 3}, .slot = 40};
         fifo_push(&reads, &all[i].link);
     }
     for (; shortcut_ask(&reads, &question); rounds++) {
