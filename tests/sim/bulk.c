@@ -102,7 +102,7 @@ void bulk_force_catch_up(struct node *node)
     paxos_slot from = node->status.decided + 1;
     uint32_t back = choose(&world->choices, BACK);
     world_count(world, COUNT_FORCED_CATCH_UPS);
-    catchup_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
+    catchup_force(&world->nodes[giver], node->id, from > back ? from - back : 1);
 }
 
 // Sometimes makes a peer send decided entries that this node did not request. That is more likely

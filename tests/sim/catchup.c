@@ -145,7 +145,7 @@ static struct bulk_link link_to(const struct node *node, uint16_t id)
                               .busy = uplink_queued(node->world, node->index, to, PEER_BULK) > 0};
 }
 
-void catchup_lagging(struct node *node, uint16_t to, paxos_slot from)
+static void add_lagging(struct node *node, uint16_t to, struct bulk_link link, paxos_slot from)
 {
     struct paxos_status status;
 
@@ -153,11 +153,22 @@ void catchup_lagging(struct node *node, uint16_t to, paxos_slot from)
     add(node,
         &(struct catchup_task){.kind = CATCHUP_LAGGING,
                                .node = to,
-                               .bulk = link_to(node, to),
+                               .bulk = link,
                                .from = from,
                                .ballot = status.ballot,
                                .executed = status.applied},
         NULL);
+}
+
+void catchup_lagging(struct node *node, uint16_t to, paxos_slot from)
+{
+    add_lagging(node, to, link_to(node, to), from);
+}
+
+// Names a connection that no other task has named.
+void catchup_force(struct node *node, uint16_t to, paxos_slot from)
+{
+    add_lagging(node, to, (struct bulk_link){.connection = ~node->world->now_ns}, from);
 }
 
 void catchup_receive(struct node *node, uint16_t from, const void *data, size_t length)

@@ -163,6 +163,8 @@ enum error bulk_installed(struct node *node, const struct checkpoint_info *info)
 void catchup_thread_start(struct node *node);
 void catchup_thread_stop(struct node *node);
 void catchup_lagging(struct node *node, uint16_t to, paxos_slot from);
+// The same, but sends a whole piece even if the peer was sent it before.
+void catchup_force(struct node *node, uint16_t to, paxos_slot from);
 // Handles a frame of a checkpoint transfer.
 void catchup_receive(struct node *node, uint16_t from, const void *data, size_t length);
 void catchup_tick(struct node *node);
