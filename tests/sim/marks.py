@@ -43,6 +43,7 @@ LINES = [
      'rare: the log agrees with the checkpoint, but the promise is lower; test_core'),
     ('hash128_equal(message->hash, paxos_log_hash(&paxos->log, message->slot)))', 1,
      'entries that answer another request; rare'),
+    ('// a higher ballot leads, or has led', 0, 'rare: other messages depose the leader first; test_replication'),
     ('if (is_too_much(paxos, message, same))', 2, 'needs megabytes of values; test_core'),
     ('return; // no room', 0, 'rare'),
     ('end > PAXOS_WINDOW ? end - PAXOS_WINDOW : 0', 1, 'rare; test_cluster'),

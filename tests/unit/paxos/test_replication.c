@@ -252,6 +252,29 @@ static void timeout_of_a_silent_follower_does_not_grow_for_ever(void **state)
     assert_int_equal(fixture->output->lagging_count, 1);
 }
 
+// The entry is one that this leader holds too, so only the ballot shows that it is deposed.
+static void leader_steps_down_if_it_learns_from_a_higher_ballot(void **state)
+{
+    struct fixture *fixture = *state;
+    struct paxos_status status;
+
+    lead_others(fixture, 3);
+    const struct entry entry = *paxos_entry(fixture->paxos, propose(fixture, "b"));
+    const struct paxos_message message = {.type = MESSAGE_LEARN,
+                                          .epoch = 1,
+                                          .from = 3,
+                                          .to = 1,
+                                          .ballot = {2, 3},
+                                          .slot = entry.slot - 1,
+                                          .hash = entry.prev_hash,
+                                          .entry_count = 1,
+                                          .entries = &entry};
+    step(fixture, (struct paxos_input){.type = PAXOS_MESSAGE, .message = &message});
+    paxos_status(fixture->paxos, &status);
+    assert_int_equal(status.role, PAXOS_FOLLOWER);
+    assert_int_equal(status.decided, entry.slot);
+}
+
 static int setup(void **state)
 {
     *state = fixture_new(NULL);
@@ -271,6 +294,7 @@ int main(void)
         TEST(log_is_resent_immediately_on_a_new_connection),
         TEST(lagging_follower_is_not_sent_newer_decisions),
         TEST(leader_is_not_stuck_while_large_values_are_on_their_way),
+        TEST(leader_steps_down_if_it_learns_from_a_higher_ballot),
         TEST(timeout_of_a_silent_follower_does_not_grow_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
