@@ -53,6 +53,12 @@ def serves_without(cluster, workload, node):
         workload.wait_progress([other], writes=5, deadline_s=FAILOVER_S)
 
 
+def pin_half_of_the_clients(workload, nodes):
+    """Keeps writes going at these nodes. The other clients spend most of their time waiting at nodes without a leader."""
+    for client in workload.clients[::2]:
+        client.through = nodes
+
+
 def goes_on_with_all(cluster, workload):
     """Checks that every node is ready and accepts writes again."""
     cluster.wait_ready()
@@ -223,6 +229,7 @@ def test_one_broken_link_does_not_change_the_leader(three):
     leader = cluster.leader()
     before = leader.status()['ballot']
     near, far = cluster.others(leader)
+    pin_half_of_the_clients(workload, [leader, near])
     with split(cluster, [leader, near], [near, far]):
         for node in (leader, near):
             workload.wait_progress([node], writes=50, deadline_s=FAILOVER_S)
@@ -239,6 +246,7 @@ def test_cluster_serves_when_one_node_bridges_a_partition(five, middle_leads):
     leader = cluster.leader()
     others = cluster.others(leader)
     nodes = [*others[:2], leader, *others[2:]] if middle_leads else [leader, *others]
+    pin_half_of_the_clients(workload, nodes[:3])
     with split(cluster, nodes[:3], nodes[2:]):
         workload.wait_progress([nodes[2]], writes=50, deadline_s=2 * FAILOVER_S)
         workload.wait_progress([nodes[0]], deadline_s=2 * FAILOVER_S)
@@ -264,6 +272,7 @@ def test_majority_side_of_a_partition_serves(five):
     cluster, workload = five
     leader = cluster.leader()
     others = cluster.others(leader)
+    pin_half_of_the_clients(workload, others[1:])
     with split(cluster, [leader, others[0]], others[1:]):
         for node in others[1:]:
             workload.wait_progress([node], writes=5, deadline_s=2 * FAILOVER_S)
