@@ -405,6 +405,7 @@ static enum error recover(struct node *node, struct recovery_result *result,
 
 static void plug_in(struct node *node, const struct recovery_result *result)
 {
+    bool forgets = node->world->mode != MODE_QUIET && node->world->seed % 3 == 0;
     struct replica_ports ports = {.context = node,
                                   .persist = port_persist,
                                   .apply = port_apply,
@@ -417,7 +418,7 @@ static void plug_in(struct node *node, const struct recovery_result *result)
                                         .seed = random_u64(),
                                         .flush_us = node->world->swarm.flush_least_ns / 1000,
                                         .round_us = node->world->swarm.round_us,
-                                        .changes_kept = node->world->seed % 3 == 0 ? 8 : 1024};
+                                        .changes_kept = forgets ? 8 : 65536};
 
     node->journal = result->journal;
     node->retention =

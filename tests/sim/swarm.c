@@ -181,13 +181,12 @@ static void draw_late_node(struct world *world)
 // The last node is a follower behind a narrow link, and a client holds a lock there before the load
 // begins. If the link can carry a value in time, all clients use that node. Otherwise it lags
 // further and further, and only the holder stays.
-static void draw_narrow_link(struct world *world)
+static void draw_narrow_link(struct world *world, bool in_step)
 {
     struct swarm *swarm = &world->swarm;
 
-    swarm->narrow_bytes_per_ms = choose(&world->choices, 2) == 1
-                                     ? choose_between(&world->choices, NARROW_IN_STEP, 4000)
-                                     : choose_between(&world->choices, 100, 300);
+    swarm->narrow_bytes_per_ms = in_step ? choose_between(&world->choices, NARROW_IN_STEP, 2500)
+                                         : choose_between(&world->choices, 100, 300);
     swarm->strain_ns *= 4;      // bulk runs at the rate of that link
     swarm->away_ns = SECOND_NS; // so that another node leads
     swarm->large_from_ns = 3 * SECOND_NS;
@@ -214,11 +213,13 @@ static void draw_full_links(struct world *world)
     swarm->think_ns = MILLISECOND_NS;
     swarm->heartbeat_us = choose_between(&world->choices, 50, 200) * 1000;
     draw_uplink(world);
-    // The other nodes must form a quorum without the late one.
-    if (swarm->nodes > 2 && choose(&world->choices, 2) == 1)
+    // The other nodes must form a quorum without the last one. These seeds are slow, so their
+    // number selects the case, and a few of them cover all cases.
+    uint64_t kind = world->seed / STRAINS % 4;
+    if (kind == 0 && swarm->nodes > 2)
         draw_late_node(world);
-    else if (swarm->voters > 2 && choose(&world->choices, 4) != 0)
-        draw_narrow_link(world);
+    else if ((kind == 1 || kind == 2) && swarm->voters > 2)
+        draw_narrow_link(world, kind == 1);
 }
 
 // Makes every flush on every disk slow, for the whole run.

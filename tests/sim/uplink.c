@@ -85,10 +85,11 @@ void uplinks_free(struct uplinks *uplinks)
     free(uplinks);
 }
 
-// The link is narrow only until the faults end, so that its node can catch up.
+// The link is narrow from the start of the load until the faults end. Then its node can catch up.
 static bool is_narrow(const struct world *world, size_t lane)
 {
     return world->swarm.narrow_bytes_per_ms > 0 && !world->healing &&
+           world->now_ns >= world->swarm.large_from_ns &&
            lane / PEER_CHANNELS == world->swarm.nodes - 1;
 }
 
