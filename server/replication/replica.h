@@ -163,7 +163,7 @@ void replica_result(struct replica *replica, const struct origin *origin, struct
 
 // Reports that this node has left the cluster, and that all results up to that point were passed
 // on. Its later commands have no effect, so all waiting and future requests get NO_LEADER by the
-// next tick. Thread: that of replica_result.
+// next tick. Thread: that of replica_result, or the core loop's if no command was ever sent.
 void replica_retire(struct replica *replica);
 
 // Returns a pointer into the replica, which updates the status at every step of the core.
