@@ -4,7 +4,7 @@ import contextlib
 import json
 import time
 
-from pace import HeldUp, again_if_held_up, leisure
+from pace import leisure
 
 LONG_MS = 3600000
 AT_ONCE_S = 10  # on a loaded machine, including a change of leader
@@ -15,22 +15,13 @@ class Bound:
 
     def __init__(self, node, timeout_ms, path):
         timeout_ms = round(leisure(timeout_ms))
-        self.asked = time.monotonic()         # when the session was last known to be alive
-        self.time_left_s = timeout_ms / 1000  # how long it lives after `asked` without a stream
         reply = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}))
         assert reply is not None and reply.status == 201, reply
         self.timeout_s, self.path = timeout_ms / 1000, path
         self.id = reply.json['id']
         self.headers = {'Curlew-Session': reply.json['credential']}
         reply = node.ask('POST', f'/v1/znodes{path}?ephemeral', None, self.headers)
-        assert reply is not None
-        self._check(reply.status, 201)
-
-    def _check(self, status, wanted):
-        """Checks the status. Raises HeldUp if the test was so slow that the session may have expired."""
-        if status == 410 and time.monotonic() - self.asked >= self.time_left_s:
-            raise HeldUp('the session had ended before')
-        assert status == wanted
+        assert reply is not None and reply.status == 201, reply
 
     @contextlib.contextmanager
     def stream(self, node, grace_s=0):
@@ -38,14 +29,11 @@ class Bound:
         connection = node.connection(timeout_s=20)
         answer = connection.begin('GET', f'/v1/sessions/{self.id}/stream?grace={grace_s * 1000:.0f}ms',
                                   {**self.headers, 'Accept': 'application/x-ndjson'})
-        self._check(answer.status, 200)
+        assert answer.status == 200
         assert json.loads(answer.readline())['event'] == 'bound'
-        self.asked = time.monotonic()
         try:
             yield answer
         finally:
-            if grace_s:
-                self.asked, self.time_left_s = time.monotonic(), grace_s
             answer.close()
             connection.close()
 
@@ -58,11 +46,9 @@ class Bound:
         cluster.wait(lambda: self.lives(node) is False, 'the session ends', deadline_s)
 
     def check_last_renewal(self, node_went):
-        """Raises HeldUp if the session has ended within half of its timeout after `node_went`, the time when its
-        node failed. The last renewal is normally at most a third of the timeout before that, but may be earlier on a
-        busy machine."""
-        if time.monotonic() - node_went < 0.5 * self.timeout_s:
-            raise HeldUp('the last renewal was late, or the session has ended early')
+        """The session must last half of its timeout after `node_went`, the time when its node failed. The last
+        renewal is at most a third of the timeout before that."""
+        assert time.monotonic() - node_went >= 0.5 * self.timeout_s
 
     def live_for(self, node, duration_s):
         until = time.monotonic() + duration_s
@@ -82,7 +68,6 @@ def test_disconnect_from_any_node_ends_the_session_on_all_nodes(make_cluster):
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_a_stream_survives_the_death_of_the_leader(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -112,7 +97,6 @@ def test_disconnect_without_a_leader_ends_the_session_after_the_election(make_cl
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_another_stream_takes_over_the_session_of_a_killed_node(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -129,7 +113,6 @@ def test_another_stream_takes_over_the_session_of_a_killed_node(make_cluster):
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_session_of_a_killed_node_ends_after_its_timeout(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -143,7 +126,6 @@ def test_session_of_a_killed_node_ends_after_its_timeout(make_cluster):
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_stream_to_another_node_within_the_grace_keeps_the_session(make_cluster):
     cluster = make_cluster(3).start()
     first, second, third = cluster
@@ -162,7 +144,6 @@ def test_stream_to_another_node_within_the_grace_keeps_the_session(make_cluster)
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_a_node_that_is_cut_off_cannot_hold_a_session(make_cluster):
     """The client and its node are alive, but no renewal reaches the leader. After the partition, the node reports
     the expiry."""
@@ -186,7 +167,6 @@ def read_to_end(stream):
         yield line
 
 
-@again_if_held_up
 def test_sessions_survive_the_draining_of_their_node(make_cluster):
     cluster = make_cluster(3).start()
     for node in (cluster.others(cluster.leader())[0], cluster.leader()):

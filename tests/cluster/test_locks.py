@@ -10,7 +10,7 @@ import pytest
 
 from http_client import Lost, NotSent
 from nemesis import isolated
-from pace import again_if_held_up, leisure
+from pace import leisure
 from lock_entries import LockEntry
 
 LOCK = '/v1/locks/job'
@@ -90,7 +90,6 @@ def test_a_change_of_leader_changes_no_holder(make_cluster):
     cluster.check_logs()
 
 
-@again_if_held_up
 def test_cut_off_holder_is_disconnected_before_another_gets_the_lock(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()

@@ -1,16 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures how slow this machine is. Tests state their times for an idle machine with two cores, and waits scale
 them by the slowness. It affects only timing, never what counts as correct."""
-import functools
 import os
 import time
 
 QUIET_S = 0.0025  # duration of one piece of work on an idle machine
 LOOK_S = 1
 MOST = 12
-TRIES = 4
 VARIABLE = 'TESTS_SLOWNESS'
-ease = 1  # factor for leisure(); doubles when a test is repeated
 
 
 def queue():
@@ -53,28 +50,7 @@ def patience(seconds):
 def leisure(seconds):
     """Scales a deadline that a client must meet, such as its session timeout. A busy machine delays each of the
     client's steps, but there are few, so slowness counts at most threefold."""
-    return seconds * min(slowness(), 3) * ease
-
-
-class HeldUp(AssertionError):
-    """A time-critical step of a test was late, so the test proves nothing."""
-
-
-def again_if_held_up(test):
-    """Decorator: repeats a test that raises HeldUp, and doubles leisure() each time. Runs it at most TRIES times."""
-    @functools.wraps(test)
-    def run(**fixtures):
-        global ease
-        try:
-            for _ in range(TRIES - 1):
-                try:
-                    return test(**fixtures)
-                except HeldUp:
-                    ease *= 2
-            return test(**fixtures)
-        finally:
-            ease = 1
-    return run
+    return seconds * min(slowness(), 3)
 
 
 if __name__ == '__main__':
