@@ -97,6 +97,7 @@ def test_node_catches_up_while_clients_saturate_the_links(make_cluster):
                                                                   timeout_s=PATIENCE_S)) for i in range(8)]
     missed = others[0].ask('GET', '/v1/znodes').zxid + 80
     cluster.wait(lambda: others[0].ask('GET', '/v1/znodes').zxid > missed, 'writes that it misses')
+    writers += [Asker(f'small writer at {node}', lambda node=node: node.ask('PUT', '/v1/znodes/small', b'x')) for node in others]
     away.spawn()
     cluster.wait_ready([away], deadline_s=120)
     for writer in writers:
