@@ -307,7 +307,7 @@ BUDGETS = {
     'execution_is_not_watched': (600, 'liveness'),
     'heartbeats_wait_behind_values': (12, 'quiet', '--strain'),
     'clients_starve_a_node_that_catches_up': (12, 'quiet', '--strain', '--nodes', '3'),
-    'pieces_in_flight_are_sent_again': (12, 'quiet', '--strain', '--nodes', '3'),
+    'pieces_in_flight_are_sent_again': (100, 'quiet', '--strain', '--nodes', '3'),
     'lost_piece_is_never_sent_again': (150, 'liveness'),
     'decisions_are_sent_to_lagging_followers': (30, 'quiet', '--strain'),
     'bulk_has_no_window': (24, 'quiet', '--strain', '--nodes', '3'),

@@ -236,6 +236,20 @@ static void window_grows_with_the_distance(void **state)
     expect_full_rate_after_a_while(fixture, 500);
 }
 
+// Queues in the network lengthen the round trip. A window that grew with them would fill them more.
+static void window_does_not_grow_with_a_congested_round_trip(void **state)
+{
+    struct fixture *fixture = *state;
+
+    fixture->report.round_trip_ns = MS;
+    add_large(fixture, 128, 0);
+    for (size_t i = 0; i < 200; i++) {
+        uint64_t queued_ms = tick(fixture, 6000, 1);
+        assert_true(queued_ms < 700);
+        fixture->report.round_trip_ns = (1 + queued_ms) * MS;
+    }
+}
+
 static void window_grows_with_slow_flushes(void **state)
 {
     struct fixture *fixture = *state;
@@ -412,6 +426,7 @@ int main(void)
         TEST(long_bulk_is_not_starved_by_short_bulk),
         TEST(narrow_link_is_busy_but_holds_little),
         TEST(window_grows_with_the_distance),
+        TEST(window_does_not_grow_with_a_congested_round_trip),
         TEST(window_grows_with_slow_flushes),
         TEST(voter_that_executes_nothing_is_not_waited_for_until_it_is_back),
         TEST(voter_without_a_connection_is_not_waited_for),
