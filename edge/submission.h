@@ -51,9 +51,9 @@ struct read_wait {
     struct format_request
         wish;             // ask the leader to switch to this format, and wait until it is active
     uint64_t deadline_ns; // clock_monotonic_ns by which it must be completed
-    uint64_t number; // set by the backend: the first request to the leader that covers the barrier
-    paxos_slot slot; // set by the backend: the read may proceed once this slot is executed
-    bool answered;   // set by the backend: a voter has said whether `slot` can be lower
+    uint64_t number;  // set by the backend: the first request to the leader that covers the barrier
+    paxos_slot slot;  // set by the backend: the read may proceed once this slot is executed
+    unsigned answers; // set by the backend: how often voters have said whether `slot` can be lower
     // Set by the backend for `ids`: their rows are the same up to this zxid, even if the database
     // has not reached it.
     uint64_t zxid;

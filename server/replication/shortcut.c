@@ -8,7 +8,12 @@
 #include "edge/submission.h"
 #include "server/replication/forward.h"
 
-enum { IDS_MAX = 4096 }; // in one frame; further renewals are in the next question
+enum {
+    IDS_MAX = 4096, // in one frame; further renewals are in the next question
+    // A read is asked about until it has so many answers. One is not enough, because a voter that
+    // has just restarted knows less than the others.
+    ANSWERS_MAX = 12,
+};
 
 static struct read_wait *read_of(struct fifo_link *link)
 {
@@ -17,7 +22,7 @@ static struct read_wait *read_of(struct fifo_link *link)
 
 static bool needs_answer(const struct read_wait *read)
 {
-    return read->ids[0] != 0 && !read->answered;
+    return read->ids[0] != 0 && read->answers < ANSWERS_MAX;
 }
 
 bool shortcut_ask(const struct fifo *reads, struct buffer *frame)
@@ -93,16 +98,17 @@ static paxos_slot last_change(const struct read_wait *read, const struct map *ch
     return last;
 }
 
+// If an earlier answer has lowered the slot, the two ranges without a change overlap there.
 static void shorten(struct read_wait *read, const struct map *changed, struct changes_end end)
 {
     paxos_slot last = last_change(read, changed);
 
     if (end.slot < read->slot || last == UINT64_MAX)
         return;
-    read->answered = true;
+    read->answers++;
     if (last < read->slot) {
         read->slot = last;
-        read->zxid = end.zxid;
+        read->zxid = end.zxid > read->zxid ? end.zxid : read->zxid;
     }
 }
 

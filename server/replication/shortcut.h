@@ -12,7 +12,7 @@
 #include "base/fifo.h"
 #include "server/replication/recent_changes.h"
 
-// Encodes the question for the renewals in `reads` that have no answer yet. Returns false if there
+// Encodes the question for the renewals in `reads` that need an answer. Returns false if there
 // are none. `reads` holds the read_waits whose slot is known but not executed.
 bool shortcut_ask(const struct fifo *reads, struct buffer *frame);
 // Encodes the answer to a question. Returns false if the question is malformed.

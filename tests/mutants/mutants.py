@@ -171,7 +171,7 @@ MUTANTS = [
     # Renewals on a node that lags.
     ('renewal_waits_for_unrelated_slots', 'server/replication/shortcut.c', E, 'last < read->slot', 'false'),
     ('renewal_trusts_a_voter_that_lags', 'server/replication/shortcut.c', E, 'end.slot < read->slot', 'false'),
-    ('renewal_reports_its_old_zxid', 'server/replication/shortcut.c', S, 'read->zxid = end.zxid;', ''),
+    ('renewal_reports_its_old_zxid', 'server/replication/shortcut.c', E, 'end.zxid > read->zxid', 'false'),
     ('renewal_overlooks_forgotten_changes', 'server/replication/recent_changes.c', E, 'changes->older.began', '0'),
     ('renewal_overlooks_the_end_of_its_session', 'storage/state/session.c', S, 'transaction_changes_id(tree->transaction, id);', ''),
     ('renewal_overlooks_its_user', 'server/replication/shortcut.c', E, 'map_get(changed, read->ids[i])', 'map_get(changed, read->ids[0])'),

@@ -12,10 +12,9 @@
 
 enum { SESSION = 7, USER = 8, BARRIER = 100, ZXID = 500 };
 
-// Passes an answer with these numbers to a waiting renewal, and returns that.
-static struct read_wait answered(const uint64_t *numbers, size_t count)
+// Passes an answer with these numbers to the renewal, and returns that.
+static struct read_wait answered(struct read_wait read, const uint64_t *numbers, size_t count)
 {
-    struct read_wait read = {.ids = {SESSION, 0, USER}, .slot = BARRIER};
     struct buffer frame = {0};
     struct fifo reads = {0};
 
@@ -29,9 +28,23 @@ static struct read_wait answered(const uint64_t *numbers, size_t count)
     return read;
 }
 
-#define ANSWERED(...)                                                                              \
-    answered((const uint64_t[]){__VA_ARGS__},                                                      \
+static const struct read_wait waiting = {.ids = {SESSION, 0, USER}, .slot = BARRIER};
+
+#define ANSWERED_AGAIN(read, ...)                                                                  \
+    answered(read, (const uint64_t[]){__VA_ARGS__},                                                \
              sizeof((const uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t))
+#define ANSWERED(...) ANSWERED_AGAIN(waiting, __VA_ARGS__)
+
+static void voter_that_knows_more_shortens_the_wait_further(void **state)
+{
+    struct read_wait read = ANSWERED(BARRIER + 1, ZXID + 1, SESSION, 90, USER, 90);
+
+    (void)state;
+    assert_int_equal(ANSWERED_AGAIN(read, 89, ZXID - 9, SESSION, 10, USER, 20).slot, 90);
+    read = ANSWERED_AGAIN(read, BARRIER, ZXID, SESSION, 10, USER, 20);
+    assert_int_equal(read.slot, 20);
+    assert_int_equal(read.zxid, ZXID + 1);
+}
 
 static void renewal_waits_for_the_last_change_of_all_that_it_reads(void **state)
 {
@@ -46,7 +59,7 @@ static void change_after_the_barrier_does_not_lengthen_it(void **state)
     struct read_wait read = ANSWERED(BARRIER + 9, ZXID, SESSION, BARRIER + 5, USER, 20);
 
     (void)state;
-    assert_true(read.answered);
+    assert_int_equal(read.answers, 1);
     assert_int_equal(read.slot, BARRIER);
     assert_int_equal(read.zxid, 0);
 }
@@ -60,7 +73,7 @@ static void short_or_malformed_answer_changes_nothing(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof reads / sizeof reads[0]; i++) {
-        assert_false(reads[i].answered);
+        assert_int_equal(reads[i].answers, 0);
         assert_int_equal(reads[i].slot, BARRIER);
     }
 }
@@ -101,12 +114,12 @@ static void many_renewals_are_answered_in_several_rounds(void **state)
         fifo_push(&reads, &all[i].link);
     }
     for (; shortcut_ask(&reads, &question); rounds++) {
-        assert_true(rounds < 5);
+        assert_true(rounds < 100);
         assert_true(shortcut_answer(changes, question.data, question.length, &answer));
         shortcut_take(&reads, answer.data, answer.length);
     }
     for (size_t i = 0; i < COUNT; i++) {
-        assert_int_equal(all[i].answered, i != 0); // the first is an ordinary read
+        assert_int_equal(all[i].answers > 0, i != 0); // the first is an ordinary read
         assert_int_equal(all[i].slot, 40);
     }
     buffer_deinit(&question);
@@ -119,6 +132,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(renewal_waits_for_the_last_change_of_all_that_it_reads),
+        cmocka_unit_test(voter_that_knows_more_shortens_the_wait_further),
         cmocka_unit_test(change_after_the_barrier_does_not_lengthen_it),
         cmocka_unit_test(short_or_malformed_answer_changes_nothing),
         cmocka_unit_test(malformed_question_gets_no_answer),
