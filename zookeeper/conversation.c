@@ -21,7 +21,9 @@ enum {
     UNREAD_ENOUGH = 256 << 10,   // above this many unread bytes, its requests wait
     CONNECT_FRAME_MAX = 1024,    // bytes of the first frame
     INPUT_MAX = 64 << 10,        // unhandled bytes, unless a single frame has more
-    HEADER_BYTES = 8,            // of a request
+    PING_XID = -2,
+    IDLE_NS = 500000000, // a client that sends a ping after such a pause has nothing else to send
+    HEADER_BYTES = 8,    // of a request
 };
 
 // ---- Frames ------------------------------------------------------------------------------------
@@ -81,6 +83,31 @@ static enum zk_progress answer(struct zk_client *client, const struct zk_call *c
     pending->last = last;
     client->ignores_input = last;
     zk_queue_add_done(client, pending);
+    return ZK_CONTINUES;
+}
+
+// Returns whether the client only waits for its bulk, and this node keeps up. The client would time
+// out if its ping waited too.
+static bool waits_for_bulk(const struct zk_client *client)
+{
+    const struct backend *backend = &client->ports->service->backend;
+
+    if (fifo_empty(&client->waiting))
+        return false;
+    const struct zk_pending *first = CONTAINER_OF(client->waiting.head, struct zk_pending, link);
+    const struct zk_pending *last = CONTAINER_OF(client->waiting.tail, struct zk_pending, link);
+    return first->submission.bulk && client->asked_ns >= last->heard_ns + IDLE_NS &&
+           backend->in_contact(backend->context);
+}
+
+// Clients recognise the reply to a ping by its xid, so it may overtake other replies.
+static enum zk_progress ping(struct zk_client *client, const struct zk_call *call)
+{
+    if (call->xid != PING_XID || !waits_for_bulk(client))
+        return answer(client, call, ZK_OK, false);
+    struct jute_reply reply = jute_reply_begin(&client->out, call->xid, client->zxid, ZK_OK);
+    jute_reply_end(&reply);
+    zk_client_count_reply(client, client->asked_ns);
     return ZK_CONTINUES;
 }
 
@@ -427,7 +454,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
         view_read_for(view, &client->identity.principal);
     switch (call.type) {
     case ZK_PING:
-        return answer(client, &call, ZK_OK, false);
+        return ping(client, &call);
     case ZK_AUTH:
         return authenticate(client, &call, view);
     case ZK_SASL:

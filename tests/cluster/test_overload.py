@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other clients overload the cluster, or one node lags. Holders keep their locks, and small requests are served."""
 import json
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 import overloading
+import raw
 import released
 from nemesis import hanging
 from pace import leisure
@@ -176,6 +178,21 @@ def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
     with overloading.pipelines(list(cluster), 24, 20000, 120) as load:
         await_outcomes(cluster, load, 60)
         expect_only_ok(clients + load)
+
+
+@pytest.mark.takes_turns
+def test_ping_overtakes_a_large_write_that_waits(make_cluster):
+    """Otherwise the client would take its connection for dead, and give up what it leads."""
+    cluster = make_cluster(3).start()
+    leader = cluster.leader()
+    narrow(cluster)
+    client = overloading.zookeeper(leader)
+    with overloading.writers(leader, 24, 1000000, {'Prefer': 'wait=30'}):
+        cluster.wait(lambda: metric(leader, 'curlew_bulk_waiting_commands') >= 20, 'bulk waits')
+        client.send((1, raw.CREATE, raw.create('/own', bytes(999000))))
+        time.sleep(1)  # the pause after which a client sends a ping
+        client.send((-2, raw.PING, b''))
+        assert [client.reply().xid for _ in range(2)] == [-2, 1]
 
 
 @pytest.mark.long(60)
