@@ -86,7 +86,8 @@ static void write_bulk(struct buffer *text, const struct backlog_size *waiting)
     exposition_gauge(text, "curlew_bulk_waiting_commands",
                      "Large writes and recursive deletes that wait at this node for their turn.",
                      waiting->count);
-    exposition_gauge(text, "curlew_bulk_waiting_bytes", "Size of the commands that wait so.",
+    exposition_gauge(text, "curlew_bulk_waiting_bytes",
+                     "Bytes of the large writes and recursive deletes that wait at this node.",
                      waiting->bytes);
 }
 

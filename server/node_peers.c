@@ -136,8 +136,8 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
     struct bulk_report progress = {.node = from,
                                    .executed = report->applied,
                                    .round_trip_ns = round_trip_us * 1000,
-                                   .pace = report->pace,
-                                   .has_window = report->has_pace};
+                                   .gate = (enum bulk_gate)report->gate,
+                                   .has_window = report->has_gate};
     replica_peer_reports(node->replica, &progress, node_now());
     node->core.due |= replica_waiting_bulk(node->replica).count > 0;
     if (report->role == PAXOS_LEADER)
@@ -191,7 +191,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->closed = facts.closed;
-    report->pace = node->roster.pace.bytes_per_ms;
+    report->gate = (uint8_t)replica_gate(node->replica);
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;
     report->wish = wishes.format;
@@ -272,6 +272,7 @@ void node_peers_tick(struct node *node)
     uint64_t now_ns = clock_monotonic_ns();
     struct report report = {0};
 
+    keep_pace(node, now_ns);
     describe_consensus(replica_status(node->replica), now_ns / 1000, &report);
     describe_node(node, &report);
     if (report.role == PAXOS_LEADER)
@@ -279,6 +280,5 @@ void node_peers_tick(struct node *node)
     for (size_t i = 0; i < node->roster.count; i++)
         send_report(node, &node->roster.peers[i], &report, now_ns / 1000);
     hand_over(node, &report, now_ns);
-    keep_pace(node, now_ns);
     log_outage(node, &report, now_ns);
 }

@@ -33,7 +33,7 @@ static void write_tail(const struct report *report, struct buffer *into)
     }
     buffer_string(into, report->name.name, strlen(report->name.name));
     buffer_string(into, report->name.colour, strlen(report->name.colour));
-    buffer_u64(into, report->pace);
+    buffer_u8(into, report->gate);
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -85,8 +85,8 @@ static void read_tail(struct reader *reader, struct report *report)
     read_text(reader, report->name.colour, sizeof report->name.colour);
     if (reader_done(reader))
         return;
-    report->has_pace = true;
-    report->pace = reader_u64(reader);
+    report->has_gate = true;
+    report->gate = reader_u8(reader);
 }
 
 void report_encode(const struct report *report, struct buffer *into)

@@ -43,8 +43,8 @@ struct report {
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
     bool has_name; // set by report_decode: the report includes `name`, which may be empty
-    uint64_t pace; // the limit of server/replication/pace.h, in bytes per ms; 0: none
-    bool has_pace; // set by report_decode: the sender is later than 0.3.0, and limits its bulk
+    uint8_t gate;  // enum bulk_gate of server/replication/bulk_window.h
+    bool has_gate; // set by report_decode: the sender is later than 0.3.0, and limits its bulk
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The bulk submissions that wait at this node, in a fair order. Clients get equal shares of the
 // bytes, and a client's connections share its part equally. So a short command overtakes long ones,
-// and no command waits for ever. The submissions of one `connection` keep their order.
+// but cannot starve them. The submissions of one `connection` keep their order.
 #pragma once
 
 #include "base/map.h"

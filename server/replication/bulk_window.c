@@ -7,7 +7,6 @@
 enum {
     LEAST_BYTES = 256 << 10, // of the window
     GRANT_BYTES = 64 << 10,  // see joins_newest
-    AHEAD_BYTES = 1 << 20,   // of the pace
     TARGET_MS = 200,
     // A command needs about this many round trips and flushes even if nothing waits before it. They
     // are added to the target.
@@ -102,7 +101,6 @@ void bulk_window_note_entry(struct bulk_window *window, const struct entry *entr
     struct batch_part part;
     struct reader parts;
 
-    window->ahead += window->pace != 0 ? entry->value->length : 0;
     if (entry->type != ENTRY_BATCH || entry->value->length < LIFTING_BYTES ||
         batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
         return;
@@ -133,15 +131,13 @@ static paxos_slot survey(struct bulk_window *window, const struct paxos_members 
     return slowest;
 }
 
-static void follow_pace(struct bulk_window *window, const struct paxos_status *status,
-                        uint64_t passed_ms)
+static enum bulk_gate gate_of_leader(struct bulk_window *window, const struct paxos_status *status)
 {
     const struct bulk_report *report = &find_peer(window, status->leader)->report;
-    uint64_t reported = report->node == status->leader ? report->pace : 0;
 
-    window->pace = status->role == PAXOS_LEADER ? window->own_pace : reported;
-    bool made_up = window->pace == 0 || passed_ms > window->ahead / window->pace;
-    window->ahead = made_up ? 0 : window->ahead - passed_ms * window->pace;
+    if (status->role == PAXOS_LEADER)
+        return window->own_gate;
+    return report->node == status->leader ? report->gate : BULK_FREE;
 }
 
 // ---- Grants -------------------------------------------------------------------------------------
@@ -176,7 +172,7 @@ void bulk_window_update(struct bulk_window *window, const struct paxos_status *s
     window->recent = window->recent * target_ms / (target_ms + passed_ms);
     window->faded_ns += passed_ms * NS_PER_MS;
     window->oldest = oldest;
-    follow_pace(window, status, passed_ms);
+    window->gate = gate_of_leader(window, status);
     for (size_t i = 0; i < window->count && grant_at(window, i)->end <= oldest; i++) {
         if (grant_at(window, i)->slot == 0)
             grant_at(window, i)->slot = status->decided;
@@ -190,8 +186,8 @@ void bulk_window_update(struct bulk_window *window, const struct paxos_status *s
 // one may follow it, unless the commands take so long that this time matters little.
 static bool allows_pair(const struct bulk_window *window)
 {
-    return window->used == window->newest_bytes && window->passed > 0 && window->pace == 0 &&
-           window->took_ns < PAIR_TARGETS * window->target_ns;
+    return window->used == window->newest_bytes && window->passed > 0 &&
+           window->gate == BULK_FREE && window->took_ns < PAIR_TARGETS * window->target_ns;
 }
 
 bool bulk_window_admits(const struct bulk_window *window, const struct submission *submission)
@@ -200,7 +196,7 @@ bool bulk_window_admits(const struct bulk_window *window, const struct submissio
         return false;
     if (window->faded_ns < window->lifted_until_ns)
         return true;
-    return window->ahead <= AHEAD_BYTES &&
+    return window->gate != BULK_CLOSED &&
            (window->used < LEAST_BYTES + window->recent || allows_pair(window));
 }
 

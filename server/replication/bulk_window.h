@@ -4,7 +4,7 @@
 // left it within the target time. So the queues behind it hold about that much work, on any link or
 // disk, and a small command waits no longer in them.
 //
-// The window is also closed while the whole log is ahead of the leader's pace (pace.h). If bulk
+// The leader closes the windows of all nodes while the log is ahead of its pace (pace.h). If bulk
 // waited for that at the leader, the later commands of its node would have to wait too.
 #pragma once
 
@@ -16,13 +16,20 @@ enum {
     BULK_HEAVY = 8, // heavy commands that this node may have passed on and not executed
 };
 
+// The leader sets the gate once per report, also for itself. So all nodes get the same chances.
+enum bulk_gate {
+    BULK_FREE,   // there is no pace
+    BULK_PACED,  // there is one, and the log is within it
+    BULK_CLOSED, // the log is ahead of it
+};
+
 // What a peer has reported, and what was measured of it.
 struct bulk_report {
     uint16_t node;
     paxos_slot executed;
     uint64_t round_trip_ns; // 0: unknown
-    uint64_t pace;          // the limit of pace.h, in bytes per ms; 0: none
-    bool has_window;        // it runs a release that limits its own bulk
+    enum bulk_gate gate;
+    bool has_window; // it runs a release that limits its own bulk
 };
 
 struct bulk_peer {
@@ -59,9 +66,8 @@ struct bulk_window {
     uint64_t oldest;             // as of the last update
     uint64_t flush_ns, noted_ns; // this node's flushes, and when they were last noted
     uint64_t lifted_until_ns;    // there is no limit before this time
-    uint64_t own_pace;           // the owner sets it: like a peer's `pace`
-    uint64_t pace;               // that of the leader, as of the last update
-    uint64_t ahead;              // bytes that the cluster has written beyond that pace
+    enum bulk_gate own_gate;     // the owner sets it; it counts while this node leads
+    enum bulk_gate gate;         // that of the leader, as of the last update
     struct bulk_peer peers[PAXOS_NODES_MAX];
 };
 

@@ -21,8 +21,9 @@
 enum {
     BATCH_COMMANDS = 2048,
     BATCH_OVERHEAD = 64, // bytes of a batch besides its commands
-    // Bytes that may be proposed ahead of the pace. Each node holds its bulk back much earlier, so
-    // this limit is reached only by floods of small commands, or by nodes without a window.
+    // Bytes that may be proposed ahead of the pace, before all nodes hold their bulk back, and
+    // before nothing is proposed. Only floods of small commands and older nodes reach the second.
+    PACE_BULK_BURST = 1 << 20,
     PACE_BURST = PAXOS_WINDOW_BYTES_MAX,
     HANGING_US = 1000000, // a flush or execution that takes longer explains a timeout
     HELD_MS = 50,         // pause in proposals, so that a voter change can be retried
@@ -174,6 +175,12 @@ static void trim_batch(struct replica *replica)
         buffer_deinit(&replica->batch);
 }
 
+static bool keeps_pace(const struct replica *replica, uint64_t burst, uint64_t now_ns)
+{
+    return replica->bytes_per_ms == 0 ||
+           replica->paced_ns <= now_ns + burst * NS_PER_MS / replica->bytes_per_ms;
+}
+
 // Bytes that were proposed ahead of the old pace are made up for at the new one. At the old pace
 // that could take minutes.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns)
@@ -181,18 +188,19 @@ void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t n
     if (replica->paced_ns > now_ns && bytes_per_ms != 0)
         replica->paced_ns =
             now_ns + (replica->paced_ns - now_ns) * replica->bytes_per_ms / bytes_per_ms;
-    replica->bytes_per_ms = replica->backlog.window.own_pace = bytes_per_ms;
+    replica->bytes_per_ms = bytes_per_ms;
+    enum bulk_gate gate = keeps_pace(replica, PACE_BULK_BURST, now_ns) ? BULK_PACED : BULK_CLOSED;
+    replica->backlog.window.own_gate = bytes_per_ms != 0 ? gate : BULK_FREE;
+}
+
+enum bulk_gate replica_gate(const struct replica *replica)
+{
+    return replica->backlog.window.own_gate;
 }
 
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node)
 {
     return paxos_unacknowledged_bytes(replica->paxos, node);
-}
-
-static bool keeps_pace(const struct replica *replica, uint64_t now_ns)
-{
-    return replica->bytes_per_ms == 0 ||
-           replica->paced_ns <= now_ns + PACE_BURST * NS_PER_MS / replica->bytes_per_ms;
 }
 
 static void note_proposed(struct replica *replica, uint64_t now_ns)
@@ -215,7 +223,7 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     // always in a round.
     bool is_urgent = fills_a_batch(replica) || (switches && waiting > 0);
 
-    if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||
+    if (room < BATCH_OVERHEAD || !keeps_pace(replica, PACE_BURST, now.monotonic_ns) ||
         now.monotonic_ns < replica->held_until_ns ||
         (count_awaited(replica, now) > 0 && !is_urgent))
         return false;

@@ -112,9 +112,11 @@ void replica_installed(struct replica *replica, uint64_t next);
 // few times a second.
 void replica_tick(struct replica *replica, struct replica_time now);
 uint64_t replica_deadline_ns(const struct replica *replica);
-// While this node leads, limits proposals to `bytes_per_ms`, apart from a burst; 0: no limit.
-// Report it to the peers. Then only bulk waits, unless small commands exceed it by themselves.
+// While this node leads, limits proposals to `bytes_per_ms`, apart from a burst; 0: no limit. Call
+// it before each report, and report the gate. Then only bulk waits, unless small commands exceed
+// the limit by themselves.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
+enum bulk_gate replica_gate(const struct replica *replica);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
 // While `full` is set, only submissions with `shrinks` are accepted. All others, even those already

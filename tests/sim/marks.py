@@ -88,7 +88,6 @@ FUNCTIONS = {
     'replica_retire': 'needs a node that executes its own removal; test_replica',
     'session_expiry_retire': 'the simulator never calls it; test_session_expiry',
     'replica_blocked': 'only the loop of the daemon calls it',
-    'replica_waiting_bulk': 'only the loop of the daemon calls it',
     'replica_is_asking': 'only the loop of the daemon calls it',
     'session_clock_count': 'only the metrics of the daemon call it',
     'transfer_receiving': 'only the status of the daemon calls it',

@@ -272,21 +272,25 @@ static void keep_pace(struct node *node)
     replica_set_pace(node->replica, node->pace.bytes_per_ms, local_ns(node));
 }
 
-// Takes the place of the reports between nodes. Nodes of the old release have no window for bulk.
-static void hear_reports(struct node *node)
+// Takes the place of the reports between nodes, without their delay. Nodes of the old release have
+// no window for bulk.
+static void send_reports(struct node *node)
 {
     struct world *world = node->world;
+    struct bulk_report report = {
+        .node = node->id,
+        .executed = node->status.applied,
+        .round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns),
+        .gate = replica_gate(node->replica),
+        .has_window = world->swarm.locks_last || releases_knows(node, FORMAT_NEWEST)};
 
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
-        const struct node *peer = &world->nodes[i];
-        struct bulk_report report = {
-            .node = peer->id,
-            .executed = peer->status.applied,
-            .round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns),
-            .pace = peer->pace.bytes_per_ms,
-            .has_window = world->swarm.locks_last || releases_knows(peer, FORMAT_NEWEST)};
-        if (peer != node && peer->up && network_passes(world, i, node->index))
-            replica_peer_reports(node->replica, &report, node_time(node));
+        struct node *peer = &world->nodes[i];
+        if (peer == node || !peer->up || !network_passes(world, node->index, i))
+            continue;
+        replica_peer_reports(peer->replica, &report, node_time(peer));
+        if (replica_waiting_bulk(peer->replica).count > 0)
+            node_wake(peer);
     }
 }
 
@@ -309,7 +313,7 @@ void node_on_tick(struct world *world, struct event *event)
         node->tick_ns = local_ns(node);
         node_sessions_tick(node);
         keep_pace(node);
-        hear_reports(node);
+        send_reports(node);
         releases_tick(node);
     }
     report_busy(node);

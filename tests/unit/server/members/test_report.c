@@ -127,8 +127,8 @@ static enum error decode_resized(const struct report *report, int change, struct
 static void the_tail_may_be_missing_or_longer(void **state)
 {
     enum {
-        PACE_BYTES = 8,
-        NAME_BYTES = 15 + PACE_BYTES,
+        GATE_BYTES = 1,
+        NAME_BYTES = 15 + GATE_BYTES,
         EXPIRY_BYTES = 18 + NAME_BYTES,
         TAIL_BYTES = 39 + EXPIRY_BYTES
     };
@@ -137,7 +137,7 @@ static void the_tail_may_be_missing_or_longer(void **state)
                                   .wish = {.format = 19, .without_count = 1, .without = {4}},
                                   .expiries = {{5, TLS_AUTHORITY}, {6, TLS_PARTS}},
                                   .name = {"prod", "red"},
-                                  .pace = 7};
+                                  .gate = 2};
     struct report back;
 
     (void)state;
@@ -150,10 +150,10 @@ static void the_tail_may_be_missing_or_longer(void **state)
     assert_true(back.expiries[1].end_s == 6 && back.expiries[1].part == TLS_OWN);
     assert_true(back.has_name);
     assert_memory_equal(&back.name, &report.name, sizeof back.name);
-    assert_true(back.has_pace && back.pace == 7);
-    assert_int_equal(decode_resized(&report, -1, &back), ERROR_CORRUPT);
-    assert_int_equal(decode_resized(&report, -PACE_BYTES, &back), ERROR_OK);
-    assert_true(back.has_name && !back.has_pace);
+    assert_true(back.has_gate && back.gate == 2);
+    assert_int_equal(decode_resized(&report, -2, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -GATE_BYTES, &back), ERROR_OK);
+    assert_true(back.has_name && !back.has_gate);
     assert_int_equal(decode_resized(&report, -NAME_BYTES, &back), ERROR_OK);
     assert_true(back.expiries[1].end_s == 6 && !back.has_name);
     assert_int_equal(decode_resized(&report, -EXPIRY_BYTES, &back), ERROR_OK);

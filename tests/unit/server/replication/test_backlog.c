@@ -336,20 +336,18 @@ static void there_is_no_limit_while_an_older_release_sends_bulk(void **state)
         assert_non_null(take(fixture));
 }
 
-static void bulk_waits_while_the_log_is_ahead_of_the_pace_of_the_leader(void **state)
+static void bulk_waits_while_the_leader_has_closed_its_gate(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->status.leader = PEER;
-    fixture->report.pace = 1000;
+    fixture->report.gate = BULK_CLOSED;
+    report(fixture);
     add_large(fixture, 3, 0);
-    pass(fixture);
-    update(fixture);
-    for (size_t i = 0; i < 15; i++)
-        note_bulk_of_peer(fixture);
-    fixture->now_ns += 400 * MS;
+    assert_non_null(pass(fixture));
+    fixture->status.leader = PEER;
     assert_null(pass(fixture));
-    fixture->now_ns += 100 * MS;
+    fixture->report.gate = BULK_PACED;
+    report(fixture);
     assert_non_null(pass(fixture));
 }
 
@@ -432,7 +430,7 @@ int main(void)
         TEST(voter_without_a_connection_is_not_waited_for),
         TEST(few_heavy_commands_are_in_flight),
         TEST(there_is_no_limit_while_an_older_release_sends_bulk),
-        TEST(bulk_waits_while_the_log_is_ahead_of_the_pace_of_the_leader),
+        TEST(bulk_waits_while_the_leader_has_closed_its_gate),
         TEST(bulk_that_would_be_late_is_refused_early),
         TEST(without_a_leader_bulk_waits_until_its_deadline),
         TEST(full_backlog_refuses_only_long_bulk),

@@ -183,6 +183,8 @@ static void exceed_the_pace(struct fixture *fixture, struct test_submission *tes
         submit_bulk_and_run(fixture, &first[i]);
         await_answer(fixture, &first[i]);
     }
+    replica_set_pace(fixture->replica, 250, fixture->now.monotonic_ns);
+    assert_int_equal(replica_gate(fixture->replica), BULK_CLOSED);
     submit_bulk_and_run(fixture, test);
     assert_int_equal(replica_waiting_bulk(fixture->replica).count, 1);
 }
@@ -215,6 +217,7 @@ static void bulk_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **sta
     exceed_the_pace(fixture, &test);
     replica_set_pace(fixture->replica, 4000, fixture->now.monotonic_ns);
     fixture->now.monotonic_ns += UINT64_C(450) * 1000000;
+    replica_set_pace(fixture->replica, 4000, fixture->now.monotonic_ns);
     replica_run(fixture->replica, fixture->now);
     assert_int_equal(replica_waiting_bulk(fixture->replica).count, 0);
     await_answer(fixture, &test);
