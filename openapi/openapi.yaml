@@ -2420,7 +2420,7 @@ paths:
           description: |
             How long to wait for another stream of the session after the client disconnects, before the session ends.
             The session's timeout keeps running during this time. Give a unit: `ms`, `s`, `m` or `h`. The default is
-            `0s`. At least `3s` apply if the client disconnects before a bind that takes more than 0.5 s.
+            `0s`. If the bind takes more than 0.5 s and the client disconnects in that time, the grace is at least `3s`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 500ms
         - $ref: '#/components/parameters/AcceptStream'
@@ -4116,8 +4116,8 @@ components:
         `starting`, `draining`, `no-leader`, `behind`, `overloaded`: nothing was applied. Retry, on this node or another
         one. A linearizable read gets `no-leader` if no leader confirmed it in time. A request gets `behind` if this node
         did not execute the earlier writes, or reach `min_zxid`, in time. A request for a session's stream, a lock or a
-        group also gets `behind` if it was delayed, and a newer connection may have taken over. A write above 2 KiB or a
-        recursive delete gets `overloaded` if it would miss its deadline behind other such requests.
+        group also gets `behind` if it was delayed, and a newer connection may have taken over. A write above about
+        2 KiB or a recursive delete gets `overloaded` if it waits behind other such requests and would miss its deadline.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}

@@ -165,7 +165,6 @@ class Node:
 
     def describe(self):
         if not self.alive():
-            # broken_promise in tests/suite/stages.sh recognises a crash by "ended with".
             ended = 'never started' if self.process is None else f'ended with {self.process.returncode}'
             return f'{self}: not running ({ended})'
         if self.paused:
