@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Weighted fair queueing. A lane's turn comes when `served` would cover its first command, if all
-// lanes were served byte by byte at the same time.
+// lanes were served byte by byte at the same time. It comes no later than after one command of each
+// other lane of its client, or a long command would time out beside many shorter ones.
 #include "server/replication/bulk_queue.h"
 
 #include <stdlib.h>
@@ -14,6 +15,7 @@ struct lane {
     struct fifo_link link; // used by take_lanes
     struct fifo submissions;
     uint64_t connection;
+    uint64_t cost; // its part of `round_of`
     size_t share;
 };
 
@@ -50,9 +52,13 @@ bool bulk_queue_has_earlier(const struct bulk_queue *queue, const struct submiss
 
 static void schedule(struct bulk_queue *queue, struct lane *lane)
 {
-    uint64_t cost = cost_of(submission_of(lane->submissions.head));
+    uint64_t *round = &queue->round_of[lane->share];
 
-    lane->turn.at_ns = queue->served + cost * queue->lanes_of[lane->share];
+    *round -= lane->cost;
+    lane->cost = cost_of(submission_of(lane->submissions.head));
+    *round += lane->cost;
+    uint64_t shared = lane->cost * queue->lanes_of[lane->share];
+    lane->turn.at_ns = queue->served + (shared < *round ? shared : *round);
     deadlines_add(&queue->lanes, &lane->turn);
 }
 
@@ -72,6 +78,7 @@ static void open_lane(struct bulk_queue *queue, struct submission *first)
 static void close_lane(struct bulk_queue *queue, struct lane *lane)
 {
     deadlines_remove(&queue->lanes, &lane->turn);
+    queue->round_of[lane->share] -= lane->cost;
     queue->shares -= --queue->lanes_of[lane->share] == 0;
     if (lane->connection != 0)
         map_remove(&queue->connections, lane->connection);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The bulk submissions that wait at this node, in a fair order. Clients get equal shares of the
-// bytes, and a client's connections share its part equally. So a short command overtakes long ones,
-// but cannot starve them. The submissions of one `connection` keep their order.
+// bytes. A client's connections take turns, and a short command overtakes long ones. The
+// submissions of one `connection` keep their order.
 #pragma once
 
 #include "base/map.h"
@@ -15,7 +15,8 @@ struct bulk_queue {
     struct deadlines lanes; // each connection that has submissions here, by its next turn
     struct map connections; // the lanes of those that have a `connection`
     uint32_t lanes_of[BULK_SHARES];
-    size_t shares;   // how many of them have a lane
+    uint64_t round_of[BULK_SHARES]; // the cost of the first command of each of these lanes
+    size_t shares;                  // how many of them have a lane
     uint64_t served; // the bytes that a client would have got if it had always been waiting
     size_t count, bytes;
     size_t refusable_count, refusable_bytes; // the same without those that have a `connection`

@@ -190,16 +190,19 @@ static void client_with_one_connection_gets_as_much_as_one_with_many(void **stat
     assert_in_range(passed[1], 90, 110);
 }
 
-static void long_bulk_is_not_starved_by_short_bulk(void **state)
+static void long_bulk_waits_for_one_round_of_short_bulk(void **state)
 {
+    enum { WRITERS = 64 };
     struct fixture *fixture = *state;
     size_t passed = 0;
 
-    add_large(fixture, 1, 0);
-    do {
+    for (size_t i = 0; i < WRITERS; i++)
         add(fixture, (struct submission){.command = fixture->medium});
-        assert_true(passed++ < LARGE / 4000 + 2);
-    } while (pass(fixture)->command != fixture->large);
+    add_large(fixture, 1, 0);
+    while (pass(fixture)->command != fixture->large) {
+        add(fixture, (struct submission){.command = fixture->medium});
+        assert_true(passed++ < 2 * WRITERS + LARGE / 4000);
+    }
 }
 
 // ---- The window ---------------------------------------------------------------------------------
@@ -421,7 +424,7 @@ int main(void)
         TEST(connection_keeps_its_order),
         TEST(short_bulk_overtakes_long_bulk),
         TEST(client_with_one_connection_gets_as_much_as_one_with_many),
-        TEST(long_bulk_is_not_starved_by_short_bulk),
+        TEST(long_bulk_waits_for_one_round_of_short_bulk),
         TEST(narrow_link_is_busy_but_holds_little),
         TEST(window_grows_with_the_distance),
         TEST(window_does_not_grow_with_a_congested_round_trip),
