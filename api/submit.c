@@ -180,6 +180,11 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
     return true;
 }
 
+static void abandon(struct request *request)
+{
+    atomic_store(&request->submission.abandoned, true);
+}
+
 void submit_command(struct request *request, struct buffer *encoded, bool shrinks,
                     void (*finish)(struct request *request))
 {
@@ -191,10 +196,13 @@ void submit_command(struct request *request, struct buffer *encoded, bool shrink
         return;
     }
     request->finish = finish;
+    atomic_store(&request->submission.abandoned, false);
+    request->gone = request->submission.bulk ? abandon : NULL;
     if (service->park(request)) {
         service->backend.submit(service->backend.context, &request->submission);
         return;
     }
+    request->gone = NULL;
     problem_set(&problem, ERROR_DRAINING, "the server is shutting down and takes no more writes");
     reply_problem(request, &problem);
 }

@@ -4,6 +4,7 @@
 // which completes it exactly once.
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,6 +25,7 @@ struct submission {
     bool bulk;             // it waits until the cluster has room, and other commands overtake it
     bool heavy;            // bulk that can take long to execute although it is short
     uint64_t client;       // for bulk: clients share the cluster equally; see submission_client
+    atomic_bool abandoned; // for bulk: its client has disconnected; any thread may set it
     // Not 0: the submissions with this number are executed in their order. None is refused for
     // overload or has a deadline, so the submitter must limit how many there are.
     uint64_t connection;

@@ -6,8 +6,11 @@ enum {
     COUNT_MAX = 16384,     // submissions of each class
     BYTES_MAX = 128 << 20, // of their commands
     SHORT_BYTES = 8 << 10, // bulk up to this size is exempt from BYTES_MAX
-    MEASURED_SECONDS = 2,  // before any bulk is refused early
-    MARGIN_TARGETS = 2,    // time that is left for the way through the window, in targets
+    // Bulk is dropped if its client has left and it has waited so long. Otherwise it could
+    // overwrite what that client has written since. A client may also close right after sending.
+    ABANDONED_MS = 250,
+    MEASURED_SECONDS = 2, // before any bulk is refused early
+    MARGIN_TARGETS = 2,   // time that is left for the way through the window, in targets
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -83,14 +86,25 @@ struct backlog_size backlog_ready(const struct backlog *backlog)
                                  .bytes = backlog->small_bytes + (open ? backlog->bulk.bytes : 0)};
 }
 
-struct submission *backlog_take(struct backlog *backlog, uint64_t sequence)
+static bool is_abandoned(const struct submission *submission, uint64_t now_ns)
 {
+    return atomic_load(&submission->abandoned) &&
+           now_ns > submission->received_ns + ABANDONED_MS * NS_PER_MS;
+}
+
+struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, uint64_t now_ns)
+{
+    struct submission *submission;
+
     if (backlog->small_count > 0)
         return pop_small(backlog);
-    struct submission *submission = next_bulk(backlog);
-    if (submission != NULL) {
+    while ((submission = next_bulk(backlog)) != NULL) {
         bulk_queue_pop(&backlog->bulk);
-        bulk_window_take(&backlog->window, submission, sequence);
+        if (!is_abandoned(submission, now_ns)) {
+            bulk_window_take(&backlog->window, submission, sequence);
+            break;
+        }
+        fifo_push(&backlog->dropped, &submission->link);
     }
     return submission;
 }
@@ -132,7 +146,7 @@ static void take_late_bulk(struct backlog *backlog, uint64_t now_ns, struct fifo
 
 struct fifo backlog_take_late(struct backlog *backlog, bool has_leader, uint64_t now_ns)
 {
-    struct fifo late = {0};
+    struct fifo late = fifo_take(&backlog->dropped);
 
     for (size_t left = backlog->small_count; left > 0; left--) {
         struct submission *submission = pop_small(backlog);
@@ -148,7 +162,7 @@ struct fifo backlog_take_late(struct backlog *backlog, bool has_leader, uint64_t
 
 struct fifo backlog_take_if(struct backlog *backlog, submission_test test)
 {
-    struct fifo taken = {0};
+    struct fifo taken = fifo_take(&backlog->dropped);
 
     for (size_t left = backlog->small_count; left > 0; left--) {
         struct submission *submission = pop_small(backlog);

@@ -12,6 +12,7 @@ struct backlog {
     struct fifo small;
     size_t small_count, small_bytes;
     struct bulk_queue bulk;
+    struct fifo dropped; // abandoned bulk, for the next backlog_take_late
     struct bulk_window window;
     // The rate of bulk, measured second by second for as long as bulk has to wait.
     unsigned seconds;
@@ -33,10 +34,11 @@ struct backlog_size {
 // Returns the size of the small submissions, plus that of all bulk if some may leave.
 struct backlog_size backlog_ready(const struct backlog *backlog);
 // Removes the submission that gets this sequence. Returns NULL if none may leave.
-struct submission *backlog_take(struct backlog *backlog, uint64_t sequence);
+struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, uint64_t now_ns);
 
-// Removes the submissions whose deadline has passed. If there is a leader, it also removes bulk
-// that would not be executed by its deadline. Call it a few times a second.
+// Removes the submissions whose deadline has passed, and bulk whose client has given it up. If
+// there is a leader, it also removes bulk that would not be executed by its deadline. Call it a few
+// times a second.
 struct fifo backlog_take_late(struct backlog *backlog, bool has_leader, uint64_t now_ns);
-// Removes the submissions for which `test` is true.
+// Removes the submissions for which `test` is true, and those that were dropped.
 struct fifo backlog_take_if(struct backlog *backlog, submission_test test);

@@ -138,8 +138,9 @@ static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *b
             *bytes += COMMAND_OVERHEAD + pending_command_length(replica->pending, end++);
             continue;
         }
-        struct submission *submission =
-            pending_has_room(replica->pending, 1) ? backlog_take(&replica->backlog, next) : NULL;
+        struct submission *submission = pending_has_room(replica->pending, 1)
+                                            ? backlog_take(&replica->backlog, next, now_ns)
+                                            : NULL;
         if (submission == NULL)
             break;
         *bytes += COMMAND_OVERHEAD + submission->command->length;

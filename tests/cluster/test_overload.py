@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other clients overload the cluster, or one node lags. Holders keep their locks, and small requests are served."""
 import json
+import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -181,18 +182,24 @@ def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
 
 
 @pytest.mark.takes_turns
-def test_ping_overtakes_a_large_write_that_waits(make_cluster):
-    """Otherwise the client would take its connection for dead, and give up what it leads."""
+def test_waiting_large_write_neither_delays_a_ping_nor_outlives_its_connection(make_cluster):
+    """A ZooKeeper client would take its connection for dead. An HTTP client's old value would replace its new one."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     narrow(cluster)
     client = overloading.zookeeper(leader)
-    with overloading.writers(leader, 24, 1000000, {'Prefer': 'wait=30'}):
+    patient = {'Prefer': 'wait=30'}
+    with overloading.writers(leader, 24, 1000000, patient), leader.connection().socket as given_up:
         cluster.wait(lambda: metric(leader, 'curlew_bulk_waiting_commands') >= 20, 'bulk waits')
         client.send((1, raw.CREATE, raw.create('/own', bytes(999000))))
-        time.sleep(1)  # the pause after which a client sends a ping
+        given_up.sendall(f'PUT /v1/znodes/value HTTP/1.1\r\nHost: {leader.address}\r\nPrefer: wait=30\r\n'
+                         'Content-Length: 999000\r\n\r\n'.encode() + bytes(999000))
+        time.sleep(1)  # the pause after which a client sends a ping, or gives up
+        given_up.shutdown(socket.SHUT_WR)
         client.send((-2, raw.PING, b''))
         assert [client.reply().xid for _ in range(2)] == [-2, 1]
+    cluster.wait(lambda: metric(leader, 'curlew_proposals_pending') == 0, 'nothing waits')
+    assert leader.ask('GET', '/v1/znodes/value').status == 404
 
 
 @pytest.mark.long(60)

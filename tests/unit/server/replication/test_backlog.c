@@ -97,7 +97,7 @@ static void add_large(struct fixture *fixture, size_t count, uint64_t client)
 static struct submission *take(struct fixture *fixture)
 {
     update(fixture);
-    struct submission *taken = backlog_take(&fixture->backlog, fixture->sequence);
+    struct submission *taken = backlog_take(&fixture->backlog, fixture->sequence, fixture->now_ns);
 
     if (taken != NULL)
         fixture->status.applied = fixture->status.decided = ++fixture->sequence;
@@ -302,11 +302,11 @@ static void few_heavy_commands_are_in_flight(void **state)
         add(fixture, (struct submission){.command = fixture->small, .heavy = true});
     update(fixture);
     for (uint64_t sequence = 0; sequence < BULK_HEAVY; sequence++)
-        assert_non_null(backlog_take(&fixture->backlog, sequence));
-    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY));
+        assert_non_null(backlog_take(&fixture->backlog, sequence, fixture->now_ns));
+    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY, fixture->now_ns));
     backlog_update(&fixture->backlog, &fixture->status, 1, fixture->now_ns);
-    assert_non_null(backlog_take(&fixture->backlog, BULK_HEAVY));
-    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY + 1));
+    assert_non_null(backlog_take(&fixture->backlog, BULK_HEAVY, fixture->now_ns));
+    assert_null(backlog_take(&fixture->backlog, BULK_HEAVY + 1, fixture->now_ns));
 }
 
 static void note_bulk_of_peer(struct fixture *fixture)
@@ -398,6 +398,20 @@ static void without_a_leader_bulk_waits_until_its_deadline(void **state)
     assert_int_equal(count_of(backlog_take_late(&fixture->backlog, false, fixture->now_ns)), 100);
 }
 
+static void abandoned_bulk_is_dropped_only_if_it_has_waited(void **state)
+{
+    struct fixture *fixture = *state;
+    struct submission left = {
+        .command = fixture->large, .abandoned = true, .received_ns = fixture->now_ns};
+
+    add(fixture, left);
+    add(fixture, left);
+    assert_non_null(pass(fixture));
+    fixture->now_ns += 300 * MS;
+    assert_null(pass(fixture));
+    assert_int_equal(count_of(backlog_take_late(&fixture->backlog, true, fixture->now_ns)), 1);
+}
+
 static void full_backlog_refuses_only_long_bulk(void **state)
 {
     struct fixture *fixture = *state;
@@ -436,6 +450,7 @@ int main(void)
         TEST(bulk_waits_while_the_leader_has_closed_its_gate),
         TEST(bulk_that_would_be_late_is_refused_early),
         TEST(without_a_leader_bulk_waits_until_its_deadline),
+        TEST(abandoned_bulk_is_dropped_only_if_it_has_waited),
         TEST(full_backlog_refuses_only_long_bulk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
