@@ -19,6 +19,11 @@ enum {
     SILENT_MS = 1000,
     STALLED_MS = 1500,
     LAGGING_MS = 3000,
+    // If such a voter was what limited bulk, bulk keeps this share of its rate for a while. At its
+    // full speed, a short pause would leave the voter far behind.
+    RETURN_PERCENT = 75,
+    RETURN_MS = 30000,
+    RETURN_BURST_MS = 100,
     LIFTING_BYTES = 64 << 10, // in one entry, from a peer without a window
     LIFTED_MS = 3000,
 };
@@ -57,6 +62,21 @@ static bool is_late(const struct bulk_peer *peer, uint64_t now_ns)
            now_ns > peer->goal_ns + LAGGING_MS * NS_PER_MS;
 }
 
+// Call this when a peer that is in step has reached its goal.
+static void measure_peer(const struct bulk_window *window, struct bulk_peer *peer, uint64_t now_ns)
+{
+    uint64_t passed_ms = (now_ns - peer->second_ns) / NS_PER_MS;
+
+    peer->limits |= now_ns - peer->goal_ns > window->target_ns / 2;
+    if (passed_ms < 1000)
+        return;
+    uint64_t rate = (window->passed - peer->second_passed) / passed_ms;
+    peer->bytes_per_ms = peer->limits && rate >= PAXOS_BYTES_PER_US * 1000 ? rate : 0;
+    peer->second_ns = now_ns;
+    peer->second_passed = window->passed;
+    peer->limits = false;
+}
+
 // A peer is in step again once it has reached a whole goal in time.
 void bulk_window_hear(struct bulk_window *window, const struct bulk_report *report,
                       uint64_t flush_ns, paxos_slot executed, uint64_t now_ns)
@@ -71,6 +91,8 @@ void bulk_window_hear(struct bulk_window *window, const struct bulk_report *repo
     peer->flush_ns = follow_flush(peer->flush_ns, flush_ns, now_ns - peer->heard_ns);
     peer->in_step = !late && (peer->in_step || report->executed >= peer->goal);
     if (report->executed >= peer->goal) {
+        if (peer->in_step)
+            measure_peer(window, peer, now_ns);
         peer->goal = executed;
         peer->goal_ns = now_ns;
     }
@@ -112,17 +134,29 @@ void bulk_window_note_entry(struct bulk_window *window, const struct entry *entr
     }
 }
 
-// Sets the target, and returns the slot that all voters in step have executed.
+static void limit_for(struct bulk_window *window, const struct bulk_peer *peer, uint64_t now_ns)
+{
+    uint64_t rate = peer->bytes_per_ms * RETURN_PERCENT / 100;
+
+    if (rate != 0 && now_ns < peer->second_ns + RETURN_MS * NS_PER_MS)
+        window->most_per_ms = window->most_per_ms != 0 ? smaller(window->most_per_ms, rate) : rate;
+}
+
+// Sets the target and the limit, and returns the slot that all voters in step have executed.
 static paxos_slot survey(struct bulk_window *window, const struct paxos_members *voters,
                          uint64_t now_ns)
 {
     paxos_slot slowest = UINT64_MAX;
     uint64_t delay_ns = window->flush_ns;
 
+    window->most_per_ms = 0;
     for (struct bulk_peer *peer = window->peers; peer < window->peers + PAXOS_NODES_MAX; peer++) {
-        if (!peer->in_step || is_late(peer, now_ns) ||
-            !paxos_members_contain(voters, peer->report.node))
+        if (!paxos_members_contain(voters, peer->report.node))
             continue;
+        if (!peer->in_step || is_late(peer, now_ns)) {
+            limit_for(window, peer, now_ns);
+            continue;
+        }
         slowest = smaller(slowest, peer->report.executed);
         if (delay_ns < peer->flush_ns + peer->report.round_trip_ns)
             delay_ns = peer->flush_ns + peer->report.round_trip_ns;
@@ -197,6 +231,7 @@ bool bulk_window_admits(const struct bulk_window *window, const struct submissio
     if (window->faded_ns < window->lifted_until_ns)
         return true;
     return window->gate != BULK_CLOSED &&
+           window->next_ns <= window->faded_ns + RETURN_BURST_MS * NS_PER_MS &&
            (window->used < LEAST_BYTES + window->recent || allows_pair(window));
 }
 
@@ -219,6 +254,10 @@ void bulk_window_take(struct bulk_window *window, const struct submission *submi
     grant->slot = 0;
     window->newest_bytes = submission->command->length;
     window->used += submission->command->length;
+    if (window->most_per_ms != 0)
+        window->next_ns =
+            (window->next_ns > window->faded_ns ? window->next_ns : window->faded_ns) +
+            submission->command->length * NS_PER_MS / window->most_per_ms;
     if (submission->heavy)
         window->heavy[window->heavy_count++ % BULK_HEAVY] = sequence + 1;
 }

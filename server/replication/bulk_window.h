@@ -40,6 +40,10 @@ struct bulk_peer {
     paxos_slot goal;   // what this node had executed at `goal_ns`
     uint64_t goal_ns;
     bool in_step;
+    // The rate of this node's bulk in the last second in which the peer was in step; 0 if the peer
+    // did not limit it. A new second began at `second_ns`, when `passed` was `second_passed`.
+    uint64_t bytes_per_ms, second_ns, second_passed;
+    bool limits; // it was slow to reach a goal in this second
 };
 
 // Commands that were passed on together.
@@ -65,6 +69,8 @@ struct bulk_window {
     size_t heavy_count;          // all so far
     uint64_t oldest;             // as of the last update
     uint64_t flush_ns, noted_ns; // this node's flushes, and when they were last noted
+    uint64_t most_per_ms;        // limit for the sake of a voter that is out of step; 0: none
+    uint64_t next_ns;            // when that limit allows the next command
     uint64_t lifted_until_ns;    // there is no limit before this time
     enum bulk_gate own_gate;     // the owner sets it; it counts while this node leads
     enum bulk_gate gate;         // that of the leader, as of the last update

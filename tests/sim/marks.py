@@ -64,6 +64,8 @@ LINES = [
     ('peer->report.round_trip_ns = shortest_ns', 0, 'simulated reports always have the same round trip; test_backlog'),
     ('now_ns > submission->received_ns + ABANDONED_MS', 0, 'simulated clients never disconnect; test_backlog'),
     ('fifo_push(&backlog->dropped', 0, 'as above'),
+    ('window->most_per_ms = window->most_per_ms != 0', 0, 'needs a narrow voter that pauses under load; test_backlog'),
+    ('if (window->most_per_ms != 0)', 3, 'as above'),
     ('if (id == 0)', 1, 'no peer sends this; test_shortcut'),
     ('if (message->slot <= paxos->decided)', 4, 'rare: a peer overestimates what this node knows; test_core'),
     ('buffer_deinit(&replica->batch)', 0, 'needs megabytes of commands; test_replica'),

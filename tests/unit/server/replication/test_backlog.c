@@ -283,6 +283,25 @@ static void voter_that_executes_nothing_is_not_waited_for_until_it_is_back(void 
     assert_true(fixture->backlog.bulk.count > 0);
 }
 
+static void slow_voter_returns_after_a_pause(void **state)
+{
+    enum { RATE = 2500, PAUSE_MS = 5000 };
+    struct fixture *fixture = *state;
+    uint64_t queued_ms = 0;
+
+    for (size_t i = 0; i < 800; i++) {
+        if (i == 100) {
+            fixture->link_free_ns += PAUSE_MS * MS;
+            for (uint64_t slot = fixture->report.executed + 1; slot <= fixture->sequence; slot++)
+                fixture->arrives_ns[slot] += PAUSE_MS * MS;
+        }
+        add_large(fixture, 4 - fixture->backlog.bulk.count, 0);
+        queued_ms = tick(fixture, RATE, 1);
+        assert_true(queued_ms < PAUSE_MS + 1500);
+    }
+    assert_true(queued_ms < 1000);
+}
+
 static void voter_without_a_connection_is_not_waited_for(void **state)
 {
     struct fixture *fixture = *state;
@@ -444,6 +463,7 @@ int main(void)
         TEST(window_does_not_grow_with_a_congested_round_trip),
         TEST(window_grows_with_slow_flushes),
         TEST(voter_that_executes_nothing_is_not_waited_for_until_it_is_back),
+        TEST(slow_voter_returns_after_a_pause),
         TEST(voter_without_a_connection_is_not_waited_for),
         TEST(few_heavy_commands_are_in_flight),
         TEST(there_is_no_limit_while_an_older_release_sends_bulk),
