@@ -11,6 +11,7 @@ enum {
     // A command needs about this many round trips and flushes even if nothing waits before it. They
     // are added to the target.
     TARGET_DELAYS = 3,
+    EARLY_WEIGHT = 3, // see free_first
     PAIR_TARGETS = 3, // see allows_pair
     // The estimate of a flush grows by at most this fraction of the time that passes. So a few slow
     // flushes do not lengthen the queues.
@@ -181,7 +182,8 @@ static struct bulk_grant *grant_at(struct bulk_window *window, size_t index)
     return &window->grants[(window->first + index) % BULK_GRANTS];
 }
 
-// A late grant counts for less. Otherwise one large burst would always allow the next.
+// A late grant counts for less, or one large burst would always allow the next. An early one counts
+// for more, so that the window of a fast cluster opens within a few reports.
 static void free_first(struct bulk_window *window, uint64_t now_ns)
 {
     const struct bulk_grant *grant = grant_at(window, 0);
@@ -191,7 +193,8 @@ static void free_first(struct bulk_window *window, uint64_t now_ns)
     window->took_ns = now_ns - grant->began_ns;
     window->used -= grant->bytes;
     window->passed += grant->bytes;
-    window->recent += took_ms > target_ms ? grant->bytes * target_ms / took_ms : grant->bytes;
+    window->recent +=
+        smaller(grant->bytes * target_ms / (took_ms + 1), grant->bytes * EARLY_WEIGHT);
     window->first = (window->first + 1) % BULK_GRANTS;
     window->count--;
 }
