@@ -18,7 +18,7 @@ READ, WRITE = ("GET", "/v1/znodes/r"), ("PUT", "/v1/znodes/w/k%u?parents", 100)
 LOCAL = ("GET", "/v1/znodes/r?consistency=local")
 FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor", "us", 10), "p50_us": ("p50", "us", 1),
            "p99_us": ("p99", "us", 1)}
-PARTS = ["single", "reads", "writes", "distant"]  # the last one runs only if it is named
+PARTS = ["single", "reads", "writes", "large", "distant"]  # the last two run only if they are named
 
 
 def pair(name, both, load_once, keys=("rate", "cost_s")):
@@ -92,6 +92,15 @@ def writes(both):
         pair("3 nodes, ZooKeeper, bursts of 100", both, lambda cluster: write("ZooKeeper", cluster.ports(), 1, 100), ["p50_us", "p99_us"])
 
 
+def large_writes(both):
+    for cluster in both:
+        beside_zookeeper.fill(cluster.ports()[0])
+    for clients, length in ((1, 100000), (16, 100000), (16, 1000000), (64, 4000)):
+        pair(f"3 nodes, HTTP, {clients} write {length // 1000} kB", both,
+             lambda cluster: load(cluster.ports(), clients, *WRITE[:2], length, seconds=SECONDS, keys=100), ["rate"])
+    pair("3 nodes, ZooKeeper, 8 pipelines", both, lambda cluster: write("ZooKeeper", cluster.ports(), 8, 100), ["rate"])
+
+
 def distant_writes(both, delay_ms):
     """Measures the leader and the followers separately. A follower's clients wait twice as long, so a common median
     would show only one of the two groups."""
@@ -125,6 +134,9 @@ def table(directory, other, only):
                 reads(both)
             if only != "reads":
                 writes(both)
+    if only == "large":
+        with started(other, lambda name: Cluster(place(name), 3)) as both:
+            large_writes(both)
     if only == "distant":
         if (reason := distant.why_not()) is not None:
             sys.exit(f"distant nodes cannot be measured here: {reason}")

@@ -14,6 +14,7 @@ import overloading  # noqa: E402
 from cluster import Cluster, journal_bytes  # noqa: E402
 
 TIMEOUT_S = 10
+PAYLOAD = 480 / 512  # of a sector of the journal
 EQUAL = {'leader': 100, 'follower': 100, 'other': 100}
 SLOW = {'follower': 20}
 
@@ -44,7 +45,7 @@ def run(cluster, name, seconds):
     with load(*nodes.values()) as loaders:
         before = journal_bytes(leader)
         time.sleep(seconds)
-        rate = (journal_bytes(leader) - before) / seconds
+        rate = (journal_bytes(leader) - before) * PAYLOAD / seconds
         overloading.stop(clients)
     # The leader's link carries each write to both followers.
     most = min((mbit * 125000 / (2 if role == 'leader' else 1) for role, mbit in links.items()), default=0)
