@@ -19,6 +19,7 @@ import access
 import adopt
 import against
 import beside_zookeeper
+import growth
 import locks
 import nodes
 import watch
@@ -257,7 +258,7 @@ def table(directory, memory, arguments, most_files):
 def parts_of(arguments):
     tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
-              (arguments.nodes > 1, nodes.PARTS))
+              (arguments.growth, growth.PARTS), (arguments.nodes > 1, nodes.PARTS))
     return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "checkpoints", "million"])
 
 
@@ -272,6 +273,7 @@ def main():
                         help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
+    parser.add_argument("--growth", action="store_true", help="the processor time of jobs at two sizes")
     parser.add_argument("--against", metavar="CURLEWD", help="compare reads, writes and connections with another daemon")
     parser.add_argument("--only", metavar="PART", help="one part of the chosen table")
     arguments = parser.parse_args()
@@ -284,7 +286,8 @@ def main():
     memory = tempfile.mkdtemp(prefix="curlew-bench-", dir="/dev/shm")
     beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "baseline"
     last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if arguments.against else "aim"
-    print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
+    if not arguments.growth:
+        print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
     try:
         if arguments.zookeeper:
             beside_zookeeper.table(directory, arguments.only)
@@ -298,6 +301,8 @@ def main():
             access.table(directory, arguments.only)
         elif arguments.locks:
             locks.table(directory, arguments.only)
+        elif arguments.growth:
+            growth.table(memory, arguments.only)
         elif arguments.nodes > 1:
             nodes.table(directory, arguments.nodes, arguments.only)
         else:
