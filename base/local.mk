@@ -15,6 +15,7 @@ base_libbase_a_SOURCES = \
 	base/host_port.c base/host_port.h \
 	base/jute.c base/jute.h \
 	base/line_queue.c base/line_queue.h \
+	base/loader.c base/loader.h \
 	base/log.c base/log.h \
 	base/log_json.c base/log_json.h \
 	base/mailbox.c base/mailbox.h \
@@ -23,7 +24,7 @@ base_libbase_a_SOURCES = \
 	base/metrics.c base/metrics.h \
 	base/needle.c base/needle.h \
 	base/random.c base/random.h \
-	base/secret_file.c base/secret_file.h \
+	base/small_file.c base/small_file.h \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/tls.c base/tls.h \

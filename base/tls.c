@@ -5,18 +5,18 @@
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
 
 enum {
-    FILES = 4,
     PROBLEM_MAX = 200,
     WARNINGS_MAX = 16, // consecutive warnings; any more count as a failure
     // Maximum bytes received before the handshake completes or the next data arrives. Without it,
@@ -29,29 +29,19 @@ enum file { CERTIFICATE, KEY, AUTHORITY, APART };
 static const char node_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
 static const char client_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
 
-// Identifies the version of a file that was read. Stamps are zeroed first, and compared as bytes.
-struct stamp {
-    struct timespec changed;
-    ino_t inode;
-    off_t size;
-};
-
 struct credentials {
-    unsigned references;
+    atomic_uint references;
     gnutls_certificate_credentials_t gnutls;
     uint64_t end_s; // when this side's own certificate expires
     struct tls_expiry expiry;
 };
 
 struct tls_context {
-    const char *paths[FILES]; // indexed by enum file; borrowed; NULL: none
-    const char *protocol;
+    struct tls_settings settings;
     bool mutual;            // both sides are nodes
     gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
-    struct stamp stamps[FILES];
+    pthread_mutex_t lock;   // protects the pointer `credentials`
     struct credentials *credentials;
-    bool error_logged; // the log has reported that the files on disk are unusable
-    bool quiet;
 };
 
 struct tls {
@@ -70,25 +60,25 @@ struct tls {
 
 static void release(struct credentials *credentials)
 {
-    if (credentials == NULL || --credentials->references > 0)
+    if (credentials == NULL || atomic_fetch_sub(&credentials->references, 1) > 1)
         return;
     gnutls_certificate_free_credentials(credentials->gnutls);
     free(credentials);
 }
 
-// Called before the files are read, so that the next comparison detects a change during the read.
-static void take_stamps(const struct tls_context *context, struct stamp stamps[FILES])
+// Returns the newest credentials. The caller releases them.
+static struct credentials *acquire(struct tls_context *context)
 {
-    memset(stamps, 0, FILES * sizeof *stamps);
-    for (int i = 0; i < FILES; i++) {
-        struct stat status;
+    pthread_mutex_lock(&context->lock);
+    struct credentials *credentials = context->credentials;
+    atomic_fetch_add(&credentials->references, 1);
+    pthread_mutex_unlock(&context->lock);
+    return credentials;
+}
 
-        if (context->paths[i] == NULL || stat(context->paths[i], &status) != 0)
-            continue;
-        stamps[i].changed = status.st_mtim;
-        stamps[i].inode = status.st_ino;
-        stamps[i].size = status.st_size;
-    }
+static gnutls_datum_t text_of(const struct small_file *file)
+{
+    return (gnutls_datum_t){.data = (unsigned char *)file->bytes, .size = (unsigned)file->length};
 }
 
 static uint64_t end_of(gnutls_x509_crt_t certificate)
@@ -149,15 +139,13 @@ static void find_expiry(struct credentials *credentials, bool mutual)
 // Returns 1 if a certificate in `authority` chains to one in `apart`, 0 if none does, or a negative
 // GnuTLS error. Validity periods are ignored, because the key of an expired certificate still
 // works.
-static int find_descent(gnutls_x509_trust_list_t list, const char *authority, const char *apart)
+static int find_descent(gnutls_x509_trust_list_t list, const struct small_file *files)
 {
     gnutls_x509_crt_t *crts = NULL;
-    gnutls_datum_t text = {0};
+    const gnutls_datum_t text = text_of(&files[AUTHORITY]), apart = text_of(&files[APART]);
     unsigned count = 0, status = 0;
 
-    int found = gnutls_x509_trust_list_add_trust_file(list, apart, NULL, GNUTLS_X509_FMT_PEM, 0, 0);
-    if (found >= 0)
-        found = gnutls_load_file(authority, &text);
+    int found = gnutls_x509_trust_list_add_trust_mem(list, &apart, NULL, GNUTLS_X509_FMT_PEM, 0, 0);
     if (found >= 0)
         found = gnutls_x509_crt_list_import2(&crts, &count, &text, GNUTLS_X509_FMT_PEM, 0);
     for (unsigned i = 0; i < count; i++) {
@@ -168,19 +156,18 @@ static int find_descent(gnutls_x509_trust_list_t list, const char *authority, co
         gnutls_x509_crt_deinit(crts[i]);
     }
     gnutls_free(crts);
-    gnutls_free(text.data);
     return found;
 }
 
-static enum error check_apart(const struct tls_context *context, struct failure *failure)
+static enum error check_apart(const struct small_file *files, struct failure *failure)
 {
-    const char *authority = context->paths[AUTHORITY], *apart = context->paths[APART];
+    const char *authority = files[AUTHORITY].path, *apart = files[APART].path;
     gnutls_x509_trust_list_t list;
 
     if (apart == NULL)
         return ERROR_OK;
     ASSERT(gnutls_x509_trust_list_init(&list, 0) == 0);
-    int found = find_descent(list, authority, apart);
+    int found = find_descent(list, files);
     gnutls_x509_trust_list_deinit(list, 1);
     if (found == 0)
         return ERROR_OK;
@@ -193,82 +180,77 @@ static enum error check_apart(const struct tls_context *context, struct failure 
                        authority, apart);
 }
 
-static enum error fill(struct credentials *credentials, const struct tls_context *context,
+static enum error fill(struct credentials *credentials, const struct small_file *files,
                        struct failure *failure)
 {
-    const char *const *paths = context->paths;
+    const gnutls_datum_t certificate = text_of(&files[CERTIFICATE]), key = text_of(&files[KEY]),
+                         authority = text_of(&files[AUTHORITY]);
 
-    int wrong = gnutls_certificate_set_x509_key_file(credentials->gnutls, paths[CERTIFICATE],
-                                                     paths[KEY], GNUTLS_X509_FMT_PEM);
+    for (size_t i = 0; i < LOADER_PATHS; i++) {
+        if (files[i].problem != NULL)
+            return failure_set(failure, ERROR_IO, "%s cannot be read: %s", files[i].path,
+                               files[i].problem);
+    }
+    int wrong = gnutls_certificate_set_x509_key_mem(credentials->gnutls, &certificate, &key,
+                                                    GNUTLS_X509_FMT_PEM);
     if (wrong < 0)
         return failure_set(failure, ERROR_IO,
                            "the certificate %s with the key %s cannot be used: %s",
-                           paths[CERTIFICATE], paths[KEY], gnutls_strerror(wrong));
-    if (paths[AUTHORITY] == NULL)
+                           files[CERTIFICATE].path, files[KEY].path, gnutls_strerror(wrong));
+    if (files[AUTHORITY].path == NULL)
         return ERROR_OK;
-    int trusted = gnutls_certificate_set_x509_trust_file(credentials->gnutls, paths[AUTHORITY],
-                                                         GNUTLS_X509_FMT_PEM);
+    int trusted =
+        gnutls_certificate_set_x509_trust_mem(credentials->gnutls, &authority, GNUTLS_X509_FMT_PEM);
     if (trusted > 0)
-        return check_apart(context, failure);
+        return check_apart(files, failure);
     return failure_set(failure, ERROR_IO, "the authority's certificates in %s cannot be used: %s",
-                       paths[AUTHORITY], trusted < 0 ? gnutls_strerror(trusted) : "there are none");
+                       files[AUTHORITY].path,
+                       trusted < 0 ? gnutls_strerror(trusted) : "there are none");
 }
 
-static enum error read_files(struct tls_context *context, struct failure *failure)
+static enum error take_files(void *argument, const struct small_file files[LOADER_PATHS],
+                             struct failure *failure)
 {
+    struct tls_context *context = argument;
     struct credentials *credentials = memory_zalloc(sizeof *credentials);
 
-    credentials->references = 1;
+    atomic_init(&credentials->references, 1);
     ASSERT(gnutls_certificate_allocate_credentials(&credentials->gnutls) == 0);
-    enum error error = fill(credentials, context, failure);
+    enum error error = fill(credentials, files, failure);
     if (error != ERROR_OK) {
         release(credentials);
         return error;
     }
     find_expiry(credentials, context->mutual);
-    release(context->credentials);
+    pthread_mutex_lock(&context->lock);
+    struct credentials *earlier = context->credentials;
     context->credentials = credentials;
+    pthread_mutex_unlock(&context->lock);
+    if (earlier != NULL)
+        log_write(LOG_INFO, "a new certificate is in use", "file=%s", files[CERTIFICATE].path);
+    release(earlier);
     return ERROR_OK;
 }
 
-void tls_context_refresh(struct tls_context *context)
-{
-    struct stamp stamps[FILES];
-    struct failure failure;
-    char quoted[LOG_QUOTED_MAX];
-
-    take_stamps(context, stamps);
-    if (memcmp(stamps, context->stamps, sizeof stamps) == 0)
-        return;
-    if (read_files(context, &failure) == ERROR_OK) {
-        memcpy(context->stamps, stamps, sizeof stamps);
-        context->error_logged = false;
-        if (!context->quiet)
-            log_write(LOG_INFO, "a new certificate is in use", "file=%s",
-                      context->paths[CERTIFICATE]);
-    } else if (!context->error_logged && !context->quiet) {
-        context->error_logged = true;
-        log_write(LOG_ERROR, "new TLS files cannot be used; the earlier ones stay", "reason=%s",
-                  log_quote(quoted, failure.text));
-    }
-}
-
-enum error tls_context_open(const struct tls_settings *settings, struct tls_context **context,
-                            struct failure *failure)
+enum error tls_context_open(const struct tls_settings *settings, struct loader *loader,
+                            struct tls_context **context, struct failure *failure)
 {
     struct tls_context *made = memory_zalloc(sizeof *made);
+    const struct loader_use use = {
+        .paths = {[CERTIFICATE] = settings->certificate,
+                  [KEY] = settings->key,
+                  [AUTHORITY] = settings->authority,
+                  [APART] = settings->authority != NULL ? settings->apart : NULL},
+        .take = take_files,
+        .context = made,
+        .refusal = "new TLS files cannot be used; the earlier ones stay"};
 
-    made->paths[CERTIFICATE] = settings->certificate;
-    made->paths[KEY] = settings->key;
-    made->paths[AUTHORITY] = settings->authority;
-    made->paths[APART] = settings->authority != NULL ? settings->apart : NULL;
+    made->settings = *settings;
     made->mutual = settings->authority != NULL && !settings->voluntary;
-    made->protocol = settings->protocol;
-    made->quiet = settings->quiet;
+    pthread_mutex_init(&made->lock, NULL);
     if (settings->authority == NULL)
         ASSERT(gnutls_session_ticket_key_generate(&made->tickets) == 0);
-    take_stamps(made, made->stamps);
-    enum error error = read_files(made, failure);
+    enum error error = loader_add(loader, &use, failure);
     if (error == ERROR_OK)
         *context = made;
     else
@@ -276,14 +258,22 @@ enum error tls_context_open(const struct tls_settings *settings, struct tls_cont
     return error;
 }
 
-uint64_t tls_context_end_s(const struct tls_context *context)
+uint64_t tls_context_end_s(struct tls_context *context)
 {
-    return context->credentials->end_s;
+    struct credentials *credentials = acquire(context);
+    uint64_t end_s = credentials->end_s;
+
+    release(credentials);
+    return end_s;
 }
 
-struct tls_expiry tls_context_expiry(const struct tls_context *context)
+struct tls_expiry tls_context_expiry(struct tls_context *context)
 {
-    return context->credentials->expiry;
+    struct credentials *credentials = acquire(context);
+    struct tls_expiry expiry = credentials->expiry;
+
+    release(credentials);
+    return expiry;
 }
 
 void tls_context_free(struct tls_context *context)
@@ -294,6 +284,7 @@ void tls_context_free(struct tls_context *context)
     if (context->tickets.data != NULL)
         gnutls_memset(context->tickets.data, 0, context->tickets.size);
     gnutls_free(context->tickets.data);
+    pthread_mutex_destroy(&context->lock);
     free(context);
 }
 
@@ -349,7 +340,7 @@ static int pull_timeout(gnutls_transport_ptr_t transport, unsigned timeout_ms)
 // Sets up mutual authentication between nodes.
 static void set_up_mutual_tls(struct tls *tls, const struct tls_context *context, const char *host)
 {
-    tls->required = context->protocol;
+    tls->required = context->settings.protocol;
     if (host == NULL)
         gnutls_certificate_server_set_request(tls->session, GNUTLS_CERT_REQUIRE);
     gnutls_session_set_verify_cert(tls->session, host, 0);
@@ -374,7 +365,7 @@ static int check_client(gnutls_session_t session)
 // because a ticket could outlive the certificate.
 static void set_up_client_tls(struct tls *tls, const struct tls_context *context)
 {
-    if (context->paths[AUTHORITY] == NULL) {
+    if (context->settings.authority == NULL) {
         ASSERT(gnutls_session_ticket_enable_server(tls->session, &context->tickets) == 0);
         return;
     }
@@ -443,15 +434,13 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
 
     if (context == NULL)
         return NULL;
-    tls_context_refresh(context);
     if (context->tickets.data == NULL)
         flags |= GNUTLS_NO_TICKETS;
-    const gnutls_datum_t protocol = {.data = (unsigned char *)(uintptr_t)context->protocol,
-                                     .size = (unsigned)strlen(context->protocol)};
+    const gnutls_datum_t protocol = {.data = (unsigned char *)(uintptr_t)context->settings.protocol,
+                                     .size = (unsigned)strlen(context->settings.protocol)};
     struct tls *tls = memory_zalloc(sizeof *tls);
     tls->fd = fd;
-    tls->credentials = context->credentials;
-    tls->credentials->references++;
+    tls->credentials = acquire(context);
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);
     ASSERT(gnutls_priority_set_direct(

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/failure.h"
+#include "base/loader.h"
 
 struct tls_context; // the loaded certificate and key files
 struct tls;         // one connection
@@ -29,18 +29,15 @@ struct tls_settings {
     // more; NULL: none.
     const char *apart;
     const char *protocol; // between nodes, the other side must offer it too
-    bool quiet;           // do not log changes of the files
 };
 
-// Reads the files. Changed files are reread for the next connection; while they are unusable, the
-// previous ones stay in use. A context and its connections belong to one thread. Errors: IO, with a
-// message that names the file.
-enum error tls_context_open(const struct tls_settings *settings, struct tls_context **context,
-                            struct failure *failure);
-// Rereads the files if they have changed.
-void tls_context_refresh(struct tls_context *context);
+// Reads the files through `loader`, as loader_add does; free the context only after loader_stop.
+// New connections use the newest files that were usable. No other function touches a file, and any
+// thread may use the context. Errors: IO, with a message that names the file.
+enum error tls_context_open(const struct tls_settings *settings, struct loader *loader,
+                            struct tls_context **context, struct failure *failure);
 // Returns when this side's certificate expires, in seconds since 1970.
-uint64_t tls_context_end_s(const struct tls_context *context);
+uint64_t tls_context_end_s(struct tls_context *context);
 
 // Reports between nodes contain these numbers.
 enum tls_part { TLS_OWN, TLS_INTERMEDIATE, TLS_AUTHORITY, TLS_PARTS };
@@ -53,7 +50,7 @@ struct tls_expiry {
 // Returns the certificate that expires first: this side's own, one of its chain, or the
 // authority's. If there are several authorities, only the issuer of the chain counts. If there is
 // no such issuer, or the context is for clients, the one that expires last counts.
-struct tls_expiry tls_context_expiry(const struct tls_context *context);
+struct tls_expiry tls_context_expiry(struct tls_context *context);
 void tls_context_free(struct tls_context *context);
 
 // `host` is the name that was dialled, borrowed until tls_free, or NULL for an accepted connection.

@@ -44,7 +44,6 @@ struct door {
     struct door_settings settings;
     struct frontend *frontend;
     struct listener listener;
-    struct tls_context *tls; // NULL: there is no TLS
     struct door_connections *connections;
     struct busy_timer *timer;
     pthread_t thread;
@@ -136,20 +135,13 @@ static void iterate(struct door *door, int most_ms)
     door_connections_serve(door->connections);
 }
 
-static void refresh_certificate(struct door *door)
-{
-    if (door->tls == NULL)
-        return;
-    tls_context_refresh(door->tls);
-    atomic_store(&door->frontend->certificate_end_s, tls_context_end_s(door->tls));
-}
-
 // Returns the milliseconds until the next tick is due.
 static int tick(struct door *door)
 {
     int next_ms = TICK_MOST_MS;
 
-    refresh_certificate(door);
+    if (door->settings.tls != NULL)
+        atomic_store(&door->frontend->certificate_end_s, tls_context_end_s(door->settings.tls));
     for (size_t i = 0; i < door->settings.protocol_count; i++) {
         const struct protocol *protocol = &door->settings.protocols[i];
         int wanted_ms = protocol->tick != NULL ? protocol->tick(protocol->context) : next_ms;
@@ -211,8 +203,6 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
     struct door *made = memory_zalloc(sizeof *made);
 
     enum error error = listener_bind(settings->listen, &made->listener, failure);
-    if (error == ERROR_OK && settings->tls.certificate != NULL)
-        error = tls_context_open(&settings->tls, &made->tls, failure);
     if (error != ERROR_OK) {
         listener_release(&made->listener);
         free(made);
@@ -220,7 +210,7 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
     }
     made->settings = *settings;
     made->frontend = frontend;
-    made->connections = door_connections_new(&made->settings, made->tls, frontend);
+    made->connections = door_connections_new(&made->settings, frontend);
     made->timer = busy_timers_join(&frontend->busy_timers);
     made->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(made->wake >= 0);
@@ -258,7 +248,6 @@ void door_stop(struct door *door)
     enter_state(door, STOPPING);
     pthread_join(door->thread, NULL);
     door_connections_free(door->connections);
-    tls_context_free(door->tls);
     sem_destroy(&door->closed);
     close(door->wake);
     free(door);

@@ -26,14 +26,14 @@ struct door_settings {
     struct protocol protocols[DOOR_PROTOCOLS_MAX];
     size_t protocol_count;
     uint64_t silence_ms;     // a connection that sends no first bytes is closed after this
-    struct tls_settings tls; // without a certificate there is no TLS
+    struct tls_context *tls; // borrowed until door_stop; NULL: there is no TLS
     uint64_t handshake_ms;   // timeout of a TLS handshake, from its first byte; capped at 10 s
 };
 
 struct door;
 
 // Binds the port and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or
-// USAGE, with a message that names the address or the file.
+// USAGE, with a message that names the address.
 enum error door_start(const struct door_settings *settings, struct frontend *frontend,
                       struct door **door, struct failure *failure);
 // Returns the port that was bound.

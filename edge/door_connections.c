@@ -76,7 +76,6 @@ TAILQ_HEAD(queue, end);
 
 struct door_connections {
     const struct door_settings *settings;
-    struct tls_context *tls;
     struct frontend *frontend;
     int epoll;
     struct {
@@ -206,7 +205,8 @@ static struct verdict judge(const struct door_connections *connections,
     ssize_t length = recv(wire(connection), bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
     if (length <= 0)
         return (struct verdict){last, FIRST_UNKNOWN};
-    if (bytes[0] == TLS_FIRST_BYTE && connections->tls != NULL && connection->address.wire == 0)
+    if (bytes[0] == TLS_FIRST_BYTE && connections->settings->tls != NULL &&
+        connection->address.wire == 0)
         return (struct verdict){last, FIRST_TLS};
     while ((first = protocol->judge(bytes, (size_t)length)) == FIRST_FOREIGN)
         protocol++;
@@ -356,7 +356,7 @@ static void continue_handshake(struct door_connections *connections,
                                struct door_connection *connection)
 {
     if (connection->tunnel.tls == NULL)
-        connection->tunnel.tls = tls_new(connections->tls, wire(connection), NULL);
+        connection->tunnel.tls = tls_new(connections->settings->tls, wire(connection), NULL);
     enum tls_step step = tls_handshake(connection->tunnel.tls);
     if (step == TLS_DONE)
         start_relaying(connections, connection);
@@ -502,12 +502,11 @@ int door_connections_wait_ms(const struct door_connections *connections, int mos
 // ---- Start and stop ----------------------------------------------------------------------------
 
 struct door_connections *door_connections_new(const struct door_settings *settings,
-                                              struct tls_context *tls, struct frontend *frontend)
+                                              struct frontend *frontend)
 {
     struct door_connections *connections = memory_zalloc(sizeof *connections);
 
     connections->settings = settings;
-    connections->tls = tls;
     connections->frontend = frontend;
     connections->epoll = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(connections->epoll >= 0);

@@ -7,9 +7,9 @@
 
 struct door_connections;
 
-// All three arguments are borrowed. `tls` is NULL if there is no TLS.
+// Both arguments are borrowed.
 struct door_connections *door_connections_new(const struct door_settings *settings,
-                                              struct tls_context *tls, struct frontend *frontend);
+                                              struct frontend *frontend);
 // Closes the connections that are left.
 void door_connections_free(struct door_connections *connections);
 // Takes over a non-blocking socket. `refusal` is the result of admission_enter.

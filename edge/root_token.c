@@ -19,7 +19,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "base/secret_file.h"
 #include "storage/durable/directory_lock.h"
 
 enum { RANDOM_BYTES = 16 };
@@ -35,10 +34,7 @@ struct text {
 struct root_token {
     pthread_mutex_t lock; // protects `given`
     struct text own;
-    struct text given;  // length 0: there is none
-    const char *path;   // the operator's file; NULL: there is none
-    struct stat status; // of that file, when it was last read
-    bool error_logged;
+    struct text given; // length 0: there is none
     atomic_uint_fast64_t generation;
     int file; // descriptor, locked
 };
@@ -112,70 +108,43 @@ uint64_t root_token_generation(const struct root_token *token)
 
 // ---- The operator's file -----------------------------------------------------------------------
 
-static const char *parse(struct text *text)
+static const char *parse(const struct small_file *file, struct text *text)
 {
-    while (text->length > 0 && strchr(" \t\r\n", text->bytes[text->length - 1]) != NULL)
-        text->length--;
-    memset(text->bytes + text->length, 0, sizeof text->bytes - text->length);
-    if (token_text_valid(text->bytes, text->length))
-        return NULL;
-    return "it must be one line of 32 to 200 letters, digits and -._~+/=, ten of them different";
+    size_t length = file->length;
+
+    while (length > 0 && strchr(" \t\r\n", file->bytes[length - 1]) != NULL)
+        length--;
+    if (!token_text_valid(file->bytes, length))
+        return "it must be one line of 32 to 200 letters, digits and -._~+/=, ten of them "
+               "different";
+    memcpy(text->bytes, file->bytes, length);
+    text->length = length;
+    return NULL;
 }
 
-static bool is_same_file(const struct stat *a, const struct stat *b)
-{
-    return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mode == b->st_mode &&
-           a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
-}
-
-// `status` was taken before the read, so the next refresh detects a change during the read.
-static enum error take_given(struct root_token *token, const struct stat *status,
+static enum error take_given(void *context, const struct small_file files[LOADER_PATHS],
                              struct failure *failure)
 {
+    struct root_token *token = context;
     struct text text = {.length = 0};
-    const char *problem =
-        secret_file_read(token->path, text.bytes, sizeof text.bytes, &text.length);
-
-    if (problem == NULL)
-        problem = parse(&text);
-    if (problem == NULL) {
-        pthread_mutex_lock(&token->lock);
-        bool is_new = !is_equal(&text, &token->given);
-        token->given = text;
-        pthread_mutex_unlock(&token->lock);
-        token->status = *status;
-        if (is_new)
-            atomic_fetch_add(&token->generation, 1);
-    }
-    gnutls_memset(&text, 0, sizeof text);
-    if (problem == NULL)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_IO,
-                       "the root token in %s cannot be used: %s (this process runs as user %u)",
-                       token->path, problem, (unsigned)geteuid());
-}
-
-void root_token_refresh(struct root_token *token)
-{
-    struct stat status = {0};
-    struct failure failure;
     char quoted[LOG_QUOTED_MAX];
 
-    if (token->path == NULL)
-        return;
-    if (stat(token->path, &status) == 0 && is_same_file(&status, &token->status))
-        return;
-    uint64_t generation = root_token_generation(token);
-    if (take_given(token, &status, &failure) == ERROR_OK) {
-        token->error_logged = false;
-        if (root_token_generation(token) != generation)
-            log_write(LOG_INFO, "a new root token is in use", "file=%s",
-                      log_quote(quoted, token->path));
-    } else if (!token->error_logged) {
-        token->error_logged = true;
-        log_write(LOG_ERROR, "the new root token cannot be used; the earlier one stays",
-                  "reason=%s", log_quote(quoted, failure.text));
-    }
+    const char *problem = small_file_secret_problem(&files[0]);
+    if (problem == NULL)
+        problem = parse(&files[0], &text);
+    if (problem != NULL)
+        return failure_set(failure, ERROR_IO,
+                           "the root token in %s cannot be used: %s (this process runs as user %u)",
+                           files[0].path, problem, (unsigned)geteuid());
+    pthread_mutex_lock(&token->lock);
+    bool is_new = !is_equal(&text, &token->given);
+    token->given = text;
+    pthread_mutex_unlock(&token->lock);
+    gnutls_memset(&text, 0, sizeof text);
+    if (is_new && atomic_fetch_add(&token->generation, 1) > 0)
+        log_write(LOG_INFO, "a new root token is in use", "file=%s",
+                  log_quote(quoted, files[0].path));
+    return ERROR_OK;
 }
 
 // ---- The generated token's file ----------------------------------------------------------------
@@ -212,20 +181,22 @@ static enum error write_own(struct root_token *token, const char *directory,
 }
 
 enum error root_token_open(uint16_t node, const char *directory, const char *given,
-                           struct root_token **token, struct failure *failure)
+                           struct loader *loader, struct root_token **token,
+                           struct failure *failure)
 {
     struct root_token *made = memory_zalloc(sizeof *made);
-    struct stat status = {0};
+    const struct loader_use use = {.paths = {given},
+                                   .take = take_given,
+                                   .context = made,
+                                   .refusal =
+                                       "the new root token cannot be used; the earlier one stays"};
 
     made->file = -1;
-    made->path = given;
     pthread_mutex_init(&made->lock, NULL);
     make_text(node, &made->own);
     enum error error = write_own(made, directory, failure);
-    if (error == ERROR_OK && given != NULL) {
-        stat(given, &status);
-        error = take_given(made, &status, failure);
-    }
+    if (error == ERROR_OK && given != NULL)
+        error = loader_add(loader, &use, failure);
     if (error == ERROR_OK)
         *token = made;
     else

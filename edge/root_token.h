@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/failure.h"
+#include "base/loader.h"
 
 #define ROOT_TOKEN_FILE "root-token" // one line, readable only by its owner
 
@@ -21,14 +21,13 @@ bool token_text_valid(const char *text, size_t length);
 struct root_token;
 
 // Writes the token file in `directory`, which is created if absent, and keeps the file locked for
-// the life of the token. `given` is the path of the operator's file, borrowed; NULL: none. Errors:
-// LOCKED, IO, DISK_FULL, with a message.
+// the life of the token. `given` is the path of the operator's file; NULL: none. It is read through
+// `loader`, as loader_add does; close the token only after loader_stop. Errors: LOCKED, IO,
+// DISK_FULL, with a message.
 enum error root_token_open(uint16_t node, const char *directory, const char *given,
-                           struct root_token **token, struct failure *failure);
+                           struct loader *loader, struct root_token **token,
+                           struct failure *failure);
 void root_token_close(struct root_token *token);
-// Rereads the operator's file if it has changed. If it is unusable, logs that and keeps the
-// previous token. Thread: always the same.
-void root_token_refresh(struct root_token *token);
 
 // Returns whether the text is one of the root tokens; false if `token` is NULL. Compares in
 // constant time. Thread: any.

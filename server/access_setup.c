@@ -158,14 +158,14 @@ static void collect_hosts(const struct options *options, const struct peer_list 
 // ---- Public functions --------------------------------------------------------------------------
 
 enum error access_setup_open(const struct options *options, const struct peer_list *list,
-                             uint16_t node, struct access_setup *access_setup,
-                             struct failure *failure)
+                             uint16_t node, struct loader *loader,
+                             struct access_setup *access_setup, struct failure *failure)
 {
     const char *given = options->root_token_file[0] != '\0' ? options->root_token_file : NULL;
     char *directory = options_live_dir(options);
 
     enum error error =
-        root_token_open(node, directory, given, &access_setup->access_mode.root, failure);
+        root_token_open(node, directory, given, loader, &access_setup->access_mode.root, failure);
     free(directory);
     if (error != ERROR_OK)
         return error;
@@ -183,11 +183,6 @@ void access_setup_compare(struct access_setup *access_setup, uint16_t node, bool
     log_write(LOG_WARNING,
               "this node is open while another node is closed: clients need no token here",
               "closed_node=%u action=\"start all nodes with the same --access\"", (unsigned)node);
-}
-
-void access_setup_refresh(struct access_setup *access_setup)
-{
-    root_token_refresh(access_setup->access_mode.root);
 }
 
 void access_setup_close(struct access_setup *access_setup)

@@ -6,6 +6,7 @@
 // and remote clients always need one.
 #pragma once
 
+#include "base/loader.h"
 #include "edge/access_mode.h"
 #include "edge/listen_address.h"
 #include "server/members/peer_list.h"
@@ -32,13 +33,11 @@ bool access_setup_is_local(const struct options *options, const struct peer_list
 // Writes the root token into the live directory, then chooses the access mode and logs it.
 // `options` and `list` are borrowed. Errors: those of root_token_open.
 enum error access_setup_open(const struct options *options, const struct peer_list *list,
-                             uint16_t node, struct access_setup *access_setup,
-                             struct failure *failure);
+                             uint16_t node, struct loader *loader,
+                             struct access_setup *access_setup, struct failure *failure);
 // Compares this node's access mode with the one that `node` reports. Warns once if this node is
 // open and the other is closed, because clients can then bypass the tokens. Thread: always the same
 // one.
 void access_setup_compare(struct access_setup *access_setup, uint16_t node, bool closed);
-// Rereads the file of --root-token-file. Thread: always the same one.
-void access_setup_refresh(struct access_setup *access_setup);
-// Accepts a zeroed struct.
+// Call it after loader_stop. Accepts a zeroed struct.
 void access_setup_close(struct access_setup *access_setup);

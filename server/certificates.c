@@ -1,30 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each set of files is loaded into a TLS context that has no connections, so a certificate counts
-// as renewed only if its files are usable.
+// Only files that were usable count, so a failed renewal does not end a warning.
 #include "server/certificates.h"
 
-#include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/exposition.h"
 #include "base/log.h"
 #include "base/memory.h"
-
-enum { REFRESH_INTERVAL_NS = 1000000000 };
-
-struct watched {
-    struct tls_settings files;   // `certificate` is NULL if the node has none
-    struct tls_context *context; // NULL until the files have been usable once
-    struct expiry_reminder reminder;
-};
+#include "paxos/net/peers.h"
 
 struct certificates {
-    uint64_t next_refresh_ns;
-    struct watched watched[CERTIFICATE_USES];
-    pthread_mutex_t lock; // protects `expiries`
-    struct tls_expiry expiries[CERTIFICATE_USES];
+    struct tls_context *contexts[CERTIFICATE_USES]; // NULL: the node has no such certificate
+    struct expiry_reminder reminders[CERTIFICATE_USES];
 };
 
 static const char *given(const char *file)
@@ -32,75 +20,73 @@ static const char *given(const char *file)
     return file[0] != '\0' ? file : NULL;
 }
 
-struct certificates *certificates_open(const struct options *options, bool has_peers)
-{
-    struct certificates *certificates = memory_zalloc(sizeof *certificates);
-
-    pthread_mutex_init(&certificates->lock, NULL);
-    certificates->watched[CERTIFICATE_FOR_PEERS].files =
-        (struct tls_settings){.certificate = has_peers ? given(options->peer_certificate) : NULL,
-                              .key = options->peer_key,
-                              .authority = options->peer_authority};
-    certificates->watched[CERTIFICATE_FOR_CLIENTS].files =
-        (struct tls_settings){.certificate = given(options->tls_certificate),
-                              .key = options->tls_key,
-                              .authority = given(options->tls_authority),
-                              .voluntary = true,
-                              .apart = given(options->peer_authority),
-                              .quiet = true}; // the door thread logs the same changes
-    certificates_refresh(certificates);
-    return certificates;
-}
-
-static struct tls_expiry read_expiry(struct watched *watched)
-{
-    struct failure ignored;
-
-    if (watched->context != NULL)
-        tls_context_refresh(watched->context);
-    else if (watched->files.certificate == NULL ||
-             tls_context_open(&watched->files, &watched->context, &ignored) != ERROR_OK)
-        return (struct tls_expiry){0};
-    return tls_context_expiry(watched->context);
-}
-
-static void remind(struct watched *watched, enum certificate_use use, struct tls_expiry expiry)
+static void remind(struct expiry_reminder *reminder, enum certificate_use use,
+                   struct tls_expiry expiry)
 {
     char warning[EXPIRY_WARNING_MAX], quoted[LOG_QUOTED_MAX];
     uint64_t now_s = clock_wall_ms() / 1000;
     enum expiry_state state = expiry_state(use, expiry, now_s);
     bool past = state == EXPIRY_PAST;
 
-    if (expiry_remind(&watched->reminder, state, expiry.end_s, now_s) &&
+    if (expiry_remind(reminder, state, expiry.end_s, now_s) &&
         expiry_warning(0, use, expiry, now_s, warning))
         log_write(past ? LOG_ERROR : LOG_WARNING,
                   past ? "a certificate has expired" : "a certificate expires soon", "reason=%s",
                   log_quote(quoted, warning));
 }
 
-void certificates_refresh(struct certificates *certificates)
+static void remind_of_all(void *context)
 {
-    uint64_t now_ns = clock_monotonic_ns();
+    struct certificates *certificates = context;
+    struct tls_expiry expiries[CERTIFICATE_USES];
 
-    if (now_ns < certificates->next_refresh_ns)
-        return;
-    certificates->next_refresh_ns = now_ns + REFRESH_INTERVAL_NS;
-    for (enum certificate_use use = 0; use < CERTIFICATE_USES; use++) {
-        struct tls_expiry expiry = read_expiry(&certificates->watched[use]);
+    certificates_expiries(certificates, expiries);
+    for (enum certificate_use use = 0; use < CERTIFICATE_USES; use++)
+        remind(&certificates->reminders[use], use, expiries[use]);
+}
 
-        pthread_mutex_lock(&certificates->lock);
-        certificates->expiries[use] = expiry;
-        pthread_mutex_unlock(&certificates->lock);
-        remind(&certificates->watched[use], use, expiry);
+enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
+                             struct certificates **certificates, struct failure *failure)
+{
+    struct certificates *made = *certificates = memory_zalloc(sizeof *made);
+    const struct tls_settings settings[CERTIFICATE_USES] = {
+        [CERTIFICATE_FOR_PEERS] = {.certificate =
+                                       has_peers ? given(options->peer_certificate) : NULL,
+                                   .key = options->peer_key,
+                                   .authority = options->peer_authority,
+                                   .protocol = PEER_ALPN},
+        [CERTIFICATE_FOR_CLIENTS] = {.certificate = given(options->tls_certificate),
+                                     .key = options->tls_key,
+                                     .authority = given(options->tls_authority),
+                                     .voluntary = true,
+                                     .apart = given(options->peer_authority),
+                                     .protocol = "http/1.1"}};
+
+    for (size_t use = 0; use < CERTIFICATE_USES; use++) {
+        if (settings[use].certificate == NULL)
+            continue;
+        enum error error = tls_context_open(&settings[use], loader, &made->contexts[use], failure);
+        if (error != ERROR_OK)
+            return error;
     }
+    remind_of_all(made);
+    loader_set_tick(loader, remind_of_all, made);
+    return ERROR_OK;
+}
+
+struct tls_context *certificates_tls(const struct certificates *certificates,
+                                     enum certificate_use use)
+{
+    return certificates->contexts[use];
 }
 
 void certificates_expiries(struct certificates *certificates,
                            struct tls_expiry expiries[CERTIFICATE_USES])
 {
-    pthread_mutex_lock(&certificates->lock);
-    memcpy(expiries, certificates->expiries, sizeof certificates->expiries);
-    pthread_mutex_unlock(&certificates->lock);
+    for (size_t use = 0; use < CERTIFICATE_USES; use++) {
+        struct tls_context *context = certificates->contexts[use];
+        expiries[use] = context != NULL ? tls_context_expiry(context) : (struct tls_expiry){0};
+    }
 }
 
 void certificates_metrics(struct certificates *certificates, struct buffer *text)
@@ -123,7 +109,6 @@ void certificates_close(struct certificates *certificates)
     if (certificates == NULL)
         return;
     for (size_t use = 0; use < CERTIFICATE_USES; use++)
-        tls_context_free(certificates->watched[use].context);
-    pthread_mutex_destroy(&certificates->lock);
+        tls_context_free(certificates->contexts[use]);
     free(certificates);
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tracks when the node's certificates expire, for the log, the metrics and /v1/cluster.
-//
-// This module reads the files itself. The peer transport reads them only for a new connection,
-// which may be months away, and its thread must not poll files.
+// The node's TLS contexts, for clients and for peers. Tracks when their certificates expire, for
+// the log, the metrics and /v1/cluster.
 #pragma once
 
 #include "base/bytes.h"
@@ -11,13 +9,14 @@
 
 struct certificates;
 
-// Reads the certificate files for the first time. `has_peers`: the node listens for other nodes.
-// `options` is borrowed. An unusable file is not an error here: the part of the node that needs it
-// reports it.
-struct certificates *certificates_open(const struct options *options, bool has_peers);
-// Rereads changed files, at most once a second, and logs expiry warnings. Thread: always the same
-// one.
-void certificates_refresh(struct certificates *certificates);
+// Reads the files. From then on, the thread of `loader` replaces them and logs expiry warnings.
+// `has_peers`: the node listens for other nodes. `options` is borrowed. Errors: those of
+// tls_context_open. Ownership: certificates_close after loader_stop, even after an error.
+enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
+                             struct certificates **certificates, struct failure *failure);
+// Returns NULL if the node has no certificate for this use.
+struct tls_context *certificates_tls(const struct certificates *certificates,
+                                     enum certificate_use use);
 // Copies the expiry of each certificate into `expiries`. Thread: any.
 void certificates_expiries(struct certificates *certificates,
                            struct tls_expiry expiries[CERTIFICATE_USES]);

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "edge/listen_address.h"
+#include "paxos/net/secret.h"
 #include "server/backup/new_cluster.h"
 #include "server/members/directory.h"
 #include "server/fatal.h"
@@ -38,20 +39,6 @@ enum {
 
 // ---- Stored data ----------------------------------------------------------------------------
 
-static struct peer_tls tls_of(const struct options *options)
-{
-    if (options->peer_certificate[0] == '\0')
-        return (struct peer_tls){0};
-    return (struct peer_tls){.certificate = options->peer_certificate,
-                             .key = options->peer_key,
-                             .authority = options->peer_authority};
-}
-
-static const char *given(const char *file)
-{
-    return file[0] != '\0' ? file : NULL;
-}
-
 static uint64_t silence_ms(const struct options *options)
 {
     uint64_t silence = options->heartbeat_ms * SILENCE_HEARTBEATS;
@@ -61,11 +48,12 @@ static uint64_t silence_ms(const struct options *options)
 
 static struct network_settings network_of(const struct node *node)
 {
-    return (struct network_settings){.list = &node->list,
-                                     .self = node->self,
-                                     .tls = tls_of(node->options),
-                                     .secret = given(node->options->peer_secret),
-                                     .silence_ms = node->silence_ms};
+    return (struct network_settings){
+        .list = &node->list,
+        .self = node->self,
+        .tls = certificates_tls(node->certificates, CERTIFICATE_FOR_PEERS),
+        .secret = node->peer_secret,
+        .silence_ms = node->silence_ms};
 }
 
 // Makes sure that the node belongs to a cluster. A new node that other nodes cannot reach creates
@@ -332,12 +320,7 @@ static enum error start_door(struct node *node, struct failure *failure)
         .protocols = {zookeeper_protocol(node->zookeeper), api_protocol(node->api)},
         .protocol_count = 2,
         .silence_ms = limits.idle_timeout_ms,
-        .tls = {.certificate = given(options->tls_certificate),
-                .key = options->tls_key,
-                .authority = given(options->tls_authority),
-                .voluntary = true,
-                .apart = given(options->peer_authority),
-                .protocol = "http/1.1"},
+        .tls = certificates_tls(node->certificates, CERTIFICATE_FOR_CLIENTS),
         .handshake_ms = limits.request_timeout_ms};
 
     return door_start(&settings, node->frontend, &node->door, failure);
@@ -425,6 +408,21 @@ static enum error open_directory(struct node *node, const struct directory_owner
     return error;
 }
 
+static enum error load_credentials(struct node *node, struct failure *failure)
+{
+    const struct options *options = node->options;
+    bool has_peers = node->self.port != 0;
+
+    node->loader = loader_new();
+    enum error error = access_setup_open(options, &node->list, node->identity.node, node->loader,
+                                         &node->access_setup, failure);
+    if (error == ERROR_OK)
+        error = certificates_open(options, has_peers, node->loader, &node->certificates, failure);
+    if (error == ERROR_OK && has_peers && options->peer_secret[0] != '\0')
+        error = secret_read(options->peer_secret, node->loader, &node->peer_secret, failure);
+    return error;
+}
+
 // Clears `*started`. If node_abort_start has taken the node already, blocks until the process
 // exits.
 static void unpublish_or_block(struct node *node, _Atomic(struct node *) *started)
@@ -457,12 +455,9 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     if (error == ERROR_OK)
         error = open_directory(node, &owner, failure);
     if (error == ERROR_OK)
-        error = access_setup_open(options, &node->list, node->identity.node, &node->access_setup,
-                                  failure);
-    if (error == ERROR_OK) {
-        node->certificates = certificates_open(options, node->self.port != 0);
+        error = load_credentials(node, failure);
+    if (error == ERROR_OK)
         error = start_api(node, failure);
-    }
     atomic_store(started, node->door != NULL ? node : NULL);
     if (error == ERROR_OK)
         error = found(node, failure);
@@ -525,6 +520,8 @@ void node_stop(struct node *node)
     bind_times_free(node->bind_times);
     audit_drain(&node->frontend->audit);
     frontend_stop(node->frontend);
+    loader_stop(node->loader);
+    secret_free(node->peer_secret);
     access_setup_close(&node->access_setup);
     certificates_close(node->certificates);
     live_free(node->live);

@@ -282,7 +282,7 @@ static void measure_silence(const struct network *network, struct joining_view *
 
 static bool is_expected(const struct network *network, const struct hello *hello)
 {
-    return network->settings.tls.authority != NULL || network->settings.secret != NULL ||
+    return network->settings.tls != NULL || network->settings.secret != NULL ||
            joining_is_listed(network->settings.list, hello);
 }
 

@@ -99,8 +99,10 @@ struct node {
     struct reaper *reaper;
     atomic_uint_fast64_t streams; // counter that numbers the session streams of this run
     struct frontend *frontend;
+    struct loader *loader;
     struct access_setup access_setup;
     struct certificates *certificates;
+    struct secret *peer_secret;  // NULL: none
     struct zookeeper *zookeeper; // NULL: not started yet
     struct api *api;             // as above
     struct door *door;           // as above

@@ -120,8 +120,6 @@ void node_on_room(void *context, bool full, uint64_t disk_free_bytes)
 
     atomic_store(&node->disk_full, full);
     atomic_store(&node->disk_free_bytes, disk_free_bytes);
-    access_setup_refresh(&node->access_setup);
-    certificates_refresh(node->certificates);
 }
 
 // ---- Ports of the catch-up thread --------------------------------------------------------------

@@ -80,7 +80,9 @@ THREADED_TESTS = \
 	tests/unit/edge/test_hub \
 	tests/unit/edge/test_door_tls \
 	tests/unit/edge/test_busy \
+	tests/unit/edge/test_root_token \
 	tests/unit/paxos/net/test_peers \
+	tests/unit/paxos/net/test_secret \
 	tests/unit/paxos/net/test_tls \
 	tests/unit/server/catchup/test_maintenance \
 	tests/unit/server/members/test_bootstrap \

@@ -90,43 +90,23 @@ void peers_set(struct peers *peers, const struct peer_address *others, size_t co
     }
 }
 
-static enum error open_tls(const struct peer_tls *files, struct tls_context **context,
-                           struct failure *failure)
-{
-    struct tls_settings settings = {.certificate = files->certificate,
-                                    .key = files->key,
-                                    .authority = files->authority,
-                                    .protocol = "h2"};
-
-    if (files->certificate == NULL && files->key == NULL && files->authority == NULL)
-        return ERROR_OK;
-    if (files->certificate == NULL || files->key == NULL || files->authority == NULL)
-        return failure_set(failure, ERROR_IO,
-                           "TLS between nodes needs all three files: a certificate, its key and "
-                           "the authority's certificate");
-    return tls_context_open(&settings, context, failure);
-}
-
 enum error peers_open(uv_loop_t *loop, const struct peers_settings *settings,
                       const struct peers_ports *ports, struct peers **peers,
                       struct failure *failure)
 {
     struct peers *made = memory_zalloc(sizeof *made);
 
-    enum error error = open_tls(&settings->tls, &made->tls, failure);
-    if (error == ERROR_OK)
-        error = secret_read(settings->secret, &made->secret, failure);
-    if (error == ERROR_OK)
-        error = listener_open(&made->listener, loop, settings->self, on_arrived, made, failure);
+    enum error error =
+        listener_open(&made->listener, loop, settings->self, on_arrived, made, failure);
     if (error != ERROR_OK) {
-        secret_free(made->secret);
-        tls_context_free(made->tls);
         free(made);
         return error;
     }
     TAILQ_INIT(&made->pending);
     made->ports = *ports;
     made->hello = settings->hello;
+    made->tls = settings->tls;
+    made->secret = settings->secret;
     made->silence_ms = settings->silence_ms;
     made->connections.loop = loop;
     made->connections.scratch = memory_alloc(CONNECTION_SCRATCH_BYTES);
@@ -166,8 +146,6 @@ void peers_free(struct peers *peers)
         return;
     ASSERT(LIST_EMPTY(&peers->connections.all));
     free(peers->connections.scratch);
-    secret_free(peers->secret);
-    tls_context_free(peers->tls);
     free(peers);
 }
 

@@ -29,27 +29,24 @@
 
 #include <uv.h>
 
-#include "base/failure.h"
+#include "base/tls.h"
 #include "paxos/net/types.h"
 
-struct peers;
+#define PEER_ALPN "h2" // the `protocol` of tls_settings
 
-// PEM files; all NULL: plain TCP. If they change, they are read again for new connections. A
-// dialled node must present a certificate for the host under which it was dialled.
-struct peer_tls {
-    const char *certificate; // this node's, with its chain
-    const char *key;
-    const char *authority; // CA certificates that a peer's certificate must chain to
-};
+struct peers;
+struct secret;
 
 struct peers_settings {
     struct hello hello;                // this node's; `to` and `known` are set for each connection
     const struct peer_address *self;   // the address to listen on; borrowed for the call
     const struct peer_address *others; // borrowed for the call; see peers_set
     size_t other_count;
-    struct peer_tls tls;
-    const char *secret;  // path of the secret file, see secret.h; NULL: none
-    uint64_t silence_ms; // a connection is dead if sent bytes stay unacknowledged this long
+    // Both are borrowed until peers_free. With TLS, a dialled node must present a certificate for
+    // the host under which it was dialled.
+    struct tls_context *tls;     // NULL: plain TCP
+    const struct secret *secret; // NULL: none; see secret.h
+    uint64_t silence_ms;         // a connection is dead if sent bytes stay unacknowledged this long
 };
 
 // Listens on the address of `self` (on all addresses if that is a name other than "localhost"), and

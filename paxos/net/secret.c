@@ -10,7 +10,6 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "base/secret_file.h"
 
 struct line {
     const char *text;
@@ -74,26 +73,26 @@ const char *secret_parse(const char *text, size_t length, struct secret **secret
     return problem;
 }
 
-static const char *read_file(const char *path, struct secret **secret)
+static enum error take_file(void *context, const struct small_file files[LOADER_PATHS],
+                            struct failure *failure)
 {
-    char text[SECRET_FILE_MAX + 1];
-    size_t length;
+    const char *problem = small_file_secret_problem(&files[0]);
 
-    const char *problem = secret_file_read(path, text, sizeof text, &length);
     if (problem == NULL)
-        problem = secret_parse(text, length, secret);
-    gnutls_memset(text, 0, sizeof text);
-    return problem;
-}
-
-enum error secret_read(const char *path, struct secret **secret, struct failure *failure)
-{
-    *secret = NULL;
-    const char *problem = path != NULL ? read_file(path, secret) : NULL;
+        problem = secret_parse(files[0].bytes, files[0].length, context);
     if (problem == NULL)
         return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "the peer secret in %s cannot be used: %s", path,
+    return failure_set(failure, ERROR_IO, "the peer secret in %s cannot be used: %s", files[0].path,
                        problem);
+}
+
+enum error secret_read(const char *path, struct loader *loader, struct secret **secret,
+                       struct failure *failure)
+{
+    const struct loader_use use = {.paths = {path}, .take = take_file, .context = secret};
+
+    *secret = NULL;
+    return path != NULL ? loader_add(loader, &use, failure) : ERROR_OK;
 }
 
 void secret_free(struct secret *secret)

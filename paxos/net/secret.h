@@ -11,7 +11,7 @@
 // Later traffic is neither encrypted nor signed; use TLS for that.
 #pragma once
 
-#include "base/failure.h"
+#include "base/loader.h"
 #include "paxos/net/hello.h"
 
 enum {
@@ -28,8 +28,10 @@ struct secret;
 // ignored. Returns NULL on success, or an error message that reveals nothing of the text.
 const char *secret_parse(const char *text, size_t length, struct secret **secret);
 // Reads and parses a regular file, which must not be world-readable or world-writable. If `path` is
-// NULL, `*secret` is NULL. Errors: IO, with a message.
-enum error secret_read(const char *path, struct secret **secret, struct failure *failure);
+// NULL, `*secret` is NULL. It is read only once, because only a restart ends the connections that
+// proved an earlier secret. `loader` is as for loader_add. Errors: IO, with a message.
+enum error secret_read(const char *path, struct loader *loader, struct secret **secret,
+                       struct failure *failure);
 void secret_free(struct secret *secret);
 
 // Which end makes a proof. A proof of one end is not valid for the other.

@@ -75,8 +75,8 @@ struct peers {
     size_t count; // number of peers
     struct peer *table[PAXOS_NODES_MAX];
     uint64_t silence_ms;
-    struct tls_context *tls; // NULL: plain TCP
-    struct secret *secret;   // NULL: none
+    struct tls_context *tls;     // NULL: plain TCP
+    const struct secret *secret; // NULL: none
     struct connections connections;
     struct listener listener;
     TAILQ_HEAD(, inbound) pending;

@@ -8,8 +8,8 @@
 struct network_settings {
     const struct peer_list *list; // borrowed
     struct host_port self;        // this node's peer address
-    struct peer_tls tls;
-    const char *secret; // as in peers_settings
+    struct tls_context *tls;      // as in peers_settings
+    const struct secret *secret;  // the same
     uint64_t silence_ms;
     paxos_slot log_end; // last slot of the log at startup
 };

@@ -88,8 +88,8 @@ static void make_root_token(void)
     FILE *file = fopen(stage.given, "w");
     ASSERT(file != NULL && chmod(stage.given, 0600) == 0);
     ASSERT(fputs(holders[0].token, file) >= 0 && fclose(file) == 0);
-    ASSERT(root_token_open(1, stage.directory, stage.given, &stage.access_mode.root, &failure) ==
-           ERROR_OK);
+    ASSERT(root_token_open(1, stage.directory, stage.given, NULL, &stage.access_mode.root,
+                           &failure) == ERROR_OK);
 }
 
 // Takes the cookie's name from a Set-Cookie header that the service writes.

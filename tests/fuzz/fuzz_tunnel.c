@@ -105,7 +105,7 @@ static void set_stage(void)
     snprintf(stage.key, sizeof stage.key, "%s/key", stage.directory);
     write_certificate();
     atexit(clear_stage);
-    ASSERT(tls_context_open(&settings, &stage.context, &failure) == ERROR_OK);
+    ASSERT(tls_context_open(&settings, NULL, &stage.context, &failure) == ERROR_OK);
     ASSERT(gnutls_certificate_allocate_credentials(&stage.trust) == 0);
 }
 

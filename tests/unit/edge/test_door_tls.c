@@ -24,6 +24,7 @@ struct house {
     struct certificates certificates;
     struct frontend *frontend;
     struct door *door;
+    struct tls_context *tls;
     gnutls_certificate_credentials_t trust;
     char subject[64]; // certificate subject of the last adopted connection
 };
@@ -129,17 +130,16 @@ static int open_house(void **state, uint64_t handshake_ms)
 
     certificates_init(&house->certificates);
     certificates_make(&house->certificates, "localhost");
-    struct peer_tls files = certificates_of(&house->certificates, 1);
+    struct tls_settings files = certificates_of(&house->certificates, 1);
+    files.voluntary = true;
+    files.protocol = "letters";
+    assert_int_equal(tls_context_open(&files, NULL, &house->tls, &failure), ERROR_OK);
     struct door_settings settings = {
         .listen = "127.0.0.1:0",
         .protocols = {{.context = house, .judge = judge, .adopt = adopt, .refuse = refuse}},
         .protocol_count = 1,
         .silence_ms = 3600000,
-        .tls = {.certificate = files.certificate,
-                .key = files.key,
-                .authority = files.authority,
-                .voluntary = true,
-                .protocol = "letters"},
+        .tls = house->tls,
         .handshake_ms = handshake_ms};
     house->frontend = frontend_start(&limits);
     assert_int_equal(door_start(&settings, house->frontend, &house->door, &failure), ERROR_OK);
@@ -190,6 +190,7 @@ static int teardown(void **state)
     await_places(house, PLACES);
     door_close(house->door);
     door_stop(house->door);
+    tls_context_free(house->tls);
     gnutls_certificate_free_credentials(house->trust);
     frontend_stop(house->frontend);
     certificates_deinit(&house->certificates);
@@ -326,7 +327,7 @@ static void client_that_does_not_finish_the_handshake_is_dropped(void **state)
 static void protocol_receives_the_subject_of_the_client_certificate(void **state)
 {
     const struct house *house = *state;
-    struct peer_tls own = certificates_of(&house->certificates, 2);
+    struct tls_settings own = certificates_of(&house->certificates, 2);
     static const char *const subjects[] = {"nobody", "CN=a node"};
 
     for (int i = 0; i < 2; i++) {

@@ -3,9 +3,11 @@
 // texts are valid.
 #include "edge/root_token.h"
 
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "tests/lib/scratch.h"
 #include "tests/unit/cmocka_test.h"
@@ -62,7 +64,7 @@ static struct root_token *open_token(const struct place *place, const char *give
     struct root_token *token = NULL;
     struct failure failure = {0};
 
-    assert_int_equal(root_token_open(3, place->live, given, &token, &failure), ERROR_OK);
+    assert_int_equal(root_token_open(3, place->live, given, NULL, &token, &failure), ERROR_OK);
     return token;
 }
 
@@ -100,7 +102,7 @@ static void two_nodes_cannot_share_a_directory(void **state)
     struct root_token *token = open_token(place, NULL), *other = NULL;
     struct failure failure = {0};
 
-    assert_int_equal(root_token_open(1, place->live, NULL, &other, &failure), ERROR_LOCKED);
+    assert_int_equal(root_token_open(1, place->live, NULL, NULL, &other, &failure), ERROR_LOCKED);
     assert_null(other);
     root_token_close(token);
 }
@@ -124,41 +126,58 @@ static void only_the_exact_token_matches(void **state)
     root_token_close(token);
 }
 
-static void refresh_rereads_the_operators_token_file(void **state)
+static enum error note_taken(void *taken, const struct small_file files[LOADER_PATHS],
+                             struct failure *failure)
+{
+    (void)files;
+    (void)failure;
+    sem_post(taken);
+    return ERROR_OK;
+}
+
+// Returns once the token has seen the new file. It gets it in the same round as note_taken, and
+// loader_set_tick waits for the end of that round.
+static void replace_given(const struct place *place, const char *text, struct loader *loader,
+                          sem_t *taken)
+{
+    struct timespec until = {.tv_sec = time(NULL) + 60};
+
+    write_given(place, text);
+    assert_int_equal(sem_timedwait(taken, &until), 0);
+    loader_set_tick(loader, NULL, NULL);
+}
+
+// A new generation disconnects root's ZooKeeper clients, so the same token keeps it.
+static void a_changed_file_replaces_the_operators_token(void **state)
 {
     const struct place *place = *state;
+    struct loader *loader = loader_new();
+    struct root_token *token = NULL;
+    struct failure failure = {0};
+    sem_t taken;
+    const struct loader_use use = {
+        .paths = {place->given}, .take = note_taken, .context = &taken, .refusal = ""};
 
+    sem_init(&taken, 0, 0);
     write_given(place, GIVEN "\n");
-    struct root_token *token = open_token(place, place->given);
+    assert_int_equal(root_token_open(3, place->live, place->given, loader, &token, &failure),
+                     ERROR_OK);
+    assert_int_equal(loader_add(loader, &use, &failure), ERROR_OK);
+    assert_int_equal(sem_trywait(&taken), 0);
     uint64_t generation = root_token_generation(token);
+    replace_given(place, GIVEN, loader, &taken);
     assert_true(is(token, GIVEN));
-    root_token_refresh(token);
     assert_int_equal(root_token_generation(token), generation);
 
-    write_given(place, SECOND);
-    root_token_refresh(token);
+    replace_given(place, SECOND, loader, &taken);
     assert_true(is(token, SECOND) && !is(token, GIVEN));
     assert_true(root_token_generation(token) != generation);
 
-    write_given(place, "too short");
-    root_token_refresh(token);
+    replace_given(place, "too short", loader, &taken);
     assert_true(is(token, SECOND) && !is(token, "too short"));
+    loader_stop(loader);
     root_token_close(token);
-}
-
-// A new generation disconnects root's ZooKeeper clients.
-static void the_same_token_in_a_new_file_keeps_the_generation(void **state)
-{
-    const struct place *place = *state;
-
-    write_given(place, GIVEN "\n");
-    struct root_token *token = open_token(place, place->given);
-    uint64_t generation = root_token_generation(token);
-    write_given(place, GIVEN);
-    root_token_refresh(token);
-    assert_true(is(token, GIVEN));
-    assert_int_equal(root_token_generation(token), generation);
-    root_token_close(token);
+    sem_destroy(&taken);
 }
 
 static void an_unusable_token_file_is_refused_with_advice(void **state)
@@ -167,11 +186,13 @@ static void an_unusable_token_file_is_refused_with_advice(void **state)
     struct root_token *token = NULL;
     struct failure failure = {0};
 
-    assert_int_equal(root_token_open(3, place->live, place->given, &token, &failure), ERROR_IO);
+    assert_int_equal(root_token_open(3, place->live, place->given, NULL, &token, &failure),
+                     ERROR_IO);
     assert_non_null(strstr(failure.text, "runs as user"));
     write_given(place, GIVEN);
     assert_int_equal(chmod(place->given, 0644), 0);
-    assert_int_equal(root_token_open(3, place->live, place->given, &token, &failure), ERROR_IO);
+    assert_int_equal(root_token_open(3, place->live, place->given, NULL, &token, &failure),
+                     ERROR_IO);
     assert_non_null(strstr(failure.text, "chmod o-rw"));
     assert_null(strstr(failure.text, GIVEN));
     assert_null(token);
@@ -196,8 +217,7 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(two_nodes_cannot_share_a_directory, setup, teardown),
         cmocka_unit_test_setup_teardown(only_the_exact_token_matches, setup, teardown),
-        cmocka_unit_test_setup_teardown(refresh_rereads_the_operators_token_file, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_same_token_in_a_new_file_keeps_the_generation, setup,
+        cmocka_unit_test_setup_teardown(a_changed_file_replaces_the_operators_token, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(an_unusable_token_file_is_refused_with_advice, setup,
                                         teardown),

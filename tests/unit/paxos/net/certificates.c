@@ -161,9 +161,10 @@ void certificates_make_stray(struct certificates *certificates, uint16_t node, c
     free_authority(&authority);
 }
 
-struct peer_tls certificates_of(const struct certificates *certificates, uint16_t node)
+struct tls_settings certificates_of(const struct certificates *certificates, uint16_t node)
 {
-    return (struct peer_tls){.certificate = certificates->paths[node][0],
-                             .key = certificates->paths[node][1],
-                             .authority = certificates->paths[node][2]};
+    return (struct tls_settings){.certificate = certificates->paths[node][0],
+                                 .key = certificates->paths[node][1],
+                                 .authority = certificates->paths[node][2],
+                                 .protocol = PEER_ALPN};
 }

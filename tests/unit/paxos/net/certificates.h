@@ -20,4 +20,4 @@ void certificates_deinit(struct certificates *certificates);
 void certificates_make(struct certificates *certificates, const char *host);
 // Replaces the certificate of `node` with one from an authority that the other nodes do not trust.
 void certificates_make_stray(struct certificates *certificates, uint16_t node, const char *host);
-struct peer_tls certificates_of(const struct certificates *certificates, uint16_t node);
+struct tls_settings certificates_of(const struct certificates *certificates, uint16_t node);

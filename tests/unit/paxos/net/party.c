@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "paxos/net/secret.h"
 #include "tests/unit/cmocka_test.h"
 
 enum { TICK_MS = 5 };
@@ -126,8 +127,6 @@ void party_start(struct party *party, uint16_t node)
     struct peers_settings settings = {.hello = member->hello,
                                       .self = &member->self,
                                       .others = member->others,
-                                      .tls = member->tls,
-                                      .secret = member->secret,
                                       .silence_ms = 3000};
     struct failure failure = {{0}};
 
@@ -139,11 +138,29 @@ void party_start(struct party *party, uint16_t node)
                 (struct peer_address){.node = other, .host = party->host, .port = port};
     }
     settings.other_count = member->other_count;
+    member->loader = loader_new();
+    if (member->tls.certificate != NULL)
+        tls_context_open(&member->tls, member->loader, &member->loaded_tls, &failure);
+    secret_read(member->secret, member->loader, &member->loaded_secret, &failure);
+    settings.tls = member->loaded_tls;
+    settings.secret = member->loaded_secret;
     enum error error = peers_open(&party->loop, &settings, &ports, &member->peers, &failure);
     assert_string_equal(failure.text, "");
     assert_int_equal(error, ERROR_OK);
     member->self.port = peers_port(member->peers);
     tell_others(party, node, member->self.port);
+}
+
+static void free_member(struct member *member)
+{
+    peers_free(member->peers);
+    loader_stop(member->loader);
+    tls_context_free(member->loaded_tls);
+    secret_free(member->loaded_secret);
+    member->peers = NULL;
+    member->loader = NULL;
+    member->loaded_tls = NULL;
+    member->loaded_secret = NULL;
 }
 
 void party_kill(struct party *party, uint16_t node)
@@ -152,8 +169,7 @@ void party_kill(struct party *party, uint16_t node)
 
     peers_close(member->peers, 0);
     party_turn(party);
-    peers_free(member->peers);
-    member->peers = NULL;
+    free_member(member);
     memset(member->received, 0, sizeof member->received);
     member->hello.boot++;
     member->hello.run++;
@@ -236,7 +252,7 @@ int party_teardown(void **state)
     uv_run(&party->loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&party->loop), 0);
     for (uint16_t node = 1; node <= PARTY_MAX; node++) {
-        peers_free(party->members[node].peers);
+        free_member(&party->members[node]);
         buffer_deinit(&party->members[node].last);
     }
     free(party);

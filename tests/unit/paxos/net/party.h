@@ -20,8 +20,11 @@ struct member {
     struct peer_address self;
     struct peer_address others[PARTY_MAX];
     size_t other_count;
-    struct peer_tls tls;
-    const char *secret; // path of the secret's file
+    struct tls_settings tls;
+    const char *secret;    // path of the secret's file
+    struct loader *loader; // it and the next two exist while the node runs
+    struct tls_context *loaded_tls;
+    struct secret *loaded_secret;
     enum verdict verdict;
     uint64_t tokens[TOKENS_MAX]; // hellos that are not answered yet
     struct hello asked[TOKENS_MAX];

@@ -54,7 +54,7 @@ static void assert_useless(const char *path, const char *reason)
     struct failure failure = {0};
     struct secret *secret;
 
-    assert_int_equal(secret_read(path, &secret, &failure), ERROR_IO);
+    assert_int_equal(secret_read(path, NULL, &secret, &failure), ERROR_IO);
     assert_null(secret);
     if (strstr(failure.text, reason) == NULL || strstr(failure.text, path) == NULL)
         fail_msg("\"%s\" does not say \"%s\"", failure.text, reason);
@@ -84,7 +84,7 @@ static void an_unusable_file_is_refused_with_the_reason(void **state)
     assert_int_equal(truncate(path, 8 * (long)strlen("hush, it is a line\n")), 0);
     struct failure failure;
     struct secret *secret;
-    assert_int_equal(secret_read(path, &secret, &failure), ERROR_OK);
+    assert_int_equal(secret_read(path, NULL, &secret, &failure), ERROR_OK);
     secret_free(secret);
     buffer_deinit(&lines);
 }

@@ -105,7 +105,7 @@ static void plain_and_tls_do_not_mix(void **state)
 {
     struct party *party = *state;
 
-    party->members[2].tls = (struct peer_tls){0};
+    party->members[2].tls = (struct tls_settings){0};
     start_two(party);
     assert_apart(party);
 }
@@ -204,35 +204,33 @@ static void certificates_that_cannot_be_used_replace_nothing(void **state)
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
 }
 
-static void assert_unusable(struct party *party, const struct peer_tls *tls, const char *part)
+static void assert_unusable(const struct tls_settings *tls, const char *part)
 {
-    struct peers_settings settings = {.self = &party->members[1].self, .tls = *tls};
-    struct peers_ports ports = {0};
     struct failure failure = {{0}};
-    struct peers *peers = NULL;
+    struct tls_context *context = NULL;
 
-    assert_int_equal(peers_open(&party->loop, &settings, &ports, &peers, &failure), ERROR_IO);
+    assert_int_equal(tls_context_open(tls, NULL, &context, &failure), ERROR_IO);
     assert_non_null(strstr(failure.text, part));
-    assert_null(peers);
+    assert_null(context);
 }
 
 static void unusable_files_are_named(void **state)
 {
-    struct party *party = *state;
-    struct peer_tls tls = certificates_of(&certificates, 1);
+    struct tls_settings tls = certificates_of(&certificates, 1);
 
+    (void)state;
     tls.key = "/nonexistent/key.pem";
-    assert_unusable(party, &tls, "/nonexistent/key.pem");
+    assert_unusable(&tls, "/nonexistent/key.pem");
     tls = certificates_of(&certificates, 1);
     tls.authority = "/nonexistent/authority.pem";
-    assert_unusable(party, &tls, "/nonexistent/authority.pem");
+    assert_unusable(&tls, "/nonexistent/authority.pem");
     tls.authority = certificates_of(&certificates, 1).key;
-    assert_unusable(party, &tls, "authority's certificates");
-    tls.authority = NULL;
-    assert_unusable(party, &tls, "all three");
+    assert_unusable(&tls, "authority's certificates");
+    tls.authority = "/dev/null";
+    assert_unusable(&tls, "not a regular file");
     tls = certificates_of(&certificates, 1);
     tls.key = certificates_of(&certificates, 2).key;
-    assert_unusable(party, &tls, "key");
+    assert_unusable(&tls, "key");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// A copy of a whole file that may hold a secret, such as a key or a token.
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/stat.h>
+
+struct small_file {
+    const char *path;    // borrowed
+    const char *problem; // why it could not be read, for a message that names the file; or NULL
+    char *bytes;         // followed by a NUL; NULL if there is a problem
+    size_t length;
+    struct stat status; // from before the read, so that a change during the read is noticed
+};
+
+// Reads a regular file of at most 16 MiB. Blocks for as long as its file system does.
+struct small_file small_file_read(const char *path);
+// Returns whether the file must be read again: it has changed, or could not be read. May block too.
+bool small_file_is_stale(const struct small_file *file);
+// Returns `problem`, or else a reason if all users can read or write the file, or else NULL.
+const char *small_file_secret_problem(const struct small_file *file);
+// Overwrites and frees the bytes.
+void small_file_deinit(struct small_file *file);
