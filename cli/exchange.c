@@ -184,8 +184,11 @@ static void set_limits(CURL *curl, const struct attempt *attempt)
 
 static void set_certificates(CURL *curl, const struct settings *settings)
 {
-    if (settings->authority != NULL)
+    if (settings->authority != NULL) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, settings->authority);
+        // Otherwise libcurl also trusts the system's directory of authorities.
+        curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
+    }
     if (settings->certificate != NULL)
         curl_easy_setopt(curl, CURLOPT_SSLCERT, settings->certificate);
     if (settings->key != NULL)

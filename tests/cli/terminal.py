@@ -10,14 +10,15 @@ from command import command
 from pace import patience
 
 
-def at_terminal(environ, *words, answers=(), colours=False, columns=0):
+def at_terminal(environ, *words, answers=(), colours=False, columns=0, prefix=()):
     """Returns (exit status, everything that the terminal showed). Each item of `answers` is (prompt to wait for,
-    text to type)."""
+    text to type). `prefix` is a command that runs `curlew`."""
     environ = {**environ, 'TERM': 'xterm', **({} if colours else {'NO_COLOR': '1'})}
     child, terminal = pty.fork()
     if child == 0:
         termios.tcsetwinsize(1, (24, columns))
-        os.execve(command(), [command(), *map(str, words)], environ)
+        line = [*prefix, command(), *map(str, words)]
+        os.execvpe(line[0], line, environ)
     shown, waiting, limit = b'', list(answers), time.monotonic() + patience(40)
     while True:
         assert time.monotonic() < limit, shown

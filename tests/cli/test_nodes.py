@@ -3,12 +3,14 @@
 import http.server
 import json
 import re
+import shutil
 import signal
 import socket
 import threading
 
 import pytest
 
+from agents import need
 from certificates import make_authority, make_certificate
 from client import wait_until
 from command import Curlew
@@ -106,6 +108,21 @@ def test_error_for_an_untrusted_certificate_names_curlew_authority(start, tmp_pa
     status, shown = at_terminal(environ, 'get', '/')
     assert status == 69 and 'its certificate is not accepted; for a private CA, set CURLEW_AUTHORITY' in shown
     assert at_terminal({**environ, 'CURLEW_AUTHORITY': str(files / 'authority.pem')}, 'get', '/') == (0, '')
+
+
+def test_curlew_authority_replaces_the_authorities_of_the_system(start, tmp_path):
+    public, private, system = tmp_path / 'public', tmp_path / 'private', tmp_path / 'system'
+    make_authority(public)
+    make_authority(private)
+    make_certificate(public, '127.0.0.1')
+    system.mkdir()
+    shutil.copy(public / 'authority.pem', system / 'ca-certificates.crt')
+    node = start('--tls-certificate', public / 'node.pem', '--tls-key', public / 'node.key')
+    environ = Curlew(f'https://127.0.0.1:{node.port}', home=tmp_path).environ
+    prefix = [*need('unshare', '--mount'), 'sh', '-ec', 'mount --bind "$0" /etc/ssl/certs; exec "$@"', str(system)]
+    assert at_terminal(environ, 'get', '/', prefix=prefix) == (0, '')
+    status, shown = at_terminal({**environ, 'CURLEW_AUTHORITY': str(private / 'authority.pem')}, 'get', '/', prefix=prefix)
+    assert status == 69 and 'certificate' in shown
 
 
 def tell_of(curlew, text):
