@@ -428,6 +428,19 @@ char *tls_subject(const struct tls *tls)
     return count > 0 ? tls_subject_of(chain[0].data, chain[0].size) : NULL;
 }
 
+static void offer_protocols(struct tls *tls, const struct tls_settings *settings)
+{
+    const char *const names[] = {settings->protocol, settings->fallback};
+    gnutls_datum_t protocols[2];
+    unsigned count = settings->fallback != NULL ? 2 : 1;
+
+    for (unsigned i = 0; i < count; i++)
+        protocols[i] = (gnutls_datum_t){.data = (unsigned char *)(uintptr_t)names[i],
+                                        .size = (unsigned)strlen(names[i])};
+    ASSERT(gnutls_alpn_set_protocols(tls->session, protocols, count,
+                                     GNUTLS_ALPN_MANDATORY | GNUTLS_ALPN_SERVER_PRECEDENCE) == 0);
+}
+
 struct tls *tls_new(struct tls_context *context, int fd, const char *host)
 {
     unsigned flags = GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL;
@@ -436,8 +449,6 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
         return NULL;
     if (context->tickets.data == NULL)
         flags |= GNUTLS_NO_TICKETS;
-    const gnutls_datum_t protocol = {.data = (unsigned char *)(uintptr_t)context->settings.protocol,
-                                     .size = (unsigned)strlen(context->settings.protocol)};
     struct tls *tls = memory_zalloc(sizeof *tls);
     tls->fd = fd;
     tls->credentials = acquire(context);
@@ -447,7 +458,7 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
                tls->session, context->mutual ? node_priorities : client_priorities, NULL) == 0);
     ASSERT(gnutls_credentials_set(tls->session, GNUTLS_CRD_CERTIFICATE, tls->credentials->gnutls) ==
            0);
-    ASSERT(gnutls_alpn_set_protocols(tls->session, &protocol, 1, GNUTLS_ALPN_MANDATORY) == 0);
+    offer_protocols(tls, &context->settings);
     if (context->mutual)
         set_up_mutual_tls(tls, context, host);
     else

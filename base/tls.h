@@ -29,6 +29,7 @@ struct tls_settings {
     // more; NULL: none.
     const char *apart;
     const char *protocol; // between nodes, the other side must offer it too
+    const char *fallback; // for a client that does not offer `protocol`; NULL: none
 };
 
 // Reads the files through `loader`, as loader_add does; free the context only after loader_stop.

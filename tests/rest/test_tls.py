@@ -99,6 +99,16 @@ def test_both_tls_versions_and_plain_http_share_the_port(daemon, files, api, top
     client.close()
 
 
+@pytest.mark.parametrize('offered, chosen', [(['http/1.0'], 'http/1.0'), (['http/1.0', 'http/1.1'], 'http/1.1')])
+def test_a_client_may_ask_for_http_1_0(daemon, files, offered, chosen):
+    context = ssl.create_default_context(cafile=files / 'authority.pem')
+    context.set_alpn_protocols(offered)
+    with connect(daemon.port, context) as connection:
+        assert connection.selected_alpn_protocol() == chosen
+        connection.sendall(b'GET /livez HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n')
+        assert read_all(connection).split()[1] == b'200'
+
+
 def own_address():
     """Returns an address of this machine that is not a loopback address."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
