@@ -38,19 +38,19 @@ static uint64_t read_number(const char *path)
     return number;
 }
 
-static uint64_t limit_of_groups(const char *root, const char *mount, char *group, const char *name)
+static uint64_t limit_of_groups(const char *root, const char *mount, const char *group,
+                                const char *name)
 {
     uint64_t limit = UINT64_MAX;
     char path[PATH_BYTES + LINE_BYTES];
 
-    for (;;) {
-        snprintf(path, sizeof path, "%s/sys/fs/cgroup%s%s/%s", root, mount, group, name);
+    for (const char *end = strchr(group, '\0'); end != NULL;
+         end = memrchr(group, '/', (size_t)(end - group))) {
+        snprintf(path, sizeof path, "%s/sys/fs/cgroup%s%.*s/%s", root, mount, (int)(end - group),
+                 group, name);
         limit = least(limit, read_number(path));
-        char *last = strrchr(group, '/');
-        if (last == NULL)
-            return limit;
-        *last = '\0';
     }
+    return limit;
 }
 
 // Returns whether a comma-separated list contains the controller "memory".
@@ -65,10 +65,12 @@ static bool has_memory(const char *controllers, size_t length)
     return false;
 }
 
-// The file that holds a limit in each version of cgroups. NULL if that version has none.
+// The files that hold a limit in each version of cgroups. Above `high` the kernel does not kill the
+// process, but slows it down so much that a node stops answering.
 struct limit_files {
-    const char *version_1;
-    const char *version_2;
+    const char *version_1; // NULL: there is none
+    const char *max;
+    const char *high;
 };
 
 // A line is "number:controllers:path"; in version 2 there are no controllers.
@@ -83,7 +85,8 @@ static uint64_t limit_of_line(const char *root, char *line, const struct limit_f
     size_t length = (size_t)(group++ - controllers);
     group[strcspn(group, "\n")] = '\0';
     if (length == 0)
-        return limit_of_groups(root, "", group, files->version_2);
+        return least(limit_of_groups(root, "", group, files->max),
+                     limit_of_groups(root, "", group, files->high));
     if (files->version_1 != NULL && has_memory(controllers, length))
         return limit_of_groups(root, "/memory", group, files->version_1);
     return UINT64_MAX;
@@ -125,7 +128,7 @@ static uint64_t memory_of_machine(const char *root, const char *label)
 
 uint64_t memory_limit(const char *root, uint64_t address_space)
 {
-    const struct limit_files files = {"memory.limit_in_bytes", "memory.max"};
+    const struct limit_files files = {"memory.limit_in_bytes", "memory.max", "memory.high"};
 
     return least(least(memory_of_machine(root, "MemTotal:"), limit_of_cgroups(root, &files)),
                  address_space);
@@ -134,7 +137,7 @@ uint64_t memory_limit(const char *root, uint64_t address_space)
 // With cgroups version 1, all of the machine's swap counts.
 static uint64_t limit_with_swap(const char *root)
 {
-    const struct limit_files files = {NULL, "memory.swap.max"};
+    const struct limit_files files = {NULL, "memory.swap.max", "memory.swap.high"};
     uint64_t memory = memory_limit(root, UINT64_MAX);
     uint64_t swap = least(memory_of_machine(root, "SwapTotal:"), limit_of_cgroups(root, &files));
 

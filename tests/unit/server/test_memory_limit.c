@@ -113,6 +113,28 @@ static void cgroup_v2_limit_is_found(void **state)
     assert_int_equal(limit_in(files, UINT64_MAX), 64 * mib);
 }
 
+// systemd's MemoryHigh= sets memory.high.
+static void the_lower_of_high_and_max_counts(void **state)
+{
+    const struct file high[] = {{"/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"},
+                                {"/proc/self/cgroup", "0::/a/b\n"},
+                                {"/sys/fs/cgroup/a/memory.high", "67108864\n"},
+                                {"/sys/fs/cgroup/a/b/memory.high", "max\n"},
+                                {"/sys/fs/cgroup/a/b/memory.max", "134217728\n"},
+                                {"/sys/fs/cgroup/a/b/memory.swap.high", "1048576\n"},
+                                {0}};
+    const struct file max[] = {MACHINE,
+                               {"/proc/self/cgroup", "0::/a/b\n"},
+                               {"/sys/fs/cgroup/a/memory.high", "268435456\n"},
+                               {"/sys/fs/cgroup/a/b/memory.max", "134217728\n"},
+                               {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(high, UINT64_MAX), 64 * mib);
+    assert_int_equal(left_in(high, 10 * mib), 55 * mib);
+    assert_int_equal(limit_in(max, UINT64_MAX), 128 * mib);
+}
+
 // /proc/self/cgroup may show the host's path, while the mount shows only the container's cgroup.
 static void a_container_finds_its_own_limit(void **state)
 {
@@ -174,6 +196,7 @@ int main(void)
         cmocka_unit_test(physical_memory_and_address_space_are_limits),
         cmocka_unit_test(cgroup_v1_limit_is_found),
         cmocka_unit_test(cgroup_v2_limit_is_found),
+        cmocka_unit_test(the_lower_of_high_and_max_counts),
         cmocka_unit_test(a_container_finds_its_own_limit),
         cmocka_unit_test(tmpfs_takes_memory_and_swap),
         cmocka_unit_test(bodies_get_a_share_of_the_memory),
