@@ -266,8 +266,7 @@ static enum error choose_state(struct lock_entry *entry, struct view *view,
     uint32_t least = entry->name.sort == LOCK_ENTRY_SLOT ? entry->name.slots : 1;
     uint32_t most = entry->tether.text ? least : AHEAD_REPORTED_MAX;
 
-    enum error error = view_lock_entry_ahead(view, (const char *)entry->path.data,
-                                             entry->path.length, most, ahead);
+    enum error error = view_lock_entry_ahead(view, entry->settings.token, most, ahead);
     if (error != ERROR_OK)
         return error;
     if (!lock_entry_holds(&entry->name, ahead))

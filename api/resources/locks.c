@@ -23,10 +23,19 @@ struct listing {
     struct request *request;
     struct view *view;
     struct list_page *page;
-    uint32_t scanned; // queue entries read so far
+    uint32_t scanned; // queue entries and their ancestors read so far
     struct known_queue queues[QUEUES_REMEMBERED];
     enum error error;
 };
+
+static uint32_t depth_of(const char *path, size_t length)
+{
+    uint32_t depth = 0;
+
+    for (size_t i = 0; i < length; i++)
+        depth += path[i] == '/';
+    return depth;
+}
 
 static enum error read_queue_of(struct listing *listing, const char *path, size_t length,
                                 const struct known_queue **found)
@@ -41,7 +50,7 @@ static enum error read_queue_of(struct listing *listing, const char *path, size_
     queue->path = hash;
     queue->is_long = error == ERROR_TOO_MANY_NODES;
     queue->is_hidden = error == ERROR_NO_AUTH;
-    listing->scanned += queue->count.entries;
+    listing->scanned += queue->count.entries + depth_of(path, length);
     if (!queue->is_long)
         return queue->is_hidden ? ERROR_OK : error;
     queue->count.waiting = QUEUE_ENTRIES_MAX;
@@ -58,7 +67,7 @@ static bool is_held(struct listing *listing, const struct lock_entry_info *entry
     // In format 18, two entries can share LOCK_ENTRY_NUMBER_MAX.
     if (!queue->is_long && own->number != LOCK_ENTRY_NUMBER_MAX)
         return own->number <= queue->count.last;
-    listing->error = view_lock_entry_ahead(listing->view, entry->path, entry->path_length,
+    listing->error = view_lock_entry_ahead(listing->view, entry->node.stat.czxid,
                                            own->sort == LOCK_ENTRY_SLOT ? own->slots : 1, &ahead);
     return listing->error == ERROR_OK && lock_entry_holds(own, &ahead);
 }

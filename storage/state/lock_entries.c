@@ -107,17 +107,18 @@ static enum error find_twin(struct transaction *transaction, const struct spot *
     return ERROR_OK;
 }
 
-enum error view_lock_entry_ahead(struct view *view, const char *path, size_t length, uint32_t most,
+enum error view_lock_entry_ahead(struct view *view, uint64_t token, uint32_t most,
                                  struct lock_entry_ahead *ahead)
 {
     struct lock_entry_name entry;
+    struct owned_row row;
     struct spot spot;
 
-    enum error error = tree_find(&view->transaction, path, length, &spot);
+    enum error error = lock_entry_find(&view->transaction, token, &spot, &row);
     if (error != ERROR_OK)
         return error;
-    const char *name = (const char *)memrchr(path, '/', length) + 1;
-    if (!lock_entry_name_read(name, length - (size_t)(name - path), &entry))
+    const char *name = (const char *)memrchr(row.path, '/', row.length) + 1;
+    if (!lock_entry_name_read(name, row.length - (size_t)(name - row.path), &entry))
         return ERROR_CORRUPT;
     error = lock_queue_find_ahead(&view->transaction, spot.parent, &entry, most, ahead);
     return error != ERROR_OK ? error : find_twin(&view->transaction, &spot, entry, ahead);

@@ -76,8 +76,8 @@ enum error view_lock_entry(struct view *view, uint64_t token, struct lock_entry_
 typedef bool (*lock_entry_visit)(void *context, const struct lock_entry_info *entry);
 enum error view_lock_entries(struct view *view, uint64_t *after, uint32_t most,
                              lock_entry_visit visit, void *context, bool *more);
-// Finds the entries ahead of the one at `path`. Counts up to `most` of each sort; `most` must be at
-// least the entry's number of slots. Errors: NO_NODE, TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX),
-// CORRUPT.
-enum error view_lock_entry_ahead(struct view *view, const char *path, size_t length, uint32_t most,
+// Finds the entries ahead of the one with this token. Counts up to `most` of each sort; `most` must
+// be at least the entry's number of slots. Errors: LOCK_LOST, TOO_MANY_NODES
+// (LOCK_ENTRY_FOREIGN_MAX), CORRUPT.
+enum error view_lock_entry_ahead(struct view *view, uint64_t token, uint32_t most,
                                  struct lock_entry_ahead *ahead);

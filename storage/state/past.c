@@ -260,11 +260,16 @@ static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uin
     return error;
 }
 
-// Adds the change in tree->past.row.
-static enum error add_change(struct tree *tree, struct past_line *line, uint64_t zxid)
+static void number_change(struct past_line *line, uint64_t zxid)
 {
     line->index = line->zxid == zxid ? line->index + 1 : 0;
     line->zxid = zxid;
+}
+
+// Adds the change in tree->past.row.
+static enum error add_change(struct tree *tree, struct past_line *line, uint64_t zxid)
+{
+    number_change(line, zxid);
     line->changes++;
     line->bytes += tree->past.row.length;
     enum error error = write_parts(tree, line->id, zxid, line->index);
@@ -303,6 +308,12 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
         (spot->node.flags & NODE_LOCK_ENTRY) != 0)
         return error;
     struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
+    // The descendants that follow overfill the history. They would push this change out with all
+    // older ones, so the rows end up the same without it.
+    if (kept != NULL && lines->following > PAST_BYTES_MAX) {
+        number_change(kept, stamp->zxid);
+        kept = NULL;
+    }
     if (kept == NULL && all == NULL)
         return ERROR_OK;
     error = make_row(tree, kind, path, length, spot, stamp);

@@ -507,22 +507,33 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
     return error != ERROR_OK ? error : tree_put_fields(tree, parent);
 }
 
+// Returns the length of the path that is one level deeper than its first `reached` bytes.
+static size_t next_level(const char *path, size_t reached, size_t end)
+{
+    size_t start = reached == 1 ? 1 : reached + 1;
+    const char *slash = memchr(path + start, '/', end - start);
+
+    return slash != NULL ? (size_t)(slash - path) : end;
+}
+
 enum error tree_make_ancestors(struct tree *tree, struct spot *parent, const char *path,
                                size_t reached, size_t end, const struct stamp *stamp)
 {
     const struct content empty = {0};
+    enum error error = ERROR_OK;
     struct spot child;
 
-    while (reached < end) {
-        size_t start = reached == 1 ? 1 : reached + 1;
-        const char *slash = memchr(path + start, '/', end - start);
-        reached = slash != NULL ? (size_t)(slash - path) : end;
-        enum error error = tree_insert(tree, parent, path, reached, &empty, stamp, &child);
-        if (error != ERROR_OK)
-            return error;
-        *parent = child;
+    for (size_t length = reached; length < end; tree->past.following += length)
+        length = next_level(path, length, end);
+    while (error == ERROR_OK && reached < end) {
+        reached = next_level(path, reached, end);
+        tree->past.following -= reached;
+        error = tree_insert(tree, parent, path, reached, &empty, stamp, &child);
+        if (error == ERROR_OK)
+            *parent = child;
     }
-    return ERROR_OK;
+    tree->past.following = 0;
+    return error;
 }
 
 // The version wraps and skips -1, which means "any".

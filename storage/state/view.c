@@ -146,7 +146,7 @@ bool view_permits(const struct view *view, struct acl acl, const char *path, siz
 }
 
 // Like tree_find, but starts where the path diverges from the previous one. The znodes that one
-// command changes are close together, and can be 30,000 levels deep.
+// request reads or one command changes are close together, and can be 30,000 levels deep.
 static enum error find_near(struct view *view, const char *path, size_t length, struct spot *spot)
 {
     struct buffer *last = &view->near_path, *steps = &view->near_steps;
@@ -154,7 +154,7 @@ static enum error find_near(struct view *view, const char *path, size_t length, 
     size_t start = 1; // offset of the next name
     enum error error;
 
-    if (length == 1)
+    if (length <= 1 || path[0] != '/')
         return tree_find(&view->transaction, path, length, spot);
     while (steps->length > 0 && start == 1) {
         const uint8_t *step = steps->data + steps->length - STEP_BYTES;
@@ -246,7 +246,7 @@ enum error view_get(struct view *view, const char *path, size_t length, bool wit
 {
     struct spot spot;
 
-    enum error error = tree_find(&view->transaction, path, length, &spot);
+    enum error error = find_near(view, path, length, &spot);
     if (error == ERROR_OK)
         error = view_describe(view, &spot, path, length, with_data, node);
     if (error != ERROR_OK || node->denied)
@@ -357,7 +357,7 @@ enum error view_children(struct view *view, const char *path, size_t length, con
     struct spot spot;
 
     *more = false;
-    enum error error = tree_find(&view->transaction, path, length, &spot);
+    enum error error = find_near(view, path, length, &spot);
     if (error == ERROR_OK)
         error = view_describe(view, &spot, path, length, false, parent);
     if (error != ERROR_OK || parent->denied)

@@ -17,7 +17,7 @@ struct view {
     struct buffer levels;      // a tree listing's stack of ancestors
     struct buffer changes;     // history records that span several rows, joined
     struct buffer change_path; // the path of the change being visited
-    struct buffer near_path;   // the path that view_hides looked up last
+    struct buffer near_path;   // the path that was looked up last
     struct buffer near_steps;  // the ancestors of `near_path`: u64 id, u32 length of the path
 };
 

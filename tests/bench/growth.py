@@ -9,12 +9,13 @@ import os
 import shutil
 import statistics
 
+import growth_depth
 import growth_queues
 from measure import ROUNDS
 from nodes import Cluster
 from watch import ROOM
 
-JOBS = [*growth_queues.JOBS]
+JOBS = [*growth_queues.JOBS, *growth_depth.JOBS]
 PARTS = list(dict.fromkeys(job[0] for job in JOBS))
 FACTOR, AIM = 10, 15
 

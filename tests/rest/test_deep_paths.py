@@ -54,3 +54,14 @@ def test_a_deep_path_is_cheap_for_history_reads(start):
     assert len(page['changes']) == 1
     assert processor_s(daemon) - before < MOST_S
     api.close()
+
+
+def test_a_page_of_locks_counts_their_depth_as_work(start):
+    api = Client(start().port)
+    for number in range(30):
+        expect(api.request('POST', f'/v1/locks{"/a" * LEVELS}/{number}?ttl=1h', b''), 200)
+    first = expect(api.request('GET', '/v1/locks'), 200).json
+    second = expect(api.request('GET', f'/v1/locks?cursor={first["next"]}'), 200).json
+    assert [lock['path'].rpartition('/')[2] for lock in first['locks'] + second['locks']] == list(map(str, range(30)))
+    assert second['locks'] and 'next' not in second
+    api.close()

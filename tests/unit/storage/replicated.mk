@@ -16,6 +16,11 @@ check_PROGRAMS += tests/unit/storage/state/test_past
 tests_unit_storage_state_test_past_SOURCES = tests/unit/storage/state/test_past.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_past_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/state/test_depth
+tests_unit_storage_state_test_depth_SOURCES = tests/unit/storage/state/test_depth.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_depth_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+tests_unit_storage_state_test_depth_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=table_get
+
 check_PROGRAMS += tests/unit/storage/state/test_quota
 tests_unit_storage_state_test_quota_SOURCES = tests/unit/storage/state/test_quota.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_quota_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

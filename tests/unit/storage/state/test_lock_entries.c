@@ -73,9 +73,7 @@ static bool holds(struct fixture *fixture, uint64_t token)
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_lock_entry(view, token, &info), ERROR_OK);
-    assert_int_equal(
-        view_lock_entry_ahead(view, info.path, info.path_length, LOCK_ENTRY_SLOTS_MAX, &ahead),
-        ERROR_OK);
+    assert_int_equal(view_lock_entry_ahead(view, token, LOCK_ENTRY_SLOTS_MAX, &ahead), ERROR_OK);
     const char *last = (const char *)memrchr(info.path, '/', info.path_length) + 1;
     assert_true(lock_entry_name_read(last, info.path_length - (size_t)(last - info.path), &name));
     view_close(view);
