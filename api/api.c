@@ -41,6 +41,15 @@ static void init_service(struct service *service, const struct api_options *opti
     snprintf(service->request_prefix, sizeof service->request_prefix, "%08" PRIx32,
              (uint32_t)random_u64());
     atomic_init(&service->requests, 1);
+    turns_init(&service->semaphores);
+    turns_init(&service->merges);
+}
+
+static void api_free(struct api *api)
+{
+    turns_deinit(&api->service.semaphores);
+    turns_deinit(&api->service.merges);
+    free(api);
 }
 
 enum error api_start(const struct api_options *options, const struct backend *backend,
@@ -51,7 +60,7 @@ enum error api_start(const struct api_options *options, const struct backend *ba
     init_service(&made->service, options, backend, frontend);
     enum error error = http_start(&made->service, &made->http, failure);
     if (error != ERROR_OK) {
-        free(made);
+        api_free(made);
         return error;
     }
     *api = made;
@@ -82,5 +91,5 @@ void api_stop(struct api *api)
         return;
     ASSERT(atomic_load(&api->service.frontend->draining));
     http_stop(api->http);
-    free(api);
+    api_free(api);
 }

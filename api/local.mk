@@ -25,6 +25,7 @@ api_libapi_a_SOURCES = \
 	api/route.c api/route.h \
 	api/routes.h \
 	api/submit.c api/submit.h \
+	api/turns.c api/turns.h \
 	api/visible.c api/visible.h \
 	api/http/accept.c api/http/accept.h \
 	api/http/canned.c api/http/canned.h \

@@ -19,6 +19,7 @@
 #include "api/http/stream.h"
 #include "api/http/target.h"
 #include "api/http/timing.h"
+#include "api/turns.h"
 #include "base/log.h"
 
 enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
@@ -29,8 +30,8 @@ struct request;
 typedef void (*request_step)(struct request *request);
 typedef void (*read_answer)(struct request *request, struct view *view);
 
-// The data that all requests of an api share. Immutable once the api runs, except for the atomics
-// and the fields that api_open sets before `open`.
+// The data that all requests of an api share. Immutable once the api runs, except for the atomics,
+// the turns, and the fields that api_open sets before `open`.
 struct service {
     struct backend backend;
     struct frontend *frontend;             // borrowed
@@ -48,6 +49,8 @@ struct service {
     struct api_metrics metrics;
     struct log_pace slow; // limits the log lines about slow requests
     atomic_bool warned_of_proxy;
+    struct turns semaphores; // the streams that wait for a slot
+    struct turns merges;     // the merges that have a value to write
     // Provided by the HTTP server. `park` suspends the request, or returns false if the api is
     // stopping. After true, exactly one unpark must follow, from any thread. After that, only the
     // connection's own thread may touch the request. Use `unpark_later` when many requests resume

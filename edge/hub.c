@@ -33,7 +33,7 @@ struct hub {
     int wake; // eventfd
     atomic_uint_fast64_t newest;
     atomic_bool signalled;    // the thread has a wake-up pending
-    atomic_size_t wait_count; // waits in the hub, except those for sessions
+    atomic_size_t wait_count; // waits in the hub, except timers and those for sessions
     struct session_changes sessions;
     pthread_mutex_t lock; // protects the following members, and every wait in the hub
     uint64_t scanned;     // all rows up to this zxid have been matched
@@ -41,7 +41,7 @@ struct hub {
     struct hub_keys keys;
     size_t lasting_count;
     struct deadlines deadlines;
-    LIST_HEAD(, hub_wait) waits;
+    LIST_HEAD(, hub_wait) waits, timers;
     bool draining;
     bool stopping;
 };
@@ -79,7 +79,7 @@ static void enter(struct hub *hub, struct hub_wait *wait)
     for (size_t i = 0; i < wait->key_count; i++)
         hub_keys_add(&hub->keys, wait, &wait->keys[i]);
     wait->added = true;
-    LIST_INSERT_HEAD(&hub->waits, wait, link);
+    LIST_INSERT_HEAD(wait->timer ? &hub->timers : &hub->waits, wait, link);
     hub->lasting_count += wait->lasting;
     wait->deadline.at_ns = due_ns(wait, wait->deadline_ns, clock_monotonic_ns());
     deadlines_add(&hub->deadlines, &wait->deadline);
@@ -98,7 +98,7 @@ static void leave(struct hub *hub, struct hub_wait *wait)
     deadlines_remove(&hub->deadlines, &wait->deadline);
     if (is_for_session(wait))
         session_changes_unwant(&hub->sessions);
-    else
+    else if (!wait->timer)
         atomic_fetch_sub(&hub->wait_count, 1);
 }
 
@@ -167,6 +167,18 @@ bool hub_add_lasting(struct hub *hub, struct hub_wait *wait)
     }
     pthread_mutex_unlock(&hub->lock);
     return !draining;
+}
+
+bool hub_add_timer(struct hub *hub, struct hub_wait *wait)
+{
+    ASSERT(!wait->lasting && wait->key_count == 0);
+    pthread_mutex_lock(&hub->lock);
+    bool ended = wait->ended;
+    wait->timer = true;
+    if (!ended)
+        enter(hub, wait);
+    pthread_mutex_unlock(&hub->lock);
+    return !ended;
 }
 
 bool hub_remove(struct hub *hub, struct hub_wait *wait)
@@ -476,7 +488,7 @@ void hub_stop(struct hub *hub)
     pthread_mutex_unlock(&hub->lock);
     eventfd_write(hub->wake, 1);
     pthread_join(hub->thread, NULL);
-    ASSERT(LIST_EMPTY(&hub->waits));
+    ASSERT(LIST_EMPTY(&hub->waits) && LIST_EMPTY(&hub->timers));
     deadlines_deinit(&hub->deadlines);
     session_changes_deinit(&hub->sessions);
     pthread_mutex_destroy(&hub->lock);

@@ -70,6 +70,7 @@ struct hub_wait {
     void (*wake)(struct hub_wait *wait, unsigned reasons);
     // Set by the hub:
     bool added;
+    bool timer;     // added by hub_add_timer
     bool ended;     // hub_end was called
     uint64_t clear; // once a single wait is woken: nothing up to this zxid has matched
     struct hub_range ranges[HUB_RANGES]; // matches not yet taken, in order
@@ -109,6 +110,9 @@ void hub_drain(struct hub *hub);
 enum hub_added hub_add(struct hub *hub, struct hub_wait *wait, uint64_t looked);
 // Adds a lasting wait whose owner has not read anything yet. Returns false while draining.
 bool hub_add_lasting(struct hub *hub, struct hub_wait *wait);
+// Adds a single wait without keys. Only its deadline and hub_end wake it, even while the hub
+// drains. Returns false if hub_end was already called. Thread: any.
+bool hub_add_timer(struct hub *hub, struct hub_wait *wait);
 // Removes a wait, and returns whether it was still in the hub. After this returns, `wake` is not
 // running and will not be called.
 bool hub_remove(struct hub *hub, struct hub_wait *wait);

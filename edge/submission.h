@@ -16,6 +16,9 @@
 // A client's command is bulk if it has more bytes than this, together with the earlier commands of
 // its connection that are not answered.
 enum { SUBMISSION_SMALL_BYTES = 2 << 10 };
+// Bulk is dropped if its client has left and it has waited so long. Otherwise it could overwrite
+// what that client has written since. A client may also close right after sending.
+enum { SUBMISSION_ABANDONED_MS = 250 };
 
 struct submission {
     struct fifo_link link; // used by the backend while it holds the submission

@@ -73,6 +73,7 @@ UNIT_TESTS = $(FUZZ_TARGETS) $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \
 	tests/unit/api/http/test_http \
 	tests/unit/api/resources/test_entry_stream \
+	tests/unit/api/resources/test_znode_patch \
 	tests/unit/api/test_read \
 	tests/unit/base/test_log_queue \
 	tests/unit/edge/test_door \

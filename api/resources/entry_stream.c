@@ -14,6 +14,10 @@
 // if another stream has taken over, or if it gives up the entry after ?wait. Otherwise it is cut,
 // because the entry may still exist and the client can reconnect.
 //
+// A waiting stream watches the nearest entry ahead. In a semaphore the end of any entry can free a
+// slot, but entries get their slots in order. So only this node's first waiting stream watches the
+// whole queue, and it wakes the next one when it stops waiting. Heartbeats check the queue too.
+//
 // The stream belongs to its connection's thread. A renewal can complete on another thread, perhaps
 // after the stream was closed. Whichever finishes last frees the memory.
 #include "api/resources/entry_stream.h"
@@ -58,6 +62,7 @@ struct lock_entry {
     struct hub_key keys[2];
     struct hub_wait changes;
     atomic_bool watching; // `changes` is registered and has not fired
+    struct turn turn;     // among this node's streams that wait for the same semaphore
 
     struct read_wait renewal;
     struct submission extension;
@@ -257,6 +262,7 @@ static enum error find_entry(struct lock_entry *entry, struct view *view)
     buffer_append(&entry->path, info.path, info.path_length);
     size_t start = path_parent_length(info.path, info.path_length) + 1;
     bool named = lock_entry_name_read(info.path + start, info.path_length - start, &entry->name);
+    entry->turn.order = entry->name.number;
     return named ? ERROR_OK : ERROR_CORRUPT;
 }
 
@@ -320,18 +326,31 @@ static void changed(struct hub_wait *wait, unsigned reasons)
     stream_wake(entry->tether.stream);
 }
 
-// Appends the path to watch: the nearest entry ahead. For a semaphore it is the queue itself,
-// because the end of any entry can free a slot.
-static void find_blocker(const struct lock_entry *entry, const struct lock_entry_ahead *ahead,
+static void became_first(struct turn *turn)
+{
+    stream_wake(CONTAINER_OF(turn, struct lock_entry, turn)->tether.stream);
+}
+
+static struct turns *semaphores_of(const struct lock_entry *entry)
+{
+    return &entry->tether.request->service->semaphores;
+}
+
+// Appends the path to watch, if there is one.
+static void find_blocker(struct lock_entry *entry, const struct lock_entry_ahead *ahead,
                          struct buffer *blocker)
 {
     const char *path = (const char *)entry->path.data;
+    size_t length = path_parent_length(path, entry->path.length);
 
     if (atomic_load(&entry->state) == HOLDING)
         return;
-    buffer_append(blocker, path, path_parent_length(path, entry->path.length));
-    if (entry->name.sort == LOCK_ENTRY_SLOT)
+    if (entry->name.sort == LOCK_ENTRY_SLOT) {
+        if (turn_take(semaphores_of(entry), &entry->turn, path, length))
+            buffer_append(blocker, path, length);
         return;
+    }
+    buffer_append(blocker, path, length);
     buffer_u8(blocker, '/');
     buffer_append(blocker, ahead->name, ahead->name_length);
 }
@@ -433,6 +452,8 @@ static enum stream_step fill(void *context, struct buffer *into)
     uint64_t confirmed_ns = atomic_load(&entry->confirmed_ns);
     if (check_queue(entry, &ahead) != ERROR_OK)
         return STREAM_BROKEN;
+    if (tether->ended != NULL || atomic_load(&entry->state) != WAITING)
+        turn_leave(semaphores_of(entry), &entry->turn);
     if (tether->ended != NULL) {
         write_lost(tether);
         return tether->ended == freed ? leave(entry) : STREAM_END;
@@ -457,6 +478,7 @@ static void close_stream(void *context)
     struct lock_entry *entry = entry_of(context);
 
     tether_close(&entry->tether);
+    turn_leave(semaphores_of(entry), &entry->turn);
     hub_remove(entry->tether.request->service->frontend->hub, &entry->changes);
     pthread_mutex_lock(&entry->lock);
     bool in_flight = entry->in_flight;
@@ -487,6 +509,7 @@ void entry_stream_open(struct request *request, const struct entry_settings *set
     entry->settings = *settings;
     entry->user = request->auth.principal.requester;
     entry->written_ahead = UINT32_MAX;
+    entry->turn.wake = became_first;
     entry->heartbeat_ns = clock_monotonic_ns();
     pthread_mutex_init(&entry->lock, NULL);
     request->reply.no_store = true;

@@ -6,11 +6,8 @@ enum {
     COUNT_MAX = 16384,     // submissions of each class
     BYTES_MAX = 128 << 20, // of their commands
     SHORT_BYTES = 8 << 10, // bulk up to this size is exempt from BYTES_MAX
-    // Bulk is dropped if its client has left and it has waited so long. Otherwise it could
-    // overwrite what that client has written since. A client may also close right after sending.
-    ABANDONED_MS = 250,
-    MEASURED_SECONDS = 2, // before any bulk is refused early
-    MARGIN_TARGETS = 2,   // time that is left for the way through the window, in targets
+    MEASURED_SECONDS = 2,  // before any bulk is refused early
+    MARGIN_TARGETS = 2,    // time that is left for the way through the window, in targets
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -89,7 +86,7 @@ struct backlog_size backlog_ready(const struct backlog *backlog)
 static bool is_abandoned(const struct submission *submission, uint64_t now_ns)
 {
     return atomic_load(&submission->abandoned) &&
-           now_ns > submission->received_ns + ABANDONED_MS * NS_PER_MS;
+           now_ns > submission->received_ns + SUBMISSION_ABANDONED_MS * NS_PER_MS;
 }
 
 struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, uint64_t now_ns)

@@ -40,6 +40,15 @@ tests_unit_api_resources_test_entry_stream_SOURCES = tests/unit/api/resources/te
 tests_unit_api_resources_test_entry_stream_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 tests_unit_api_resources_test_entry_stream_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=live_release
 
+check_PROGRAMS += tests/unit/api/resources/test_znode_patch
+tests_unit_api_resources_test_znode_patch_SOURCES = tests/unit/api/resources/test_znode_patch.c \
+	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
+tests_unit_api_resources_test_znode_patch_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/api/test_turns
+tests_unit_api_test_turns_SOURCES = tests/unit/api/test_turns.c $(API_CHECK)
+tests_unit_api_test_turns_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/api/test_precondition
 tests_unit_api_test_precondition_SOURCES = tests/unit/api/test_precondition.c $(API_CHECK)
 tests_unit_api_test_precondition_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
