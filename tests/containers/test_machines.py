@@ -64,6 +64,19 @@ def follow_backups(reader):
     reader.follow(BACKUPS, 'Restore a backup')
 
 
+def follow_renewal(reader):
+    """The same processes show the new certificates. Users outside the group cannot read the keys."""
+    processes = 'for host in $hosts; do ssh -n $host systemctl show -p MainPID curlewd; done'
+    reader.follow(TLS)
+    before = reader.shell.run(processes)
+    reader.follow(FIRST, '3. Give each node a certificate')
+    for host in 'a.example', 'b.example', 'c.example':
+        shown = f'gnutls-cli --x509cafile authority.pem --save-cert shown.pem -p 2181 {host} </dev/null >/dev/null'
+        reader.type(f'until {shown} && cmp -s shown.pem {host}.pem; do sleep 0.1; done')
+        reader.type(f'ssh {host} "test -e /etc/curlew/node.key && ! runuser -u nobody cat /etc/curlew/node.key"')
+    assert reader.shell.run(processes) == before
+
+
 def follow_members(reader):
     reader.machines.boot('d', 'e')
     reader.type(re.search("`(hosts=.*?)`", section(page(OPERATIONS), 'Add nodes'))[1])
@@ -88,9 +101,7 @@ def test_examples_for_operating_a_cluster_work(reader):
     reader.follow(FIRST)
     reader.follow(OPERATIONS, 'Move the leadership')
     reader.follow(BACKUPS, 'Upgrade a cluster')
-    name_hosts, restart = blocks(TLS)
-    for block in (name_hosts, *blocks(FIRST, '3. Give each node a certificate'), restart):
-        reader.type(*block)
+    follow_renewal(reader)
     follow_members(reader)
     follow_failures(reader)
     reader.follow(TROUBLE, 'The other nodes have lost writes')

@@ -21,7 +21,7 @@ ZOOKEEPER_RECIPE = '''
 RUN apt-get update && apt-get install zookeeperd python3-kazoo && update-rc.d zookeeper disable
 '''
 # systemd must write to the container's own control group: the first path with cgroup v2, the second with v1.
-# LoadCredential= needs a shared /run, as on a real machine.
+# /run is shared, as on a real machine.
 BOOT = ('for path in /sys/fs/cgroup /sys/fs/cgroup/systemd; do mount -o remount,bind,rw $path; done; '
         'mount --make-rshared /run; exec /lib/systemd/systemd')
 
