@@ -36,12 +36,23 @@ enum status pages_read(struct call *call, const struct pages *pages)
     struct reply reply = {0};
     enum status status = STATUS_DONE;
     int64_t count = 0;
-    bool more = true;
+    bool more = true, first = true, enlarges = pages->later_limit > 0;
 
     set_cursor(&target, pages, "");
     while (more) {
+        size_t plain = target.length;
+        bool enlarged = enlarges && !first;
+        if (enlarged)
+            buffer_printf(&target, "&limit=%d", pages->later_limit);
         struct request request = {.method = "GET", .target = target_text(&target)};
-        if (!call_send_to_any_release(call, &request, &reply)) {
+        bool done = call_send_to_any_release(call, &request, &reply);
+        first = false;
+        if (!done && enlarged && reply.status == 400) { // the node has a lower --max-list-items
+            target.length = plain;
+            enlarges = false;
+            continue;
+        }
+        if (!done) {
             bool quiet = pages->explains != NULL && pages->explains(pages->context, &reply);
             status = quiet ? problem_status(&call->client, &request, &reply)
                            : call_fail(call, &request, &reply);

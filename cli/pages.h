@@ -12,7 +12,8 @@ struct pages {
     void *context;
     // Called after a page's items; may be NULL.
     void (*page)(void *context, struct json_object *page);
-    int64_t most; // request no further page after this many items; 0: no limit
+    int64_t most;    // request no further page after this many items; 0: no limit
+    int later_limit; // ?limit of all pages but the first, if the node allows it; 0: its default
     // Called for a failed request; it returns true to suppress the error message. May be NULL.
     bool (*explains)(void *context, const struct reply *reply);
 };

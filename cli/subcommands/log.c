@@ -9,7 +9,9 @@
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
 
-enum { DAY_MS = 86400000 };
+// A node reads a whole transaction for each page that has a part of it, so long lists use large
+// pages.
+enum { DAY_MS = 86400000, LATER_LIMIT = 1000 };
 
 struct listing {
     struct call *call;
@@ -55,8 +57,11 @@ static bool continues(struct listing *listing)
 static enum status list(struct call *call, const char *path, int64_t since_ms)
 {
     struct listing listing = {.call = call, .from = INT64_MAX, .oldest = INT64_MAX};
-    struct pages pages = {
-        .member = "changes", .item = print_change, .page = end_page, .context = &listing};
+    struct pages pages = {.member = "changes",
+                          .item = print_change,
+                          .page = end_page,
+                          .context = &listing,
+                          .later_limit = LATER_LIMIT};
     enum status status;
     int64_t end;
 

@@ -140,3 +140,13 @@ def test_log_includes_changes_from_before_the_history_was_kept(curlew, top):
     curlew('put', top, 'late')
     ended = curlew.run('log', top)
     assert [line.split('\t')[1] for line in ended.stdout.decode().splitlines()] == ['~', '+'] and ended.stderr == ''
+
+
+@pytest.mark.parametrize('most, pages', [(10000, 2), (100, 7)])
+def test_log_asks_for_large_pages_if_the_node_allows_them(start, tmp_path, most, pages):
+    node = start('--max-list-items', most)
+    paths = [f'/{number}' for number in range(550)]
+    expect(Client(node.port).multi(*[{'op': 'create', 'path': path} for path in paths]), 200)
+    ended = Curlew(f'127.0.0.1:{node.port}', home=tmp_path).run('log', '--json', '--curl')
+    assert [json.loads(line)['path'] for line in ended.stdout.splitlines()] == paths[::-1]
+    assert ended.stderr.count('/v1/history') == pages
