@@ -3,6 +3,8 @@
 are ratios to a baseline, such as a bare libmicrohttpd server. Machines are noisy, so both sides run alternately and
 their medians are compared. There is no pass or fail."""
 import argparse
+import concurrent.futures
+import functools
 import http.client
 import json
 import re
@@ -145,6 +147,35 @@ def old_values(directory):
             server.stop()
 
 
+LONG_READS = (("summaries", "GET", "/v1/history/?summary&since=24h&limit=100"),
+              ("plans of an undo", "POST", "/v1/history/w?at=0&dry&limit=1000&inexact"),
+              ("?at=", "GET", "/v1/znodes/r?at=%d"),
+              ("searches", "GET", "/v1/znodes/?view=tree&contains=absent"),
+              ("pages of 10,000 znodes", "GET", "/v1/znodes/w?view=tree&detail=data&limit=10000"))
+
+
+def long_reads(directory):
+    """Measures one client's small reads, alone and beside two clients that repeat a long read."""
+    server = curlewd(f"{directory}/long")
+    request(server.port, "PUT", "/v1/znodes/w", b"")
+    request(server.port, "PUT", "/v1/znodes/r", b"x" * 100)
+    fill(server.port, 200000, size=1)
+    newest = json.loads(request(server.port, "PUT", "/v1/znodes/mark", b"")[1])["stat"]["mzxid"]
+
+    def small():
+        return load(server.port, 1, "GET", "/v1/znodes/r")
+
+    def beside(method, path):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(load, server.port, 2, method, path.replace("%d", str(newest - 99)), seconds=SECONDS + 0.4)
+            time.sleep(0.2)  # until both are connected, one to each worker
+            return small()
+
+    for name, method, path in LONG_READS:
+        compare(f"small reads beside {name}", functools.partial(beside, method, path), small, ">= 0.33")
+    server.stop()
+
+
 def tree_bytes(port):
     text = request(port, "GET", "/metrics")[1].decode()
     return float(re.search(r"^curlew_store_bytes (\S+)", text, re.MULTILINE).group(1))
@@ -249,6 +280,8 @@ def table(directory, memory, arguments, most_files):
         live_directories(directory, f"{memory}/live")
     if arguments.only in (None, "undo"):
         old_values(directory)
+    if arguments.only in (None, "long"):
+        long_reads(directory)
     if arguments.only in (None, "checkpoints"):
         checkpoints(directory)
     if arguments.only in (None, "million"):
@@ -259,7 +292,7 @@ def parts_of(arguments):
     tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "checkpoints", "million"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "long", "checkpoints", "million"])
 
 
 def main():

@@ -10,12 +10,13 @@ import shutil
 import statistics
 
 import growth_depth
+import growth_history
 import growth_queues
 from measure import ROUNDS
 from nodes import Cluster
 from watch import ROOM
 
-JOBS = [*growth_queues.JOBS, *growth_depth.JOBS]
+JOBS = [*growth_queues.JOBS, *growth_depth.JOBS, *growth_history.JOBS]
 PARTS = list(dict.fromkeys(job[0] for job in JOBS))
 FACTOR, AIM = 10, 15
 
