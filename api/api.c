@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "api/http/http.h"
+#include "api/long_read.h"
 #include "api/request.h"
 #include "base/assert.h"
 #include "base/memory.h"
@@ -47,6 +48,7 @@ static void init_service(struct service *service, const struct api_options *opti
 
 static void api_free(struct api *api)
 {
+    long_reads_stop(api->service.long_reads);
     turns_deinit(&api->service.semaphores);
     turns_deinit(&api->service.merges);
     free(api);
@@ -58,6 +60,7 @@ enum error api_start(const struct api_options *options, const struct backend *ba
     struct api *made = memory_zalloc(sizeof *made);
 
     init_service(&made->service, options, backend, frontend);
+    made->service.long_reads = long_reads_start(frontend);
     enum error error = http_start(&made->service, &made->http, failure);
     if (error != ERROR_OK) {
         api_free(made);

@@ -18,6 +18,7 @@ api_libapi_a_SOURCES = \
 	api/precondition.c api/precondition.h \
 	api/problem.c api/problem.h \
 	api/query.c api/query.h \
+	api/long_read.c api/long_read.h \
 	api/read.c api/read.h \
 	api/reply.c api/reply.h \
 	api/request.c api/request.h \

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "api/long_read.h"
 #include "api/resources/handlers.h"
 
 static const char *const kind_names[KIND_COUNT] = {"read",  "write",   "delete", "multi",
@@ -132,8 +133,13 @@ static void write_own(struct buffer *text, struct service *service)
                        "Replies that repeated the outcome stored for an Idempotency-Key.",
                        counter_read(&service->metrics.replays));
     exposition_gauge(text, "curlew_bodies_bytes",
-                     "Memory used by request bodies and unread replies.",
+                     "Memory used by request bodies, unread replies and long reads.",
                      atomic_load_explicit(&service->frontend->budget.held, memory_order_relaxed));
+    exposition_counter(text, "curlew_long_reads_total",
+                       "Reads that took too long for a worker, and joined the queue of long reads.",
+                       counter_read(&service->metrics.long_reads));
+    exposition_gauge(text, "curlew_long_reads_waiting", "Long reads that wait for their turn.",
+                     long_reads_waiting(service->long_reads));
     exposition_gauge(text, "curlew_backup_last_success_seconds",
                      "Unix time when a client last read a backup to its end; 0 if none has since "
                      "the node started.",

@@ -22,6 +22,7 @@ struct api_metrics {
     struct counter replays;        // stored Idempotency-Key outcomes that were replayed
     struct counter events;         // written to streams
     struct counter resets;         // streams that restarted with a snapshot
+    struct counter long_reads;     // reads that left their worker
     struct counter opened, closed; // client connections
     struct counter refused;        // connections refused by a limit
     atomic_uint_fast64_t backup_s; // Unix time when a backup was last read to its end

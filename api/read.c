@@ -118,7 +118,8 @@ static enum error session_error(const struct request *request, struct view *view
 
 static void answer_after_wait(struct request *request);
 
-static void answer_from(struct request *request, struct view *view, bool may_wait)
+static void answer_from(struct request *request, struct view *view, bool may_wait,
+                        read_answer answer)
 {
     uint64_t zxid = view_position(view)->zxid;
     uint32_t changes = request->auth.changes;
@@ -140,32 +141,48 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
         refuse_position(request, zxid, &problem);
     }
     if (problem.error == ERROR_OK)
-        request->answer(request, view);
+        answer(request, view);
     else
         reply_problem(request, &problem);
 }
 
-// Opens a view and answers from it. The staleness is read first, so that the view is at least as
-// fresh as reported.
-static void answer_in_new_view(struct request *request, bool may_wait)
+// Opens a view, or replies with a problem and returns false. The staleness is read first, so that
+// the view is at least as fresh as reported.
+static bool open_view(struct request *request, struct live_view *view)
 {
     const struct backend *backend = &request->service->backend;
-    struct live *live = request->service->live;
-    struct live_view view;
 
     request->reply.local = is_local(request);
     if (request->reply.local)
         request->reply.staleness_ms = backend->staleness_ms(backend->context);
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK) {
+    enum error error = live_acquire(request->service->live, view);
+    if (error != ERROR_OK)
         reply_problem(request, &(struct problem){.error = error});
+    return error == ERROR_OK;
+}
+
+static void answer_in_new_view(struct request *request, bool may_wait)
+{
+    struct live *live = request->service->live;
+    struct live_view view;
+
+    if (!open_view(request, &view))
         return;
-    }
     request->view = &view;
-    answer_from(request, view.view, may_wait);
+    answer_from(request, view.view, may_wait, request->answer);
     request->view = NULL;
     if (view.view != NULL)
         live_release(live, &view);
+}
+
+void read_elsewhere(struct request *request, read_answer answer)
+{
+    struct live_view view;
+
+    if (!open_view(request, &view))
+        return;
+    answer_from(request, view.view, false, answer);
+    live_release(request->service->live, &view);
 }
 
 struct live_view read_take_view(struct request *request)

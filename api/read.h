@@ -29,6 +29,9 @@ void read_after_renewal(struct request *request, uint64_t session, read_answer a
 // Like read_then, but the view may be old in everything but the lock entry with this token, and the
 // request's session and user.
 void read_lock_entry(struct request *request, uint64_t token, read_answer answer);
+// Like read_again, for a thread that has taken over the parked request. `answer` must not park it,
+// and does not replace request->answer.
+void read_elsewhere(struct request *request, read_answer answer);
 // Takes over the view, for an `answer` that needs it after returning. The caller must close it with
 // live_release.
 struct live_view read_take_view(struct request *request);

@@ -183,6 +183,19 @@ static uint64_t zxid_of(struct request *request)
     return request->reply.zxid;
 }
 
+void reply_discard(struct request *request)
+{
+    struct reply *reply = &request->reply;
+
+    buffer_deinit(&reply->body);
+    reply->status = STATUS_NONE;
+    reply->error = ERROR_OK;
+    reply->content_type = NULL;
+    reply->retry_after_s = 0;
+    reply->raw = reply->hang_up = false;
+    reply->etag[0] = reply->curlew_stat[0] = '\0';
+}
+
 struct json_writer reply_problem_open(struct request *request, const struct problem *problem)
 {
     const struct error_entry *entry = error_entry(problem->error);

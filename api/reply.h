@@ -38,3 +38,5 @@ void reply_problem(struct request *request, struct problem *problem);
 // Replaces the reply with `problem` exactly as given, and leaves the JSON object open for more
 // members. Finish with json_close and json_end.
 struct json_writer reply_problem_open(struct request *request, const struct problem *problem);
+// Takes back a JSON reply, a value or a problem, and frees its body.
+void reply_discard(struct request *request);

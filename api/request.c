@@ -95,6 +95,8 @@ void request_reset(struct request *request)
     request->early = NULL;
     free(request->poll);
     request->poll = NULL;
+    free(request->long_read);
+    request->long_read = NULL;
     memset(&request->headers, 0, sizeof request->headers);
     buffer_deinit(&request->prefer_lines);
     buffer_deinit(&request->cookie_lines);

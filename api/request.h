@@ -46,6 +46,7 @@ struct service {
     char request_prefix[12]; // of X-Request-Id; random, so that IDs differ after a restart
     atomic_uint_fast64_t requests;
     atomic_int exports; // large exports in progress, which use a file
+    struct long_reads *long_reads;
     struct api_metrics metrics;
     struct log_pace slow; // limits the log lines about slow requests
     atomic_bool warned_of_proxy;
@@ -150,9 +151,10 @@ struct request {
     // The deadline for all waits, if the request may have to retry, or if it arrived during startup
     // and is not a long poll. Otherwise 0.
     uint64_t deadline_ns;
-    struct early *early; // set if the request had to wait for startup; owned
-    struct poll *poll;   // set for a long poll; owned
-    enum error outcome;  // the result of the last wait or submission
+    struct early *early;         // set if the request had to wait for startup; owned
+    struct poll *poll;           // set for a long poll; owned
+    struct long_read *long_read; // set during a long read; owned
+    enum error outcome;          // the result of the last wait or submission
     struct blob *result;
     void (*finish)(struct request *request); // sets the reply, or parks again
     // Called if the client disconnects while parked; may be NULL.

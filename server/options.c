@@ -143,8 +143,9 @@ static const struct option_row rows[] = {
         "maximum size of a value; larger ones get 413. The body of a multi has room for one such "
         "value in base64"),
     ROW("max-bodies-bytes", OPTION_BYTES, max_bodies_bytes, NULL, MIB, 1024 * GIB, "BYTES",
-        "memory for request bodies and unread replies; when it is full, requests get 503 and "
-        "events omit values; default: an eighth of the process's memory limit, from 4MiB to 1GiB"),
+        "memory for request bodies, unread replies and long reads; when it is full, requests get "
+        "503 and events omit values; default: an eighth of the process's memory limit, from 4MiB "
+        "to 1GiB"),
     ROW("max-json-depth", OPTION_COUNT, max_json_depth, "8", 3, 64, "N",
         "maximum nesting depth of a JSON body; deeper ones get 400"),
     ROW("max-multi-ops", OPTION_COUNT, max_multi_ops, "1000", 1, COMMAND_OPS_MAX, "N",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/history.h"
@@ -19,10 +20,10 @@
 enum {
     ITEMS_DEFAULT = 100,
     WINDOW_ZXIDS = 128,
-    SCANNED_MAX = 50000, // a page of the watch history ends after scanning this many changes
-    ITEM_BYTES = 100,    // approximate size of an item, without its path
+    WINDOW_BYTES = 64 << 10, // of stored changes; a window has at least one whole zxid
+    SCANNED_MAX = 50000,     // a page of the watch history ends after scanning this many changes
+    ITEM_BYTES = 100,        // approximate size of an item, without its path
     CURSOR_MAX = 40,
-    POSITION_BYTES = 12,
 };
 
 // The position of a change: its zxid, and its index among the changes of that zxid.
@@ -210,6 +211,8 @@ static enum error take_windows(struct history_page *page, struct view *view)
         uint64_t last = 0;
         error = view_last_change(view, last_zxid(page), &last);
         uint64_t start = last > page->first + WINDOW_ZXIDS ? last - WINDOW_ZXIDS : page->first;
+        if (error == ERROR_OK)
+            error = view_changes_back(view, last, WINDOW_BYTES, &start);
         if (error == ERROR_OK && last > page->first)
             error = take_window(page, view, start);
         else
@@ -220,30 +223,6 @@ static enum error take_windows(struct history_page *page, struct view *view)
 }
 
 // ---- Kept histories -----------------------------------------------------------------------------
-
-// The first pass collects the positions of all matching changes. Values are then read only for
-// those that fit into the page.
-struct collection {
-    const struct history_page *page;
-    struct buffer positions;
-    bool reaches_back; // the history has a change from before the requested time
-};
-
-static bool collect(void *context, const struct past_change *change)
-{
-    struct collection *collection = context;
-    const struct history_page *page = collection->page;
-
-    if (!is_before(&page->before, change->zxid, change->index))
-        return false;
-    collection->reaches_back |= change->time_ms < page->since_ms;
-    if (change->hidden || change->time_ms < page->since_ms ||
-        !history_is_shown(page->request, change->path, change->path_length))
-        return true;
-    buffer_u64(&collection->positions, change->zxid);
-    buffer_u32(&collection->positions, change->index);
-    return true;
-}
 
 // Versions wrap around and skip -1.
 int32_t history_next_version(int32_t version)
@@ -281,26 +260,30 @@ static void write_kept(struct history_page *page, const struct past_change *chan
     json_close(&json, '}');
 }
 
+// Steps back from page->before, and stops at the first change that is too old or does not fit.
 static enum error take_kept(struct history_page *page, struct view *view,
                             const struct kept_history *history)
 {
-    struct collection collection = {.page = page};
+    struct history_position at = page->before;
     struct past_change change;
+    enum error error;
 
-    enum error error = view_past_changes(view, history->id, page->first, collect, &collection);
-    size_t at = collection.positions.length;
-    while (error == ERROR_OK && at > 0 && !is_full(page)) {
-        const uint8_t *position = collection.positions.data + (at -= POSITION_BYTES);
-        page->before = (struct history_position){.zxid = bytes_get_u64(position),
-                                                 .index = bytes_get_u32(position + 8)};
-        error = view_past_change(view, history->id, page->before.zxid, page->before.index, &change);
-        if (error == ERROR_OK)
-            write_kept(page, &change);
+    while ((error = view_past_before(view, history->id, page->first, at.zxid, at.index, &change)) ==
+               ERROR_OK &&
+           change.time_ms >= page->since_ms) {
+        at = (struct history_position){.zxid = change.zxid, .index = change.index};
+        if (change.hidden || !history_is_shown(page->request, change.path, change.path_length))
+            continue;
+        page->list.more = is_full(page);
+        if (page->list.more)
+            return ERROR_OK;
+        error = view_past_change(view, history->id, at.zxid, at.index, &change);
+        if (error != ERROR_OK)
+            return error;
+        write_kept(page, &change);
+        page->before = at;
     }
-    page->list.more = at > 0;
-    page->complete |= collection.reaches_back;
-    buffer_deinit(&collection.positions);
-    return error;
+    return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
 enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
@@ -384,6 +367,7 @@ static enum error find_first(struct history_page *page, struct view *view,
     uint64_t start = kept->id != 0 ? kept->from : view_history_start(view);
     uint64_t allowed = visible_past_start(&page->request->auth.principal, view);
     uint64_t ago_ms = (uint64_t)query->value[QUERY_SINCE], position = 0;
+    bool reaches_back = false;
 
     if (start < allowed)
         start = allowed;
@@ -396,6 +380,9 @@ static enum error find_first(struct history_page *page, struct view *view,
     if (kept->id == 0 && position > start)
         page->first = position;
     page->complete = page->complete && position >= start;
+    if (error == ERROR_OK && kept->id != 0)
+        error = view_past_since(view, kept, page->since_ms, &position, &reaches_back);
+    page->complete |= reaches_back && position > page->first;
     return error;
 }
 
@@ -414,9 +401,9 @@ static enum error choose(const struct request *request, struct view *view, uint6
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static void answer(struct request *request, struct view *view)
+static void write_page(struct history_page *page, struct view *view)
 {
-    struct history_page *page = request->kept;
+    struct request *request = page->request;
     uint64_t end = view_position(view)->zxid, at = (uint64_t)request->query.value[QUERY_AT];
     struct kept_history kept = {0};
 
@@ -445,6 +432,19 @@ static void answer(struct request *request, struct view *view)
     json_end(&json);
     if (error != ERROR_OK)
         reply_problem(request, &(struct problem){.error = error});
+}
+
+static void work(struct request *request, struct view *view)
+{
+    struct history_page page = *(const struct history_page *)request->kept;
+
+    write_page(&page, view);
+    buffer_deinit(&page.list.last);
+}
+
+static void answer(struct request *request, struct view *view)
+{
+    long_read(request, view, work, NULL);
 }
 
 void history_page_get(struct request *request)

@@ -6,12 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/long_read.h"
 #include "api/resources/history.h"
 #include "api/visible.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "storage/state/path.h"
+
+enum {
+    ZNODE_EXTRA_BYTES = 64, // for the allocator and the map
+    SORT_BYTES = 16,        // what qsort needs for each change
+    SPAN_DIVISOR = 8,
+};
 
 enum life { LIFE_UNKNOWN, LIFE_LASTING, LIFE_EXPIRING };
 
@@ -78,9 +85,30 @@ static bool is_kept(const struct fold *fold, const struct change *change)
     return false;
 }
 
+// Finds a zxid up to which all changes are older than `time_ms`, and the later ones are not. Sets
+// *position to 0 if no history goes back that far.
+static enum error find_position(const struct fold *fold, uint64_t time_ms, uint64_t *position)
+{
+    enum error error = ERROR_OK;
+
+    *position = 0;
+    for (size_t i = 0; i < fold->source_count && time_ms > 0 && error == ERROR_OK; i++) {
+        const struct kept_history *history = &fold->sources[i].history;
+        uint64_t found = 0;
+        bool complete = false;
+        error = history->id == 0 ? view_history_since(fold->view, time_ms, &found, &complete)
+                                 : view_past_since(fold->view, history, time_ms, &found, &complete);
+        if (complete && found > *position)
+            *position = found;
+    }
+    return error;
+}
+
 // ---- Collecting changes -------------------------------------------------------------------------
 
-static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t length)
+// Returns the znode of a change. Before the period, returns NULL unless it has a later change.
+static struct fold_znode *znode_of(struct fold *fold, uint64_t zxid, const char *path,
+                                   size_t length)
 {
     uint64_t hash = hash64(path, length, fold->seed);
     struct fold_znode *znode;
@@ -90,8 +118,12 @@ static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t l
         if (znode->path_length == length && memcmp(znode->path, path, length) == 0)
             return znode;
     }
+    if (zxid <= fold->floor)
+        return NULL;
     znode = memory_zalloc(sizeof *znode + length);
-    znode->path_length = length;
+    znode->path_length = (uint32_t)length;
+    znode->first = (uint32_t)fold->count;
+    fold->znode_bytes += sizeof *znode + length + ZNODE_EXTRA_BYTES;
     memcpy(znode->path, path, length);
     map_link(&fold->znodes, hash, &znode->link);
     return znode;
@@ -101,12 +133,17 @@ static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t l
 static bool has_room(struct scan *scan, const char *path, size_t length)
 {
     struct fold *fold = scan->fold;
+    uint64_t memory =
+        fold->storage.length + fold->count * SORT_BYTES + fold->bytes.length + fold->znode_bytes;
 
     fold->path_bytes += length;
     for (size_t i = 0; i < length; i++)
         fold->path_bytes += path[i] == '/' ? FOLD_LEVEL_BYTES : 0;
-    if (fold->count == FOLD_CHANGES_MAX || fold->path_bytes > FOLD_PATH_BYTES_MAX)
+    if (fold->count == FOLD_CHANGES_MAX || fold->path_bytes > FOLD_PATH_BYTES_MAX ||
+        memory > long_read_share(fold->request))
         scan->error = ERROR_TOO_MANY_NODES;
+    else
+        scan->error = long_read_hold(fold->request, memory);
     return scan->error == ERROR_OK;
 }
 
@@ -166,13 +203,17 @@ static bool take_watched(void *context, const struct change *change)
     }
     if (is_kept(fold, change))
         return true;
-    struct fold_change taken = {.znode = znode_of(fold, change->path, change->path_length),
+    struct fold_change taken = {.znode =
+                                    znode_of(fold, change->zxid, change->path, change->path_length),
                                 .zxid = change->zxid,
                                 .time_ms = change->time_ms,
                                 .version = change->stat.version,
                                 .kind = change->kind,
                                 .hidden = change->hidden,
                                 .czxid = change->stat.czxid};
+    if (taken.znode == NULL)
+        return true;
+    fold->lacks_before |= change->kind != CHANGE_CREATED;
     if (change->kind != CHANGE_DELETED && !change->hidden && !change->data_left_out) {
         taken.value = describe(fold, change->data, change->data_length, change->null_data);
         taken.value.data = (uint32_t)fold->bytes.length;
@@ -203,7 +244,8 @@ static bool take_kept(void *context, const struct past_change *head)
     const struct znode *before = &change.before;
     if (change.kind == CHANGE_CREATED && before->kind == ZNODE_CONTAINER)
         mark_ancestors(fold, change.zxid, change.path, change.path_length, false);
-    struct fold_change taken = {.znode = znode_of(fold, change.path, change.path_length),
+    struct fold_change taken = {.znode =
+                                    znode_of(fold, change.zxid, change.path, change.path_length),
                                 .zxid = change.zxid,
                                 .time_ms = change.time_ms,
                                 .version = history_version_after(&change),
@@ -213,6 +255,8 @@ static bool take_kept(void *context, const struct past_change *head)
                                 .index = change.index,
                                 .czxid = before->stat.czxid,
                                 .history = history};
+    if (taken.znode == NULL)
+        return true;
     if (has_value)
         taken.value = describe(fold, before->data, before->stat.data_length, before->null_data);
     add_change(fold, &taken, change.user, change.user_length);
@@ -240,24 +284,61 @@ static enum error take_range(struct fold *fold, const struct fold_source *source
     return error != ERROR_OK ? error : scan.error;
 }
 
-// Histories can only be read oldest first, so this steps back in growing ranges, and drops the
-// range that exceeds a limit. Sets `*after` to the zxid after which it has read everything.
-static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
+// Removes all but the first `count` changes.
+static void drop_changes(struct fold *fold, size_t count)
 {
+    while (fold->count > count) {
+        const struct fold_change *change = &fold->changes[--fold->count];
+        struct fold_znode *znode = change->znode;
+        if (znode->first != change->order)
+            continue;
+        map_unlink(&fold->znodes, hash64(znode->path, znode->path_length, fold->seed),
+                   &znode->link);
+        fold->znode_bytes -= sizeof *znode + znode->path_length + ZNODE_EXTRA_BYTES;
+        free(znode);
+    }
+    fold->storage.length = count * sizeof *fold->changes;
+}
+
+// Adds the changes of all histories in a range of zxids, or none of them.
+static enum error take_whole(struct fold *fold, uint64_t after, uint64_t until)
+{
+    size_t count = fold->count, bytes = fold->bytes.length, path_bytes = fold->path_bytes;
     enum error error = ERROR_OK;
 
-    for (*after = newest; *after > 0;) {
-        uint64_t span = 1 + (newest - *after) / 4, start = *after > span ? *after - span : 0;
-        size_t count = fold->count;
-        for (size_t i = 0; i < fold->source_count && error == ERROR_OK; i++)
-            error = take_range(fold, &fold->sources[i], start, *after);
-        if (error != ERROR_OK) {
-            fold->count = count;
-            break;
-        }
-        *after = start;
+    for (size_t i = 0; i < fold->source_count && error == ERROR_OK; i++)
+        error = take_range(fold, &fold->sources[i], after, until);
+    fold->most = fold->count;
+    if (error != ERROR_OK) {
+        drop_changes(fold, count);
+        fold->bytes.length = bytes;
+        fold->path_bytes = path_bytes;
     }
-    return error == ERROR_TOO_MANY_NODES ? ERROR_OK : error;
+    return error;
+}
+
+// Histories can only be read oldest first, so this steps back in growing ranges, and drops the
+// range that exceeds a limit. If that range had most of the changes, it tries smaller ones. Sets
+// `*after` to the zxid after which it has read everything.
+static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
+{
+    uint64_t span_max = UINT64_MAX;
+
+    for (*after = newest; *after > (fold->lacks_before ? 0 : fold->floor);) {
+        uint64_t span = 1 + (newest - *after) / 4, lowest = *after > fold->floor ? fold->floor : 0;
+        span = span < span_max ? span : span_max;
+        span = span < *after - lowest ? span : *after - lowest;
+        enum error error = take_whole(fold, *after - span, *after);
+        if (error == ERROR_OK)
+            *after -= span;
+        else if (error != ERROR_TOO_MANY_NODES)
+            return error;
+        else if (span == 1 || *after <= fold->floor || fold->count >= fold->most / 2)
+            break;
+        else
+            span_max = 1 + span / SPAN_DIVISOR;
+    }
+    return ERROR_OK;
 }
 
 // ---- The changes of one znode -------------------------------------------------------------------
@@ -380,30 +461,36 @@ static enum error find_from_time(struct fold *fold, uint64_t read_after)
 }
 
 static enum error read_back_from(struct fold *fold, const struct request *request,
-                                 struct view *view, uint64_t newest, uint64_t *after)
+                                 struct view *view, uint64_t start_ms, uint64_t newest,
+                                 uint64_t *after)
 {
     *fold = (struct fold){.request = request,
                           .view = view,
                           .seed = random_u64(),
                           .allowed = visible_past_start(&request->auth.principal, view)};
     enum error error = find_sources(fold);
-    return error != ERROR_OK ? error : take_all(fold, newest, after);
+    if (error == ERROR_OK)
+        error = find_position(fold, start_ms, &fold->floor);
+    if (error == ERROR_OK)
+        error = take_all(fold, newest, after);
+    if (*after <= fold->floor)
+        *after = 0; // nothing of the period is left out
+    return error;
 }
 
 // Also reads the changes after ?time, because they hold the values that earlier changes wrote. If
 // they alone reach a limit, it starts again from ?time.
-enum error fold_read(struct fold *fold, const struct request *request, struct view *view)
+enum error fold_read(struct fold *fold, const struct request *request, struct view *view,
+                     uint64_t start_ms)
 {
-    uint64_t newest = view_position(view)->zxid, read_after = 0, end = newest;
-    bool end_is_known = false;
+    uint64_t newest = view_position(view)->zxid, read_after = 0, end = 0;
 
-    enum error error = read_back_from(fold, request, view, newest, &read_after);
+    enum error error = read_back_from(fold, request, view, start_ms, newest, &read_after);
     if (error == ERROR_OK && read_after > 0 && query_has(&request->query, QUERY_TIME))
-        error = view_history_since(view, (uint64_t)request->query.value[QUERY_TIME] + 1, &end,
-                                   &end_is_known);
-    if (error == ERROR_OK && end_is_known && end < newest && end <= read_after) {
+        error = find_position(fold, (uint64_t)request->query.value[QUERY_TIME] + 1, &end);
+    if (error == ERROR_OK && end > 0 && end < newest && end <= read_after) {
         fold_deinit(fold);
-        error = read_back_from(fold, request, view, end, &read_after);
+        error = read_back_from(fold, request, view, start_ms, end, &read_after);
     }
     if (error != ERROR_OK)
         return error;

@@ -3,7 +3,8 @@
 // values before and after it. The list omits paths that grants hide. It can contain other changes
 // that the client may not see, so check each one with fold_matters.
 //
-// The histories are read newest first, until they end or the list reaches one of the limits below.
+// The histories are read newest first, until they end, the period begins, or the list reaches a
+// limit: one of those below, or the memory of a long read.
 #pragma once
 
 #include "api/request.h"
@@ -20,7 +21,8 @@ enum {
 struct fold_znode {
     struct map_link link;
     struct fold_change *oldest; // used while linking the changes
-    size_t path_length;
+    uint32_t path_length;
+    uint32_t first; // the `order` of the change that added it
     char path[];
 };
 
@@ -69,16 +71,23 @@ struct fold {
         uint64_t until; // later changes come from a preferred history
     } sources[PASTS_MAX + 2];
     size_t source_count;
-    uint64_t allowed; // the client may not see changes up to this zxid
+    uint64_t allowed;  // the client may not see changes up to this zxid
+    uint64_t floor;    // changes up to this zxid are older than the period
+    bool lacks_before; // a change in the period needs an older one for its previous value
     size_t path_bytes;
+    size_t znode_bytes;
+    size_t most; // `count` at the end of the last range, even if that was dropped
     struct map znodes;
     struct buffer storage; // holds `changes`
     struct buffer bytes;
 };
 
-// Reads the histories at and below the request's path. Call fold_deinit even if it fails.
-// Errors: CORRUPT.
-enum error fold_read(struct fold *fold, const struct request *request, struct view *view);
+// Reads the histories at and below the request's path, as the `work` of a long read. Changes before
+// `start_ms` may be missing, and do not count for `from_time_ms`. Call fold_deinit even if it
+// fails.
+// Errors: OVERLOADED, CORRUPT.
+enum error fold_read(struct fold *fold, const struct request *request, struct view *view,
+                     uint64_t start_ms);
 void fold_deinit(struct fold *fold);
 
 // Returns whether a change is worth showing. It is not if the client may not see it, or its znode

@@ -2,9 +2,14 @@
 // Undo: restores everything at and below a znode to an earlier state. The plan is derived from the
 // trail (history_trail.h), and written as one multi. That succeeds only if none of the znodes that
 // it writes has changed since it was read.
+//
+// An undo in parts is one request for each part. Each leaves its plan as a memo (long_read.h), so
+// that the next one continues there instead of checking all steps again. The request that finds
+// nothing left to do always makes a new plan.
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/history.h"
@@ -24,6 +29,8 @@ struct action {
 };
 
 struct plan {
+    struct long_read_memo memo;
+    struct buffer asked; // identifies the request and its user
     struct request *request;
     struct view *view;
     struct trail trail;
@@ -31,6 +38,14 @@ struct plan {
     struct buffer ops;
     uint32_t counts[OP_PUT]; // operations by enum op_type; [0] is the total
     uint64_t work; // what execution will count against --max-transaction-nodes, or a little more
+    // The range of `ops`, as turns (step_in_turn). `end` is 0 if no operation was left out.
+    size_t begin, end;
+};
+
+// What the request keeps between its steps.
+struct undo {
+    struct buffer command; // encoded; empty if request->result has the stored result of a retry
+    bool submitted;
 };
 
 static struct action *action_of(const struct plan *plan, const struct trail_step *step)
@@ -89,22 +104,11 @@ static void add_delete(struct plan *plan, const struct trail_step *step, const s
 // Returns the action for the parent of the step's znode, or NULL if the parent has not changed.
 static struct action *parent_of(const struct plan *plan, const struct trail_step *step)
 {
-    const struct trail *trail = &plan->trail;
-    const char *path = trail_path(trail, step);
-    size_t length = path_parent_length(path, step->path_length), low = 0, high = trail->count;
+    const char *path = trail_path(&plan->trail, step);
+    const struct trail_step *parent =
+        trail_find(&plan->trail, path, path_parent_length(path, step->path_length));
 
-    while (low < high) {
-        size_t at = (low + high) / 2;
-        const struct trail_step *middle = &trail->steps[at];
-        int order = path_order(trail_path(trail, middle), middle->path_length, path, length);
-        if (order == 0)
-            return &plan->actions[at];
-        if (order < 0)
-            low = at + 1;
-        else
-            high = at;
-    }
-    return NULL;
+    return parent != NULL ? action_of(plan, parent) : NULL;
 }
 
 static bool is_held(const struct znode *node)
@@ -207,19 +211,35 @@ static bool fits(const struct plan *plan)
            plan->ops.length <= COMMAND_BYTES_MAX / 8 * 7;
 }
 
-// Deletes leaves first, then restores parents first, so every prefix of the plan is valid. With
-// ?limit, the steps that do not fit are still checked, so that a refusal comes before any part is
-// written.
+// The plan passes over the steps twice. It deletes leaves first, then restores parents first, so
+// every prefix of it is valid. Returns NULL if the step of this turn belongs to the other pass.
+static const struct trail_step *step_in_turn(const struct plan *plan, size_t turn)
+{
+    const size_t count = plan->trail.count;
+    const struct trail_step *step =
+        &plan->trail.steps[turn < count ? count - 1 - turn : turn - count];
+
+    return (step->kind == CHANGE_CREATED) == (turn < count) ? step : NULL;
+}
+
+static size_t turn_of(const struct plan *plan, const struct trail_step *step)
+{
+    size_t count = plan->trail.count, index = (size_t)(step - plan->trail.steps);
+
+    return step->kind == CHANGE_CREATED ? count - 1 - index : count + index;
+}
+
+// With ?limit, a new plan still checks the steps that do not fit, so that a refusal comes before
+// any part is written.
 static enum error encode(struct plan *plan, struct problem *problem)
 {
     const struct query *query = &plan->request->query;
     const bool in_parts = query_has(query, QUERY_LIMIT), dry = query->value[QUERY_DRY];
-    const size_t count = plan->trail.count;
     bool full = false;
 
-    for (size_t i = 0; i < 2 * count; i++) {
-        const struct trail_step *step = &plan->trail.steps[i < count ? count - 1 - i : i - count];
-        if ((step->kind == CHANGE_CREATED) != (i < count))
+    for (size_t i = plan->begin; i < 2 * plan->trail.count && !(full && plan->begin > 0); i++) {
+        const struct trail_step *step = step_in_turn(plan, i);
+        if (step == NULL)
             continue;
         const struct plan before = *plan;
         enum error error = encode_step(plan, step, problem);
@@ -232,6 +252,8 @@ static enum error encode(struct plan *plan, struct problem *problem)
             return problem_set(problem, ERROR_TOO_MANY_NODES,
                                "there is more to undo than fits into one transaction: add "
                                "limit=1000, and repeat the request until it changes nothing");
+        if (full && plan->end == 0)
+            plan->end = i;
         if (full)
             plan->ops.length = before.ops.length;
         if (full && !dry)
@@ -240,10 +262,96 @@ static enum error encode(struct plan *plan, struct problem *problem)
     return ERROR_OK;
 }
 
-static enum error make_plan(struct plan *plan, struct problem *problem)
-{
-    enum error error = trail_read(&plan->trail, plan->request, plan->view, problem);
+// ---- Making or continuing a plan ----------------------------------------------------------------
 
+static void plan_free(struct long_read_memo *memo)
+{
+    struct plan *plan = CONTAINER_OF(memo, struct plan, memo);
+
+    trail_deinit(&plan->trail);
+    free(plan->actions);
+    buffer_deinit(&plan->ops);
+    buffer_deinit(&plan->asked);
+    free(plan);
+}
+
+static struct plan *plan_new(struct request *request, struct view *view)
+{
+    const struct requester *user = &request->auth.principal.requester;
+    struct plan *plan = memory_alloc(sizeof *plan);
+
+    *plan = (struct plan){.memo.free = plan_free, .request = request, .view = view};
+    buffer_u8(&plan->asked, user->kind);
+    buffer_u64(&plan->asked, user->user);
+    buffer_u64(&plan->asked, user->token);
+    buffer_string(&plan->asked, user->address, user->address_length);
+    buffer_append(&plan->asked, request->target.data, request->target.length);
+    return plan;
+}
+
+// Returns whether the news are the operations of the previous part. Besides those, ?seen allows
+// changes of znodes that the plan then skips (encode_step).
+static bool take_news(struct plan *plan, const struct trail *news)
+{
+    const struct query *query = &plan->request->query;
+    size_t own = 0;
+
+    for (size_t i = 0; i < news->count; i++) {
+        const struct trail_step *change = &news->steps[i];
+        struct trail_step *step =
+            trail_find(&plan->trail, trail_path(news, change), change->path_length);
+        if (step != NULL)
+            step->latest = change->zxid;
+        if (step != NULL && action_of(plan, step)->kind != 0 && turn_of(plan, step) < plan->end)
+            own++;
+        else if (!query_has(query, QUERY_SEEN) ||
+                 change->zxid <= (uint64_t)query->value[QUERY_SEEN] ||
+                 change->path_length == plan->request->path_length || !trail_expires(news, change))
+            return false;
+    }
+    return own == plan->counts[0];
+}
+
+// Makes the next part of an earlier request's plan. Returns false if a new plan must decide.
+static bool continue_plan(struct plan *plan, struct request *request, struct view *view)
+{
+    struct problem problem = {0};
+    struct trail news;
+
+    plan->request = request;
+    plan->view = view;
+    bool current =
+        trail_resume(&plan->trail, request, view, &news) == ERROR_OK && take_news(plan, &news);
+    trail_deinit(&news);
+    if (!current)
+        return false;
+    memset(plan->actions, 0, plan->trail.count * sizeof *plan->actions);
+    memset(plan->counts, 0, sizeof plan->counts);
+    plan->work = 0;
+    plan->begin = plan->end;
+    plan->end = 0;
+    return encode(plan, &problem) == ERROR_OK && plan->counts[0] > 0;
+}
+
+// May replace the empty plan in `*made` by an earlier one.
+static enum error make_plan(struct plan **made, struct problem *problem)
+{
+    struct plan *plan = *made;
+    const struct undo *undo = plan->request->kept;
+    struct long_read_memo *memo = long_read_take(plan->request);
+
+    if (memo != NULL) {
+        struct plan *earlier = CONTAINER_OF(memo, struct plan, memo);
+        if (memo->free == plan_free && !undo->submitted &&
+            buffer_equal(&earlier->asked, &plan->asked) &&
+            continue_plan(earlier, plan->request, plan->view)) {
+            plan_free(&plan->memo);
+            *made = earlier;
+            return ERROR_OK;
+        }
+        memo->free(memo);
+    }
+    enum error error = trail_read(&plan->trail, plan->request, plan->view, problem);
     if (error != ERROR_OK)
         return error;
     plan->actions = memory_zalloc((plan->trail.count + 1) * sizeof *plan->actions);
@@ -354,15 +462,15 @@ static void finish(struct request *request)
 
 // ---- The request --------------------------------------------------------------------------------
 
-static void submit(struct plan *plan, struct command *command)
+static void submit(struct request *request)
 {
-    struct buffer encoded = {0};
+    struct undo *undo = request->kept;
 
-    command->op_count = plan->counts[0];
-    command_encode_begin(&encoded, command);
-    buffer_append(&encoded, plan->ops.data, plan->ops.length);
-    revision_submit(plan->request, &encoded, finish);
-    buffer_deinit(&encoded);
+    undo->submitted = true;
+    if (undo->command.length == 0)
+        finish(request);
+    else
+        revision_submit(request, &undo->command, finish);
 }
 
 // As for a recursive delete, the user needs write access to the whole subtree. Otherwise the plan
@@ -377,30 +485,48 @@ static enum error check_grants(const struct request *request, struct problem *pr
                        request_path(request));
 }
 
-// Plans and submits the undo. The user's grants are checked as they are in `view`.
-static void revert_subtree(struct request *request, struct view *view)
+// Replies, or prepares `submit`. The user's grants are checked as they are in `view`.
+static void prepare(struct request *request, struct view *view)
 {
+    struct undo *undo = request->kept;
     struct command command = {.multi = true, .tries = true};
-    struct plan plan = {.request = request, .view = view};
+    struct plan *plan = plan_new(request, view);
     struct problem problem = {0};
 
+    buffer_deinit(&undo->command);
+    request_forget_submission(request);
     problem.error = check_grants(request, &problem);
     if (problem.error == ERROR_OK)
         problem.error = revision_prepare(request, view, &command, &problem);
     bool known = problem.error == ERROR_OK;
     if (problem.error == ERROR_MISSING)
         problem.error = make_plan(&plan, &problem);
-    if (problem.error != ERROR_OK)
+    if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
-    else if (known)
-        finish(request);
-    else if (request->query.value[QUERY_DRY] || plan.counts[0] == 0)
-        reply_plan(&plan);
+    } else if (!known && (request->query.value[QUERY_DRY] || plan->counts[0] == 0)) {
+        reply_plan(plan);
+    } else if (!known) {
+        command.op_count = plan->counts[0];
+        command_encode_begin(&undo->command, &command);
+        buffer_append(&undo->command, plan->ops.data, plan->ops.length);
+    }
+    buffer_deinit(&plan->ops);
+    if (undo->command.length > 0 && plan->end > 0 && query_has(&request->query, QUERY_AT))
+        long_read_leave(request, &plan->memo);
     else
-        submit(&plan, &command);
-    trail_deinit(&plan.trail);
-    free(plan.actions);
-    buffer_deinit(&plan.ops);
+        plan_free(&plan->memo);
+}
+
+static void revert_subtree(struct request *request, struct view *view)
+{
+    long_read(request, view, prepare, submit);
+}
+
+static void undo_deinit(void *kept)
+{
+    struct undo *undo = kept;
+
+    buffer_deinit(&undo->command);
 }
 
 void history_post(struct request *request)
@@ -408,6 +534,7 @@ void history_post(struct request *request)
     const struct query *query = &request->query;
     struct problem problem = {0};
 
+    request_keep(request, sizeof(struct undo), undo_deinit);
     if (query_has(query, QUERY_AT) + query_has(query, QUERY_TIME) + query->value[QUERY_LAST] != 1)
         problem_set(
             &problem, ERROR_BAD_QUERY,

@@ -4,6 +4,7 @@
 // period that fold_matters accepts is listed, or counted in `earlier`, `others` or `left_out`.
 #include <stdlib.h>
 
+#include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
@@ -37,6 +38,7 @@ struct item {
 struct selection {
     struct request *request;
     struct fold fold;
+    uint64_t start_ms; // of the period
     uint32_t limit;
     uint32_t count;
     uint32_t left_out;
@@ -184,9 +186,7 @@ static void write_summary(struct selection *selection)
     const struct query *query = &request->query;
     const struct fold *fold = &selection->fold;
     bool has_end = query_has(query, QUERY_TIME);
-    uint64_t end_ms = has_end ? (uint64_t)query->value[QUERY_TIME] : clock_wall_ms();
-    uint64_t period_ms = (uint64_t)query->value[QUERY_SINCE];
-    uint64_t start_ms = period_ms > 0 && period_ms < end_ms ? end_ms - period_ms : 0;
+    uint64_t start_ms = selection->start_ms, end_ms = (uint64_t)query->value[QUERY_TIME];
     bool complete = fold->from_time_ms <= start_ms;
     struct json_writer json = reply_json(request, 200);
 
@@ -220,12 +220,22 @@ static void free_tallies(struct map *tallies)
     map_deinit(tallies);
 }
 
-static void answer(struct request *request, struct view *view)
+static uint64_t start_of_period(const struct query *query)
+{
+    uint64_t end_ms =
+        query_has(query, QUERY_TIME) ? (uint64_t)query->value[QUERY_TIME] : clock_wall_ms();
+    uint64_t period_ms = (uint64_t)query->value[QUERY_SINCE];
+
+    return period_ms > 0 && period_ms < end_ms ? end_ms - period_ms : 0;
+}
+
+static void work(struct request *request, struct view *view)
 {
     const struct list_page *list = request->kept;
-    struct selection selection = {.request = request, .limit = list->most};
+    struct selection selection = {
+        .request = request, .start_ms = start_of_period(&request->query), .limit = list->most};
 
-    enum error error = fold_read(&selection.fold, request, view);
+    enum error error = fold_read(&selection.fold, request, view, selection.start_ms);
     if (error == ERROR_OK)
         write_summary(&selection);
     else
@@ -235,6 +245,11 @@ static void answer(struct request *request, struct view *view)
     free_tallies(&selection.parents);
     buffer_deinit(&selection.items);
     buffer_deinit(&selection.text);
+}
+
+static void answer(struct request *request, struct view *view)
+{
+    long_read(request, view, work, NULL);
 }
 
 // ---- The request --------------------------------------------------------------------------------

@@ -6,48 +6,50 @@
 #include "api/request.h"
 #include "storage/state/history.h"
 
-// A change of a znode. The fields from `hidden` on are used only with the watch history.
+// A change of a znode.
 struct trail_step {
-    size_t path; // offset into trail.bytes
-    size_t path_length;
     uint64_t zxid;
     uint64_t latest; // the zxid of the znode's last change
     uint64_t time_ms;
     uint32_t index;
+    uint32_t path;   // offset into trail.bytes
+    uint32_t before; // watch history: offset of what the znode's previous step wrote; 0: none
+    uint16_t path_length;
     uint8_t kind; // enum change_kind
     bool expires; // the znode has a TTL, or is a container; a guess with the watch history
-    bool hidden;
-    size_t acl;
-    size_t acl_length;
-    struct trail_value {
-        bool known, hidden, null;
-        int32_t next_sequence;
-        uint32_t length;
-        size_t data;
-    } written, before;
 };
 
 struct trail {
     const struct request *request;
     struct view *view;
-    uint64_t at; // the moment: all changes after this zxid are undone
+    uint64_t zxid; // the trail has no change after this one
+    uint64_t at;   // the moment: all changes after this zxid are undone
     // The history that the steps come from. 0 is the watch history, which has the values that
     // changes wrote, but does not record whether a znode had a TTL or was a container.
     uint64_t history;
     struct trail_step *steps; // each znode's first change after the moment, parents first
     size_t count;
+    bool restores;   // not all steps are creations
+    uint64_t beside; // memory that the read uses for another trail
     struct buffer bytes;
     struct buffer storage; // holds `steps`
 };
 
-// Reads the trail since the moment given by ?at, ?time or ?last. Call trail_deinit even if it
-// fails.
-// Errors: HISTORY_GONE, TOO_MANY_NODES, CORRUPT.
+// Reads the trail since the moment given by ?at, ?time or ?last. Call this as the `work` of a long
+// read, and call trail_deinit even if it fails.
+// Errors: HISTORY_GONE, TOO_MANY_NODES, OVERLOADED, CORRUPT.
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem);
+// Continues with a trail that an equal request has read in an earlier view. `news` gets every
+// change of the subtree since then, not only the first of each znode. Call trail_deinit for it even
+// if this fails. Errors: MISSING (the trail must be read again), and those of trail_read.
+enum error trail_resume(struct trail *trail, const struct request *request, struct view *view,
+                        struct trail *news);
 void trail_deinit(struct trail *trail);
 
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
+// Returns the step of a path, or NULL.
+struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
 // Gets the znode as it was before `step`, which must not be its creation. The result is valid until
 // the next call.
 // Errors: HISTORY_GONE (the value is erased or not kept), NO_AUTH, CORRUPT.

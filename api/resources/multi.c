@@ -4,6 +4,7 @@
 #include "api/resources/handlers.h"
 #include "api/resources/multi_parse.h"
 #include "api/resources/multi_read.h"
+#include "api/long_read.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
@@ -208,14 +209,23 @@ static bool parse(struct request *request, struct multi *multi)
     return false;
 }
 
-// Checks the user's rights again, because they may be different in this view.
-static void reply_reads(struct request *request, struct view *view)
+// Checks the user's rights again, because they may be different in this view. Sets no reply if an
+// operation is refused.
+static void try_reads(struct request *request, struct view *view)
 {
     struct multi *multi = request->kept;
+    bool permitted = parse(request, multi);
 
-    if (parse(request, multi) && is_permitted(request, multi))
+    for (size_t i = 0; permitted && i < multi->count; i++)
+        permitted = may(request, multi, &multi->ops[i].op);
+    if (permitted)
         multi_read(request, view, multi);
     multi_free(multi);
+}
+
+static void reply_reads(struct request *request, struct view *view)
+{
+    long_read(request, view, try_reads, run);
 }
 
 // A parsed body takes many times the memory that the budget counts for its text. So it is freed

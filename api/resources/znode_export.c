@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// All lines of an export come from one view. The handler writes the first piece, which is the whole
-// reply if the subtree is small. Otherwise a thread writes the export to an unnamed file, and the
-// stream follows that file. So a slow client holds a file open, never a view.
+// All lines of an export come from one view. A subtree that fits into one piece is an ordinary
+// reply. Otherwise a thread begins again and writes the export to an unnamed file, and the stream
+// follows that file. So a slow client holds a file open, never a view.
 #include "api/resources/znode_export.h"
 
 #include <pthread.h>
@@ -10,6 +10,7 @@
 
 #include "api/access.h"
 #include "api/http/accept.h"
+#include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/visible.h"
@@ -25,7 +26,6 @@ enum {
 
 // Turns one view into lines, piece by piece.
 struct lines {
-    struct live_view view;
     struct principal reader; // with the grants of that view
     struct buffer top;       // path of the subtree
     struct buffer last;      // the last path visited; initially empty
@@ -39,7 +39,8 @@ struct spool {
     struct service *service;
     struct request *request; // the stream's request; it outlives the stream
     struct stream *stream;
-    struct lines lines; // owned by the thread
+    struct lines lines;    // owned by the thread
+    struct live_view view; // of `lines`; the same
     pthread_t thread;
     int file;
     atomic_uint_fast64_t written; // bytes in the file
@@ -82,7 +83,7 @@ static bool write_line(void *context, const struct znode *node, bool denied)
     return true;
 }
 
-static enum error next_piece(struct lines *lines)
+static enum error next_piece(struct lines *lines, struct view *view)
 {
     const struct visible_tree tree = {.principal = &lines->reader,
                                       .top = (const char *)lines->top.data,
@@ -93,11 +94,12 @@ static enum error next_piece(struct lines *lines)
                                       .context = lines};
 
     buffer_clear(&lines->piece);
-    view_read_for(lines->view.view, &lines->reader);
-    return visible_list(&tree, lines->view.view, &lines->last, &lines->more);
+    view_read_for(view, &lines->reader);
+    return visible_list(&tree, view, &lines->last, &lines->more);
 }
 
-static enum error first_piece(struct lines *lines, const struct request *request, struct view *view)
+static enum error lines_init(struct lines *lines, const struct request *request, struct view *view,
+                             struct problem *problem)
 {
     const struct query *query = &request->query;
     struct znode top;
@@ -106,14 +108,15 @@ static enum error first_piece(struct lines *lines, const struct request *request
     lines->depth = query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX;
     lines->encoding = (enum encoding_kind)query->value[QUERY_ENCODING];
     enum error error = view_get(view, request_path(request), request->path_length, false, &top);
-    if (error == ERROR_OK)
-        error = view_principal(view, &request->auth.principal.requester, &lines->reader);
-    return error == ERROR_OK ? next_piece(lines) : error;
+    if (error == ERROR_NO_NODE)
+        return problem_set(problem, error, "%.400s does not exist", request_path(request));
+    return error != ERROR_OK
+               ? error
+               : view_principal(view, &request->auth.principal.requester, &lines->reader);
 }
 
-static void lines_deinit(struct lines *lines, struct live *live)
+static void lines_deinit(struct lines *lines)
 {
-    live_release(live, &lines->view);
     principal_deinit(&lines->reader);
     buffer_deinit(&lines->top);
     buffer_deinit(&lines->last);
@@ -143,11 +146,13 @@ static void *write_file(void *context)
     struct service *service = spool->service;
 
     pthread_setname_np(pthread_self(), "export");
-    bool whole = store_piece(spool);
-    while (whole && spool->lines.more)
+    bool whole;
+    do
         whole = !atomic_load(&spool->closed) && !atomic_load(&service->frontend->draining) &&
-                next_piece(&spool->lines) == ERROR_OK && store_piece(spool);
-    lines_deinit(&spool->lines, service->live);
+                next_piece(&spool->lines, spool->view.view) == ERROR_OK && store_piece(spool);
+    while (whole && spool->lines.more);
+    live_release(service->live, &spool->view);
+    lines_deinit(&spool->lines);
     atomic_store(&spool->end, whole ? STREAM_END : STREAM_BROKEN);
     stream_wake(spool->stream);
     return NULL;
@@ -213,7 +218,7 @@ static enum error start_thread(struct spool *spool, struct problem *problem)
     if (atomic_fetch_add(&spool->service->exports, 1) >= EXPORTS_MAX)
         return problem_set(problem, ERROR_OVERLOADED,
                            "%d large exports are already running; try again later", EXPORTS_MAX);
-    if (!backend->has_room(backend->context, 2 * spool->lines.piece.length))
+    if (!backend->has_room(backend->context, 2 * PIECE_BYTES))
         return problem_set(problem, ERROR_DISK_FULL,
                            "this node has no room for an export of more than 1 MiB; ask another "
                            "node, or export smaller subtrees");
@@ -227,9 +232,9 @@ static enum error start_thread(struct spool *spool, struct problem *problem)
                        "this node could not open a file or start a thread for the export");
 }
 
-// On success the thread owns `lines`.
+// On success the thread owns `lines` and `view`.
 static enum error begin_stream(struct request *request, const struct lines *lines,
-                               struct problem *problem)
+                               struct live_view view, struct problem *problem)
 {
     struct spool *spool = memory_alloc(sizeof *spool);
 
@@ -237,6 +242,7 @@ static enum error begin_stream(struct request *request, const struct lines *line
                             .request = request,
                             .stream = stream_new(&source, spool),
                             .lines = *lines,
+                            .view = view,
                             .file = -1,
                             .end = STREAM_IDLE};
     enum error error = start_thread(spool, problem);
@@ -247,22 +253,48 @@ static enum error begin_stream(struct request *request, const struct lines *line
     return error;
 }
 
-void znode_export(struct request *request, struct view *view)
+static void answer_large(struct request *request, struct view *view)
 {
+    struct live_view taken = read_take_view(request);
     struct problem problem = {0};
-    struct lines lines = {.view = read_take_view(request)};
+    struct lines lines = {0};
 
     request->reply.status = 200;
     request->reply.content_type = LINES;
-    problem.error = first_piece(&lines, request, view);
-    if (problem.error == ERROR_NO_NODE)
-        problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
-    if (problem.error == ERROR_OK && lines.more &&
-        begin_stream(request, &lines, &problem) == ERROR_OK)
+    problem.error = lines_init(&lines, request, view, &problem);
+    if (problem.error == ERROR_OK && begin_stream(request, &lines, taken, &problem) == ERROR_OK)
         return;
+    reply_problem(request, &problem);
+    live_release(request->service->live, &taken);
+    lines_deinit(&lines);
+}
+
+static void begin_large(struct request *request)
+{
+    read_again(request, answer_large);
+}
+
+// Sets no reply if the subtree needs more than one piece.
+static void try_small(struct request *request, struct view *view)
+{
+    struct problem problem = {0};
+    struct lines lines = {0};
+
+    problem.error = lines_init(&lines, request, view, &problem);
     if (problem.error == ERROR_OK)
-        buffer_append(&request->reply.body, lines.piece.data, lines.piece.length);
-    else
+        problem.error = next_piece(&lines, view);
+    if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
-    lines_deinit(&lines, request->service->live);
+    } else if (!lines.more) {
+        request->reply.status = 200;
+        request->reply.content_type = LINES;
+        buffer_append(&request->reply.body, lines.piece.data, lines.piece.length);
+    }
+    view_read_for(view, &request->auth.principal);
+    lines_deinit(&lines);
+}
+
+void znode_export(struct request *request, struct view *view)
+{
+    long_read(request, view, try_small, begin_large);
 }

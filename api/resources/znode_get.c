@@ -4,6 +4,7 @@
 #include "api/http/accept.h"
 #include "api/resources/handlers.h"
 #include "api/watching/poll.h"
+#include "api/long_read.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
@@ -151,6 +152,12 @@ static void answer(struct request *request, struct view *view)
     reply_check_unchanged(request);
 }
 
+// Searches the history for the old value.
+static void answer_at(struct request *request, struct view *view)
+{
+    long_read(request, view, answer, NULL);
+}
+
 void znode_get(struct request *request)
 {
     enum view_kind kind = (enum view_kind)request->query.value[QUERY_VIEW];
@@ -159,6 +166,8 @@ void znode_get(struct request *request)
     if (check_fits(request, kind, &problem) != ERROR_OK ||
         check_poll(request, kind, &problem) != ERROR_OK)
         reply_problem(request, &problem);
+    else if (query_has(&request->query, QUERY_AT))
+        read_then(request, answer_at);
     else if (kind != VIEW_CHILDREN && kind != VIEW_TREE)
         poll_get(request, POLL_NODE, answer);
     else if (znode_export_wanted(request))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/access.h"
+#include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/glob.h"
 #include "api/resources/list_page.h"
@@ -228,8 +229,8 @@ static struct json_writer begin_document(struct page *page)
     json_member_text(&json, "path", request_path(request), request->path_length);
     json_key(&json, page->children ? "children" : "nodes");
     json_open(&json, '[');
-    page->names.into = json.into;
-    page->nodes.into = page->children ? &page->details : json.into;
+    page->names = (struct json_writer){.into = json.into};
+    page->nodes = (struct json_writer){.into = page->children ? &page->details : json.into};
     return json;
 }
 
@@ -312,9 +313,9 @@ static enum error walk(struct page *page, struct view *view, struct znode *top)
     return error;
 }
 
-static void answer(struct request *request, struct view *view)
+static void write_page(struct page *page, struct view *view)
 {
-    struct page *page = request->kept;
+    struct request *request = page->request;
     struct problem problem = {0};
     struct znode parent;
 
@@ -334,6 +335,27 @@ static void answer(struct request *request, struct view *view)
     }
     if (page->children && request->method == METHOD_HEAD)
         reply_set_curlew_stat(request, &parent.stat);
+}
+
+// Leaves the page as it was, so that it can be written again.
+static void work(struct request *request, struct view *view)
+{
+    const struct page *asked = request->kept;
+    struct page page = *asked;
+
+    page.list.after = (struct buffer){0};
+    buffer_append(&page.list.after, asked->list.after.data, asked->list.after.length);
+    write_page(&page, view);
+    page_deinit(&page);
+}
+
+// A long poll lists only names, and needs the reply immediately.
+static void answer(struct request *request, struct view *view)
+{
+    if (poll_wanted(request))
+        work(request, view);
+    else
+        long_read(request, view, work, NULL);
 }
 
 void znode_list(struct request *request)

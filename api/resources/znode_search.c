@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A search runs on an HTTP worker, so each page has a limit on bytes and on time. A value is always
-// searched whole, because a cursor holds only a path.
+// Each page has a limit on bytes and on time, because other long reads wait for it. A value is
+// always searched whole, because a cursor holds only a path.
 #include "api/resources/znode_search.h"
 
 #include <string.h>

@@ -385,6 +385,8 @@ static enum error visit_changes(struct view *view, uint64_t zxid, struct bytes c
         if (!reader.failed && change.data_left_out && change.stat.data_length > HISTORY_DATA_MAX)
             change.data_lost |= is_deleted_later(reader, &change);
         enum error error = reader.failed ? ERROR_CORRUPT : hide(view, &change);
+        if (error == ERROR_OK)
+            error = view_step(view, change.path_length + change.data_length);
         if (error != ERROR_OK)
             return error;
         *going = visit(context, &change);
@@ -422,6 +424,24 @@ enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last)
     enum error error =
         table_before(&view->transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
     *last = error == ERROR_OK ? bytes_get_u64_be(row.key.data) : 0;
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct row row;
+
+    enum error error =
+        table_before(&view->transaction, TABLE_HISTORY, history_key(key, last + 1, 0), &row);
+    while (error == ERROR_OK && bytes_get_u64_be(row.key.data) > *after) {
+        if (row.value.length >= bytes) {
+            *after = bytes_get_u64_be(row.key.data) - 1;
+            break;
+        }
+        bytes -= row.value.length;
+        error = table_previous(&view->transaction, TABLE_HISTORY, &row);
+    }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 

@@ -63,6 +63,9 @@ enum error view_changes(struct view *view, uint64_t after, change_visit visit, v
 // Sets *last to the highest zxid up to `zxid` that has changes in the history, or to 0. Errors:
 // CORRUPT.
 enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last);
+// Raises *after, so that the changes after it and up to zxid `last` are stored in about `bytes`.
+// The oldest zxid of that range can have any size. Errors: CORRUPT.
+enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after);
 // Returns the zxid after which the history is complete.
 uint64_t view_history_start(struct view *view);
 // Sets *position to the zxid after which the stored changes since `time_ms` (ms since 1970) begin.
@@ -112,6 +115,13 @@ enum error view_default_past(struct view *view, struct kept_history *history);
 typedef bool (*past_visit)(void *context, const struct past_change *change);
 enum error view_past_changes(struct view *view, uint64_t history, uint64_t after, past_visit visit,
                              void *context);
+// Reads the change that precedes this zxid and index, without its value. Errors: MISSING (it is not
+// after the zxid `after`), CORRUPT.
+enum error view_past_before(struct view *view, uint64_t history, uint64_t after, uint64_t zxid,
+                            uint32_t index, struct past_change *change);
+// Like view_history_since, for a kept history.
+enum error view_past_since(struct view *view, const struct kept_history *history, uint64_t time_ms,
+                           uint64_t *position, bool *complete);
 // Reads one change of a history, with its value. Errors: CORRUPT.
 enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, uint32_t index,
                             struct past_change *change);

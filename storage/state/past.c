@@ -17,6 +17,7 @@ enum {
     CHANGE_KEY_BYTES = 24,
     PART_BYTES = 1980,
     LENGTH_BYTES = 4,
+    TIME_OFFSET = LENGTH_BYTES + 4,
     HEAD_BYTES = LENGTH_BYTES + 4 + 8 + 8 + 4 + STAT_BYTES, // up to the user name
     FLAG_NULL_DATA = 1,
     FLAG_LISTED = 2, // there is an access list
@@ -519,12 +520,19 @@ static enum error decode(struct view *view, struct bytes key, struct bytes value
 {
     enum error error = parse(key, value, with_data, change);
 
+    if (error == ERROR_OK)
+        error = view_step(view, value.length);
     return error != ERROR_OK ? error : hide(view, change);
 }
 
 static bool is_of(const struct row *row, uint64_t id)
 {
     return bytes_get_u64_be(row->key.data) == id;
+}
+
+static uint64_t zxid_of(const struct row *row)
+{
+    return bytes_get_u64_be((const uint8_t *)row->key.data + LINE_KEY_BYTES);
 }
 
 enum error view_past_changes(struct view *view, uint64_t history, uint64_t after, past_visit visit,
@@ -548,6 +556,52 @@ enum error view_past_changes(struct view *view, uint64_t history, uint64_t after
                            change_key(key, history, change.zxid, change.index + 1, 0), &row);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error view_past_before(struct view *view, uint64_t history, uint64_t after, uint64_t zxid,
+                            uint32_t index, struct past_change *change)
+{
+    uint8_t key[CHANGE_KEY_BYTES];
+    struct bytes first = change_key(key, history, zxid, index, 0), value;
+    struct row row;
+
+    enum error error = table_before(&view->transaction, TABLE_PAST, first, &row);
+    if (error != ERROR_OK)
+        return error;
+    if (!is_of(&row, history) || row.key.length != CHANGE_KEY_BYTES || zxid_of(&row) <= after)
+        return ERROR_MISSING;
+    memcpy(key, row.key.data, CHANGE_KEY_BYTES - sizeof(uint32_t)); // all but the part
+    if (memcmp(key, row.key.data, CHANGE_KEY_BYTES) != 0)
+        error = table_seek(&view->transaction, TABLE_PAST, first, &row);
+    if (error == ERROR_OK)
+        error = gather(&view->transaction, &view->changes, row, false, &value);
+    return error != ERROR_OK ? error : decode(view, first, value, false, change);
+}
+
+enum error view_past_since(struct view *view, const struct kept_history *history, uint64_t time_ms,
+                           uint64_t *position, bool *complete)
+{
+    uint64_t low = history->from + 1, high = view->position.zxid + 1;
+    uint8_t key[CHANGE_KEY_BYTES];
+    struct row row;
+
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        enum error error = table_seek(&view->transaction, TABLE_PAST,
+                                      change_key(key, history->id, middle, 0, 0), &row);
+        bool found = error == ERROR_OK && is_of(&row, history->id);
+        if (error != ERROR_OK && error != ERROR_MISSING)
+            return error;
+        if (found && row.value.length < HEAD_BYTES)
+            return ERROR_CORRUPT;
+        if (found && bytes_get_u64((const uint8_t *)row.value.data + TIME_OFFSET) < time_ms)
+            low = zxid_of(&row) + 1;
+        else
+            high = middle;
+    }
+    *position = low - 1;
+    *complete = history->from == 0 || *position > history->from;
+    return ERROR_OK;
 }
 
 enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, uint32_t index,

@@ -136,6 +136,17 @@ void view_read_for(struct view *view, const struct principal *reader);
 // Makes the view ignore access lists, for the node's own reads.
 void view_read_all(struct view *view);
 
+// Lets the owner of a view interrupt reads of znodes and of the histories. The view calls
+// `may_continue` after about every hundred rows. Once `stopped` is set, these reads fail with
+// OVERLOADED.
+struct view_meter {
+    bool (*may_continue)(struct view_meter *meter);
+    uint64_t steps; // since the last call
+    bool stopped;
+};
+// The meter is borrowed until the view is closed or gets another one. NULL removes it.
+void view_set_meter(struct view *view, struct view_meter *meter);
+
 // One znode from a listing or a get. The pointers are valid until the view is closed, but `data`
 // and `name` only until the next call with the same view. In a visitor, `name` is valid only during
 // that call.

@@ -14,6 +14,8 @@
 enum {
     KEPT_BUFFER_BYTES = 64 << 10, // larger buffers are not kept with an idle view
     STEP_BYTES = 12,
+    METER_STEPS = 128,
+    METER_BYTES = 512, // cost about as much as one row
 };
 
 // ---- Open and close ----------------------------------------------------------------------------
@@ -90,6 +92,7 @@ enum error view_open(struct state *state, struct view **view)
         return error;
     }
     opened->reader = NULL;
+    opened->meter = NULL;
     opened->lists_known = false;
     buffer_clear(&opened->near_path);
     buffer_clear(&opened->near_steps);
@@ -121,6 +124,26 @@ void view_free_idle(struct state *state)
 const struct state_position *view_position(const struct view *view)
 {
     return &view->position;
+}
+
+void view_set_meter(struct view *view, struct view_meter *meter)
+{
+    view->meter = meter;
+}
+
+// Asks before it counts, so a read of one large value is never interrupted.
+enum error view_step(struct view *view, size_t bytes)
+{
+    struct view_meter *meter = view->meter;
+
+    if (meter == NULL)
+        return ERROR_OK;
+    if (meter->steps >= METER_STEPS && !meter->stopped) {
+        meter->steps = 0;
+        meter->stopped = !meter->may_continue(meter);
+    }
+    meter->steps += 1 + bytes / METER_BYTES;
+    return meter->stopped ? ERROR_OVERLOADED : ERROR_OK;
 }
 
 // ---- Access lists -------------------------------------------------------------------------------
@@ -209,9 +232,11 @@ enum error view_hides(struct view *view, const char *path, size_t length, struct
 enum error view_describe(struct view *view, const struct spot *spot, const char *path,
                          size_t length, bool with_data, struct znode *node)
 {
-    struct acl acl;
-    enum error error = acl_read(&view->transaction, spot->node.acl, &acl);
+    struct acl acl = {0};
+    enum error error = view_step(view, length + (with_data ? spot->node.data_length : 0));
 
+    if (error == ERROR_OK)
+        error = acl_read(&view->transaction, spot->node.acl, &acl);
     *node = (struct znode){
         .kind = spot->node.kind,
         .lock_entry = (spot->node.flags & NODE_LOCK_ENTRY) != 0,
@@ -246,7 +271,9 @@ enum error view_get(struct view *view, const char *path, size_t length, bool wit
 {
     struct spot spot;
 
-    enum error error = find_near(view, path, length, &spot);
+    enum error error = view_step(view, length);
+    if (error == ERROR_OK)
+        error = find_near(view, path, length, &spot);
     if (error == ERROR_OK)
         error = view_describe(view, &spot, path, length, with_data, node);
     if (error != ERROR_OK || node->denied)

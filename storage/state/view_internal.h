@@ -10,6 +10,7 @@ struct view {
     struct transaction transaction;
     struct state_position position;
     const struct principal *reader; // NULL: an unauthenticated client
+    struct view_meter *meter;       // usually NULL
     bool lists_known;               // `has_lists` is valid: whether the state has any access lists
     bool has_lists;
     struct buffer data;        // the data of a znode that is stored in chunks
@@ -21,6 +22,8 @@ struct view {
     struct buffer near_steps;  // the ancestors of `near_path`: u64 id, u32 length of the path
 };
 
+// Counts the reading of one row and `bytes` of data or path. Errors: OVERLOADED (see view_meter).
+enum error view_step(struct view *view, size_t bytes);
 // Fills in everything but the name. The data is borrowed from the row or the view's buffer.
 enum error view_describe(struct view *view, const struct spot *spot, const char *path,
                          size_t length, bool with_data, struct znode *node);

@@ -109,6 +109,22 @@ def test_a_small_container_survives_writers_and_clients_that_do_not_read(contain
         time.sleep(0.05)
 
 
+@pytest.mark.optimised
+@pytest.mark.takes_turns
+def test_a_small_container_serves_long_reads_after_many_changes(container, disk, start):
+    daemon = start(directory=disk / 'data', prefix=container(64 * MIB))
+    api = Client(daemon.port, check=False, timeout_s=DEADLINE_S)
+    expect(api.put('/big'), 201)
+    zxids = [expect(api.multi(*[{'op': 'create', 'path': f'/big/{first + n}'} for n in range(1000)]), 200).zxid
+             for first in range(0, 200000, 1000)]
+    readers = [ask_and_not_read(daemon.port, '/v1/history/?summary&since=24h&limit=100') for _ in range(4)]
+    assert [reader.recv(12) for reader in readers] == [b'HTTP/1.1 200'] * 4
+    for reader in readers:
+        reader.close()
+    for moment, count in ('last', 1000), (f'at={zxids[100]}', 99000), (f'at={zxids[20]}&inexact', 179000):
+        assert expect(api.request('POST', f'/v1/history/big?{moment}&dry&limit=1000'), 200).json['deleted'] == count
+
+
 def test_unread_replies_count_against_the_budget(start):
     daemon = start('--max-bodies-bytes', 100 * MIB)
     api = Client(daemon.port)
