@@ -231,7 +231,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
         slot = job->entry.slot;
         blob_unref(job->entry.value);
         free(job);
-    } while (!fifo_empty(jobs) && job_of(jobs->head)->install == 0 &&
+    } while (!fifo_empty(jobs) && job_of(jobs->head)->install == 0 && !state_wants_commit(state) &&
              clock_monotonic_ns() < until_ns);
     struct state_position position = *state_writing_position(state);
     require(state_commit(state));

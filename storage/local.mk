@@ -50,6 +50,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/position.c storage/state/position.h \
 	storage/state/principal.c \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \
+	storage/state/redo.c storage/state/redo.h \
 	storage/state/restart.c storage/state/restart.h \
 	storage/state/session.c storage/state/session.h \
 	storage/state/sessions.h \

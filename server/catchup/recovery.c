@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The journal's records are replayed through the core, which says which entries may be executed.
-// This file executes them in large transactions.
+// This file executes them, in transactions no larger than those of a running node.
 #include "server/catchup/recovery.h"
 
 #include <inttypes.h>
@@ -12,19 +12,15 @@
 #include "base/log.h"
 #include "storage/durable/identity.h"
 
-enum {
-    CHECKPOINTS_TRIED_MAX = 8,
-    TRANSACTION_BYTES = 32 << 20, // of values executed in one transaction
-};
+enum { CHECKPOINTS_TRIED_MAX = 8 };
 
 struct replay {
     struct paxos **paxos;
     const struct paxos_config *config;
     struct state *state;
     const struct checkpoint_info *checkpoint;
-    bool writing;         // a transaction is open
-    bool executed;        // an entry after the checkpoint was executed
-    uint64_t value_bytes; // bytes of values in the open transaction
+    bool writing;  // a transaction is open
+    bool executed; // an entry after the checkpoint was executed
 };
 
 static enum error replay_start(void *context, const struct paxos_scalars *scalars,
@@ -91,7 +87,6 @@ static enum error commit(struct replay *replay, struct failure *failure)
     if (!replay->writing)
         return ERROR_OK;
     replay->writing = false;
-    replay->value_bytes = 0;
     enum error error = state_commit(replay->state);
     if (error != ERROR_OK)
         return failure_set(failure, error, "the database could not be written: %s",
@@ -115,13 +110,12 @@ static enum error execute(struct replay *replay, paxos_slot slot, struct failure
         error = state_begin(replay->state);
     if (error == ERROR_OK) {
         replay->writing = replay->executed = true;
-        replay->value_bytes += entry->value->length;
         error = state_execute(replay->state, entry, drop_result, NULL);
     }
     if (error != ERROR_OK)
         return failure_set(failure, error, "slot %" PRIu64 " could not be executed: %s", slot,
                            reason_of(error));
-    return ERROR_OK;
+    return state_wants_commit(replay->state) ? commit(replay, failure) : ERROR_OK;
 }
 
 static enum error execute_decided(struct replay *replay, paxos_slot decided,
@@ -134,8 +128,6 @@ static enum error execute_decided(struct replay *replay, paxos_slot decided,
         return error;
     for (paxos_slot slot = from; slot <= to && error == ERROR_OK; slot++)
         error = execute(replay, slot, failure);
-    if (error == ERROR_OK && replay->value_bytes >= TRANSACTION_BYTES)
-        error = commit(replay, failure);
     if (error == ERROR_OK)
         paxos_recover_applied(*replay->paxos, to);
     return error;

@@ -20,11 +20,16 @@ struct changes {
         row; // u32 length of what follows, u64 time, user, the changes; empty when there are none
     struct buffer path; // the previous change's path; a path is stored as the difference to it
     const char *user;   // the requester's user name, borrowed; NULL or empty if there is none
+    uint64_t zxid;      // not 0: changes_spill may store parts of `row` under this zxid
+    uint32_t spilled;   // the number of such parts, which `row` no longer has
     bool too_long;      // the changes exceed HISTORY_BYTES_MAX
 };
 
 // Collects a change. Its `zxid`, `time_ms`, `user` and `last` are ignored.
 void changes_note(struct changes *changes, const struct change *change);
+// Stores the whole parts of a long record now, so that it takes little memory. If the command fails
+// after that, it needs a rollback.
+enum error changes_spill(struct transaction *transaction, struct changes *changes);
 void changes_forget(struct changes *changes);
 void changes_deinit(struct changes *changes);
 

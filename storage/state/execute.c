@@ -21,6 +21,9 @@ enum {
     REAPED_PER_KEYED_COMMAND = 2,
 };
 
+// Not an error of the command: it has failed, and only redo.h can take it back.
+static const enum error must_redo = ERROR_OVERLOADED;
+
 // ---- One command -------------------------------------------------------------------------------
 
 // Whether the operation uses up a zxid. Changes of members do not, because clients do not watch
@@ -167,6 +170,16 @@ static void note_session(struct state *state, struct command command, const stru
         buffer_u64(&state->bound, op.session.id);
 }
 
+static enum error repeat_failure(struct state *state, const struct command *command,
+                                 const struct failed_run *known, struct result *result)
+{
+    struct op_result failed = known->result;
+
+    result->error = known->error;
+    result->failed_op = known->op;
+    return write_failure(state, *command, known->op, &failed);
+}
+
 // A failed command needs a rollback only if it has several ops (see operations.h), or if a quota
 // can refuse it.
 static enum error run(struct state *state, const struct command *command, struct result *result,
@@ -183,9 +196,13 @@ static enum error run(struct state *state, const struct command *command, struct
     };
     struct state_position before = state->position;
     bool undoable = command->op_count > 1 || state->position.quota_count > 0;
+    const struct failed_run *known = redo_next_run(&state->redo);
     struct op_result failed;
 
+    if (known != NULL)
+        return repeat_failure(state, command, known, result);
     state->tree.work = 0;
+    state->tree.changes.zxid = stamp.zxid;
     state->tree.changes.user = state->principal.name;
     if (undoable)
         transaction_mark(&state->writer);
@@ -202,6 +219,12 @@ static enum error run(struct state *state, const struct command *command, struct
         return error != ERROR_OK ? error
                                  : history_keep(&state->writer, &state->position,
                                                 &state->tree.changes, result->zxid, stamp.time_ms);
+    }
+    if (undoable && state->writer.undo_lost) {
+        redo_note_failure(
+            &state->redo,
+            (struct failed_run){.error = result->error, .op = result->failed_op, .result = failed});
+        return must_redo;
     }
     tree_forget(&state->tree);
     state->position = before;
@@ -411,10 +434,26 @@ enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t
     return write_progress(transaction, node, &(struct progress){.boot = boot});
 }
 
+// Passes on each result of an entry once, even if the entry is executed again.
+struct delivery {
+    state_result receive; // may be NULL
+    void *context;
+    size_t reached; // results of this attempt
+    size_t done;    // results that were passed on
+};
+
+static void deliver(struct delivery *delivery, const struct origin *origin, struct blob *result)
+{
+    if (delivery->reached++ < delivery->done || delivery->receive == NULL)
+        return;
+    delivery->done++;
+    delivery->receive(delivery->context, origin, result);
+}
+
 // Skips the commands of a node that has left, even if it left with the previous command, and stores
 // no progress for it.
 static enum error execute_part(struct state *state, const struct entry *entry,
-                               struct batch_part *part, state_result receive, void *context)
+                               struct batch_part *part, struct delivery *delivery)
 {
     struct origin origin = part->origin;
     struct progress progress;
@@ -440,8 +479,7 @@ static enum error execute_part(struct state *state, const struct entry *entry,
                 return error;
             progress.next++;
         }
-        if (receive != NULL)
-            receive(context, &origin, result);
+        deliver(delivery, &origin, result);
         blob_unref(result);
         origin.sequence++;
     }
@@ -455,7 +493,7 @@ static enum error execute_part(struct state *state, const struct entry *entry,
 // ---- Entries -----------------------------------------------------------------------------------
 
 static enum error execute_batch(struct state *state, const struct entry *entry,
-                                state_result receive, void *context)
+                                struct delivery *delivery)
 {
     struct batch_part part;
     struct reader parts;
@@ -471,7 +509,7 @@ static enum error execute_batch(struct state *state, const struct entry *entry,
     if (error != ERROR_OK)
         return error;
     while ((error = batch_next_part(&parts, &part)) == ERROR_OK) {
-        error = execute_part(state, entry, &part, receive, context);
+        error = execute_part(state, entry, &part, delivery);
         if (error != ERROR_OK)
             return error;
     }
@@ -491,8 +529,8 @@ static enum error change_members(struct state *state, const struct entry *entry)
     return ERROR_OK;
 }
 
-enum error state_execute(struct state *state, const struct entry *entry, state_result receive,
-                         void *context)
+static enum error execute_entry(struct state *state, const struct entry *entry,
+                                struct delivery *delivery)
 {
     struct state_position *position = &state->position;
     enum error error = ERROR_OK;
@@ -503,7 +541,7 @@ enum error state_execute(struct state *state, const struct entry *entry, state_r
         return ERROR_CORRUPT;
     buffer_clear(&state->writer.changed_ids);
     if (entry->type == ENTRY_BATCH)
-        error = execute_batch(state, entry, receive, context);
+        error = execute_batch(state, entry, delivery);
     else if (entry->type == ENTRY_MEMBERS)
         error = change_members(state, entry);
     else if (entry->type != ENTRY_LEADER_START)
@@ -518,4 +556,30 @@ enum error state_execute(struct state *state, const struct entry *entry, state_r
     position->digest = state->writer.digest;
     position->data_bytes = state->writer.bytes;
     return ERROR_OK;
+}
+
+// Takes the transaction back, and executes all its entries except the last one again.
+static enum error redo_earlier(struct state *state)
+{
+    enum error error = state_rewind(state);
+
+    for (size_t i = 0; i + 1 < redo_entry_count(&state->redo) && error == ERROR_OK; i++)
+        error = execute_entry(state, redo_entry(&state->redo, i), &(struct delivery){0});
+    return error;
+}
+
+enum error state_execute(struct state *state, const struct entry *entry, state_result receive,
+                         void *context)
+{
+    struct delivery delivery = {.receive = receive, .context = context};
+    enum error error;
+
+    redo_keep_entry(&state->redo, entry);
+    while ((error = execute_entry(state, entry, &delivery)) == must_redo) {
+        error = redo_earlier(state);
+        if (error != ERROR_OK)
+            break;
+        delivery.reached = 0;
+    }
+    return error;
 }

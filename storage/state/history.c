@@ -22,7 +22,7 @@ enum {
     CHANGE_FLAGS = 31
 };
 enum {
-    KEPT_BUFFER_BYTES = 1 << 20, // a larger buffer is not kept for the next command
+    SPILL_BYTES = 256 << 10,
     LENGTH_BYTES = 4,
     HEADER_BYTES = LENGTH_BYTES + 8 + 1, // without the user's name
 };
@@ -64,6 +64,11 @@ static void begin_row(struct changes *changes)
     buffer_append(&changes->row, changes->user, length);
 }
 
+static uint64_t collected_bytes(const struct changes *changes)
+{
+    return (uint64_t)changes->spilled * HISTORY_PART_BYTES + changes->row.length;
+}
+
 void changes_note(struct changes *changes, const struct change *change)
 {
     bool left_out = change->data_length > HISTORY_DATA_MAX;
@@ -74,7 +79,7 @@ void changes_note(struct changes *changes, const struct change *change)
 
     if (changes->too_long)
         return;
-    if (row->length == 0)
+    if (row->length == 0 && changes->spilled == 0)
         begin_row(changes);
     buffer_u8(row, change->kind);
     buffer_u8(row, (uint8_t)flags);
@@ -88,7 +93,7 @@ void changes_note(struct changes *changes, const struct change *change)
         buffer_string(row, change->parent_acl.data, change->parent_acl.length);
     if (change->kind != CHANGE_DELETED)
         buffer_string(row, change->data, left_out ? 0 : change->data_length);
-    if (row->length > HISTORY_BYTES_MAX) {
+    if (collected_bytes(changes) > HISTORY_BYTES_MAX) {
         changes->too_long = true;
         buffer_deinit(row);
     }
@@ -96,8 +101,8 @@ void changes_note(struct changes *changes, const struct change *change)
 
 void changes_forget(struct changes *changes)
 {
-    if (changes->row.capacity > KEPT_BUFFER_BYTES)
-        buffer_deinit(&changes->row);
+    changes->zxid = 0;
+    changes->spilled = 0;
     buffer_clear(&changes->row);
     buffer_clear(&changes->path);
     changes->too_long = false;
@@ -126,19 +131,44 @@ static size_t part_length(uint64_t left)
 typedef enum error (*row_write)(struct transaction *transaction, enum table table, struct bytes key,
                                 struct bytes value);
 
-static enum error write_parts(struct transaction *transaction, struct state_position *position,
-                              const struct buffer *row, uint64_t zxid, row_write write)
+// Writes `bytes` as the parts from number `part` on.
+static enum error write_parts(struct transaction *transaction, uint64_t zxid, uint32_t part,
+                              struct bytes bytes, row_write write)
 {
     uint8_t key[HISTORY_KEY_BYTES];
     enum error error = ERROR_OK;
-    uint32_t part = 0;
 
-    for (size_t at = 0; at < row->length && error == ERROR_OK; at += HISTORY_PART_BYTES) {
-        struct bytes value = {.data = row->data + at, .length = part_length(row->length - at)};
+    for (size_t at = 0; at < bytes.length && error == ERROR_OK; at += HISTORY_PART_BYTES) {
+        struct bytes value = {(const uint8_t *)bytes.data + at, part_length(bytes.length - at)};
         error = write(transaction, TABLE_HISTORY, history_key(key, zxid, part++), value);
-        position->history_bytes += HISTORY_KEY_BYTES + value.length;
     }
+    return error;
+}
+
+static uint32_t parts_of(uint64_t bytes)
+{
+    return (uint32_t)((bytes + HISTORY_PART_BYTES - 1) / HISTORY_PART_BYTES);
+}
+
+// Counts a zxid whose changes have this many bytes.
+static void count_zxid(struct state_position *position, uint64_t bytes)
+{
     position->history_zxids++;
+    position->history_bytes += bytes + (uint64_t)parts_of(bytes) * HISTORY_KEY_BYTES;
+}
+
+enum error changes_spill(struct transaction *transaction, struct changes *changes)
+{
+    struct buffer *row = &changes->row;
+    size_t whole = row->length - row->length % HISTORY_PART_BYTES;
+
+    if (changes->zxid == 0 || row->length < SPILL_BYTES)
+        return ERROR_OK;
+    enum error error = write_parts(transaction, changes->zxid, changes->spilled,
+                                   (struct bytes){row->data, whole}, table_append);
+    changes->spilled += parts_of(whole);
+    row->length -= whole;
+    memmove(row->data, row->data + whole, row->length);
     return error;
 }
 
@@ -148,7 +178,7 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
     if (first->key.length != HISTORY_KEY_BYTES || first->value.length < HEADER_BYTES)
         return ERROR_CORRUPT;
     *bytes = (uint64_t)bytes_get_u32(first->value.data) + LENGTH_BYTES;
-    *parts = (uint32_t)((*bytes + HISTORY_PART_BYTES - 1) / HISTORY_PART_BYTES);
+    *parts = parts_of(*bytes);
     return ERROR_OK;
 }
 
@@ -209,19 +239,45 @@ static enum error leave_gap(struct transaction *transaction, struct state_positi
     return error;
 }
 
+static void fill_header(uint8_t *first_part, uint64_t bytes, uint64_t time_ms)
+{
+    bytes_put_u32(first_part, (uint32_t)(bytes - LENGTH_BYTES));
+    bytes_put_u64(first_part + LENGTH_BYTES, time_ms);
+}
+
+static enum error fill_spilled_header(struct transaction *transaction, uint64_t zxid,
+                                      uint64_t bytes, uint64_t time_ms)
+{
+    uint8_t key[HISTORY_KEY_BYTES], part[HISTORY_PART_BYTES];
+    struct bytes value;
+
+    enum error error = table_get(transaction, TABLE_HISTORY, history_key(key, zxid, 0), &value);
+    if (error != ERROR_OK || value.length != sizeof part)
+        return error == ERROR_OK || error == ERROR_MISSING ? ERROR_CORRUPT : error;
+    memcpy(part, value.data, sizeof part);
+    fill_header(part, bytes, time_ms);
+    return write_parts(transaction, zxid, 0, (struct bytes){part, sizeof part}, table_put);
+}
+
+// A record that is too long is completed as far as it was spilled, so that leave_gap can remove it.
 enum error history_keep(struct transaction *transaction, struct state_position *position,
                         struct changes *changes, uint64_t zxid, uint64_t time_ms)
 {
-    struct buffer *row = &changes->row;
+    const struct buffer *row = &changes->row;
+    uint64_t bytes = collected_bytes(changes);
     enum error error = ERROR_OK;
 
-    if (changes->too_long) {
+    if (changes->spilled > 0)
+        error = fill_spilled_header(transaction, zxid, bytes, time_ms);
+    else if (bytes > 0)
+        fill_header(row->data, bytes, time_ms);
+    if (error == ERROR_OK)
+        error = write_parts(transaction, zxid, changes->spilled,
+                            (struct bytes){row->data, row->length}, table_append);
+    if (bytes > 0)
+        count_zxid(position, bytes);
+    if (error == ERROR_OK && changes->too_long)
         error = leave_gap(transaction, position, zxid);
-    } else if (row->length > 0) {
-        bytes_put_u32(row->data, (uint32_t)(row->length - LENGTH_BYTES));
-        bytes_put_u64(row->data + LENGTH_BYTES, time_ms);
-        error = write_parts(transaction, position, row, zxid, table_append);
-    }
     changes_forget(changes);
     return error;
 }
@@ -565,7 +621,9 @@ static enum error erase_values(struct transaction *transaction, struct state_pos
         erasure->rows += 1 + changes.length / HISTORY_PART_BYTES;
         error = remove_parts(transaction, position, zxid, changes.length);
         if (error == ERROR_OK)
-            error = write_parts(transaction, position, &rewrite->row, zxid, table_put);
+            error = write_parts(transaction, zxid, 0,
+                                (struct bytes){rewrite->row.data, rewrite->row.length}, table_put);
+        count_zxid(position, rewrite->row.length);
         if (error == ERROR_OK)
             error = table_seek(transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
     }

@@ -161,11 +161,9 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
         return error;
     uint64_t zxid = bytes_get_u64_be((const uint8_t *)row.key.data + 8);
     uint32_t index = __builtin_bswap32(bytes_get_u32((const uint8_t *)row.key.data + 16));
-    tree->transaction->fresh = zxid == line->zxid; // the current command wrote it
     for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
         error = table_remove(tree->transaction, TABLE_PAST,
                              change_key(key, line->id, zxid, index, part));
-    tree->transaction->fresh = false;
     if (error == ERROR_MISSING || line->changes == 0 || line->bytes < bytes)
         return ERROR_CORRUPT;
     line->changes--;
@@ -242,7 +240,6 @@ static enum error put_part(struct tree *tree, struct bytes key, struct bytes val
 {
     enum error error = table_append(tree->transaction, TABLE_PAST, key, value);
 
-    tree->past.written += value.length;
     return error == ERROR_CORRUPT ? table_put(tree->transaction, TABLE_PAST, key, value) : error;
 }
 

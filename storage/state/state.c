@@ -17,8 +17,12 @@
 #include "storage/state/state_internal.h"
 
 enum {
-    LOAD_COMMIT_BYTES = 64 << 20,    // per transaction of a load, to limit its dirty pages
-    MANY_OLD_VALUES_BYTES = 4 << 20, // in one transaction
+    LOAD_COMMIT_BYTES = 64 << 20, // per transaction of a load, to limit its dirty pages
+    UNDO_BYTES = 2 << 20,
+    // A transaction is large with this many changed rows, each of which may copy a page, or with
+    // this many bytes of entries.
+    LARGE_ROWS = 2048,
+    LARGE_BYTES = 2 << 20,
 };
 
 // ---- Open and close ----------------------------------------------------------------------------
@@ -28,6 +32,7 @@ static struct state *state_new(struct tables *tables)
     struct state *state = memory_zalloc(sizeof *state);
 
     state->tables = tables;
+    state->writer.undo_most = UNDO_BYTES;
     state->tree.transaction = &state->writer;
     state->tree.position = &state->position;
     ASSERT(pthread_mutex_init(&state->lock, NULL) == 0);
@@ -88,6 +93,7 @@ void state_close(struct state *state)
     view_free_idle(state);
     tables_close(state->tables);
     tree_deinit(&state->tree);
+    redo_deinit(&state->redo);
     buffer_deinit(&state->writer.undo);
     buffer_deinit(&state->writer.changed_ids);
     buffer_deinit(&state->results);
@@ -176,7 +182,7 @@ enum error state_begin(struct state *state)
     state->members_changed = false;
     state->auth_zxid = UINT64_MAX; // the cached requester may have been rolled back
     past_forget(&state->tree.past);
-    state->tree.past.written = 0;
+    state->writer.changed_rows = 0;
     state->writer.digest = state->position.digest;
     state->writer.bytes = state->position.data_bytes;
     return transaction_begin(state->tables, &state->writer);
@@ -200,24 +206,47 @@ static enum error commit(struct state *state)
     return error;
 }
 
-// LMDB reuses the pages that a transaction has freed only in the next but one. A delete copies the
-// old values to a history, so two large ones in a row would exceed the reserve of a nearly full
-// database. An empty transaction between them lets the second reuse the pages of the first.
+bool state_wants_commit(const struct state *state)
+{
+    return state->writer.changed_rows >= LARGE_ROWS || state->redo.entry_bytes >= LARGE_BYTES;
+}
+
+// LMDB reuses the pages that a transaction has freed only in the next but one. So two large ones in
+// a row would need twice the room. An empty transaction between them lets the second reuse the
+// pages of the first.
 enum error state_commit(struct state *state)
 {
     enum error error = commit(state);
 
-    if (error != ERROR_OK || state->tree.past.written < MANY_OLD_VALUES_BYTES)
+    redo_clear(&state->redo);
+    if (error != ERROR_OK || state->writer.changed_rows < LARGE_ROWS)
         return error;
     error = transaction_begin(state->tables, &state->writer);
     return error != ERROR_OK ? error : commit(state);
 }
 
-void state_abort(struct state *state)
+static void take_back(struct state *state)
 {
     transaction_abort(&state->writer);
     tree_forget(&state->tree);
     state->position = state->committed;
+}
+
+void state_abort(struct state *state)
+{
+    take_back(state);
+    redo_clear(&state->redo);
+}
+
+enum error state_rewind(struct state *state)
+{
+    take_back(state);
+    return state_begin(state);
+}
+
+void state_limit_undo(struct state *state, size_t bytes)
+{
+    state->writer.undo_most = bytes;
 }
 
 bool state_is_at(const struct state *state, const struct state_position *position)

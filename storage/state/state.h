@@ -89,6 +89,11 @@ enum error state_execute(struct state *state, const struct entry *entry, state_r
 enum error state_commit(struct state *state);
 // Aborts the write transaction.
 void state_abort(struct state *state);
+// Returns whether the transaction must end before the next entry. A transaction takes memory for
+// its entries, and a new page for each one that it changes, so this keeps both small.
+bool state_wants_commit(const struct state *state);
+// Lowers the memory for taking back a failed command, so that tests reach redo.h with small ones.
+void state_limit_undo(struct state *state, size_t bytes);
 
 // Resets the state to what state_open created, after a failed load.
 enum error state_reset(struct state *state);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 
 #include "storage/state/access.h"
+#include "storage/state/redo.h"
 #include "storage/state/tree.h"
 
 // The row of the meta table.
@@ -16,6 +17,7 @@ struct state {
     struct state_position position;  // inside the open write transaction, else the visible one
     struct state_position committed; // the position that state_abort restores
     struct tree tree;
+    struct redo redo;
     struct buffer results;      // scratch: the op results of a command
     struct buffer sessions;     // u64 ids of the sessions changed since state_begin
     struct buffer bound;        // u64 ids of the sessions that the last entry tied to a connection
@@ -38,5 +40,7 @@ struct state {
     uint64_t loaded_owned;      // rows of TABLE_EPHEMERAL; must equal ephemerals plus those entries
 };
 
+// Aborts the write transaction and begins it again, but keeps `redo`. Errors: as state_begin.
+enum error state_rewind(struct state *state);
 // Frees the idle views.
 void view_free_idle(struct state *state);

@@ -59,8 +59,10 @@ struct transaction {
     // Write transactions only:
     bool writing;
     bool undoing;               // changes are recorded in `undo`
-    bool fresh;                 // the rows being removed were written after transaction_mark
     struct buffer undo;         // what the changes since transaction_mark replaced
+    size_t undo_most;           // the owner's limit for the size of `undo`
+    bool undo_lost;             // the limit was exceeded, so a rollback is impossible
+    uint64_t changed_rows;      // counts every change; the owner resets it
     struct hash128 digest;      // of all rows but meta's
     uint64_t bytes;             // sum of the sizes of the same rows
     struct hash128 mark_digest; // `digest` and `bytes` at transaction_mark
@@ -114,7 +116,7 @@ enum error transaction_commit(struct transaction *transaction);
 void transaction_abort(struct transaction *transaction);
 
 // After transaction_mark, either undo the changes with transaction_rollback, or keep them with
-// transaction_release.
+// transaction_release. A rollback requires that `undo_lost` is not set.
 void transaction_mark(struct transaction *transaction);
 void transaction_release(struct transaction *transaction);
 enum error transaction_rollback(struct transaction *transaction);

@@ -437,9 +437,10 @@ static enum error note(struct tree *tree, enum change_kind kind, const char *pat
         if (error == ERROR_OK)
             error = acl_read(tree->transaction, parent->acl, &change.parent_acl);
     }
-    if (error == ERROR_OK)
-        changes_note(&tree->changes, &change);
-    return error;
+    if (error != ERROR_OK)
+        return error;
+    changes_note(&tree->changes, &change);
+    return changes_spill(tree->transaction, &tree->changes);
 }
 
 // Restarts the time to live, in log time. It runs from the last change of the data, or for a

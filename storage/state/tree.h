@@ -88,7 +88,6 @@ struct past_lines {
     size_t count;
     struct past_line line[PASTS_MAX];
     struct past_line all; // the default history; its id is 0 while there is none
-    uint64_t written;     // bytes of changes written in this transaction
     uint64_t following; // while parents are created: the bytes in the paths of those still to come
     struct buffer row;  // scratch
     struct buffer data; // scratch

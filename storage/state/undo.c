@@ -25,16 +25,16 @@ static void row_removed(struct transaction *transaction, enum table table, struc
     transaction->bytes -= key.length + value.length;
 }
 
-// A rollback restores a `fresh` row only to remove it again, so its value is not recorded. This
-// saves memory.
 void undo_row_changes(struct transaction *transaction, enum table table, struct bytes key,
                       const struct bytes *before)
 {
-    const struct bytes empty = {0};
-    bool goes_again = transaction->fresh && before != NULL;
-
-    if (transaction->undoing)
-        undo_remember(&transaction->undo, table, key, goes_again ? &empty : before);
+    transaction->changed_rows++;
+    if (transaction->undoing && !transaction->undo_lost) {
+        undo_remember(&transaction->undo, table, key, before);
+        transaction->undo_lost = transaction->undo.length > transaction->undo_most;
+        if (transaction->undo_lost)
+            buffer_deinit(&transaction->undo);
+    }
     if (before != NULL)
         row_removed(transaction, table, key, *before);
 }
@@ -84,6 +84,7 @@ void transaction_mark(struct transaction *transaction)
 {
     ASSERT(!transaction->undoing);
     transaction->undoing = true;
+    transaction->undo_lost = false;
     transaction->mark_digest = transaction->digest;
     transaction->mark_bytes = transaction->bytes;
     buffer_clear(&transaction->undo);
@@ -97,6 +98,7 @@ void transaction_release(struct transaction *transaction)
 
 enum error transaction_rollback(struct transaction *transaction)
 {
+    ASSERT(!transaction->undo_lost);
     transaction_release(transaction);
     enum error error = undo_all(transaction, &transaction->undo);
     if (error != ERROR_OK)

@@ -401,6 +401,8 @@ static enum error recover(struct node *node, struct recovery_result *result,
         error = bootstrap(node, failure);
     if (error == ERROR_OK)
         error = state_open("", 0, &node->state, failure);
+    if (error == ERROR_OK && node->identity.node == 2) // this node takes commands back by redo.h
+        state_limit_undo(node->state, 0);
     struct recovery_settings settings = settings_of(node->world);
     if (error == ERROR_OK)
         error = recovery_run(node->disk, &node->identity, &settings, node->state, result, failure);

@@ -99,10 +99,10 @@ static void parents_that_a_history_cannot_keep_are_not_written(void **context)
     assert_int_equal(run(fixture, op_flagged(op_create("/a/a/a/old", ""), OP_PARENTS)), ERROR_OK);
     assert_int_equal(run(fixture, op_delete("/a/a/a/old", -1)), ERROR_OK);
     assert_int_equal(run(fixture, op_flagged(op_create(path, "leaf"), OP_PARENTS)), ERROR_OK);
-    uint64_t written = fixture->state->tree.past.written;
+    uint64_t rows = fixture->state->writer.changed_rows;
     assert_int_equal(run(fixture, op_set("/a/a/a", "later", -1)), ERROR_OK);
     assert_int_equal(position_of(fixture).digest.low, UINT64_C(0x546768f7da41e15d));
-    assert_in_range(written, PAST_BYTES_MAX, PAST_BYTES_MAX + PAST_BYTES_MAX / 8);
+    assert_in_range(rows, 10000, 50000); // with all parents, there are 125,000
     free(path);
 }
 

@@ -273,6 +273,52 @@ static void rollback_equals_never_having_tried(void **context)
     fixture_teardown((void **)&other);
 }
 
+static void collect_result(void *context, const struct origin *origin, struct blob *result)
+{
+    buffer_u64(context, origin->sequence);
+    buffer_append(context, result->data, result->length);
+}
+
+// Executes two entries in one transaction. In each, multis that fail alternate with others.
+static void execute_mixed(struct fixture *fixture, struct buffer *results)
+{
+    assert_int_equal(state_begin(fixture->state), ERROR_OK);
+    for (unsigned entry = 0; entry < 2; entry++) {
+        struct origin origin = {.node = 1, .boot = 1, .sequence = 5 * entry};
+        buffer_clear(&fixture->batch);
+        batch_begin(&fixture->batch, FORMAT_19);
+        batch_begin_part(&fixture->batch, &origin, 5);
+        for (int i = 0; i < 5; i++) {
+            const struct op ops[] = {op_sequential("/n"), op_put("/a", "value"),
+                                     op_check("/a", i % 2 == 1 ? 99 : -1)};
+            encode(&fixture->command, fixture, true, ops, 3);
+            batch_add_command(&fixture->batch, fixture->command.data, fixture->command.length);
+        }
+        assert_int_equal(execute_value_open(fixture, fixture->batch.data, fixture->batch.length,
+                                            collect_result, results),
+                         ERROR_OK);
+    }
+    assert_int_equal(state_commit(fixture->state), ERROR_OK);
+}
+
+static void redo_equals_rollback(void **context)
+{
+    struct fixture *fixture = *context, *other;
+    struct buffer rolled_back = {0}, redone = {0};
+
+    fixture_setup((void **)&other);
+    state_limit_undo(other->state, 0);
+    execute_mixed(fixture, &rolled_back);
+    execute_mixed(other, &redone);
+    assert_int_equal(stat_of(other, "/a").version, 5);
+    assert_true(buffer_equal(&rolled_back, &redone));
+    struct state_position position = position_of(fixture);
+    assert_true(state_is_at(other->state, &position));
+    buffer_deinit(&rolled_back);
+    buffer_deinit(&redone);
+    fixture_teardown((void **)&other);
+}
+
 static void deleting_takes_back_what_creating_added(void **context)
 {
     struct fixture *fixture = *context;
@@ -529,6 +575,7 @@ int main(void)
         TEST(aborted_entries_leave_no_trace),
         TEST(rollback_restores_values_and_counters),
         TEST(rollback_equals_never_having_tried),
+        TEST(redo_equals_rollback),
         TEST(deleting_takes_back_what_creating_added),
         TEST(digest_does_not_depend_on_batching),
         TEST(repeated_key_gets_the_first_outcome),
