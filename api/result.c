@@ -36,6 +36,9 @@ bool result_open(struct request *request, struct result *result)
     problem.error = request->outcome;
     if (problem.error == ERROR_UPGRADE_UNFINISHED)
         explain_format(request, &problem);
+    if (problem.error == ERROR_DISK_FULL)
+        request->service->backend.explain_full(request->service->backend.context, problem.detail,
+                                               sizeof problem.detail);
     if (problem.error == ERROR_OVERLOADED)
         problem_set(&problem, ERROR_OVERLOADED,
                     "clients send more %s than the cluster can take in time; send this request "

@@ -52,4 +52,6 @@ struct backend {
     int (*open_scratch)(void *context);
     // Returns whether such files may grow by `bytes` and still leave enough disk space for writes.
     bool (*has_room)(void *context, uint64_t bytes);
+    // Says why a submission got DISK_FULL: which node is full, what takes the room, and what helps.
+    void (*explain_full)(void *context, char *text, size_t size);
 };

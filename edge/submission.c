@@ -4,7 +4,12 @@
 
 struct blob *submission_encode(const struct op *op)
 {
-    const struct command command = {.op_count = 1};
+    return submission_encode_as(REQUESTER_NODE, op);
+}
+
+struct blob *submission_encode_as(enum requester_kind requester, const struct op *op)
+{
+    const struct command command = {.op_count = 1, .requester.kind = (uint8_t)requester};
     struct buffer encoded = {0};
 
     command_encode_begin(&encoded, &command);

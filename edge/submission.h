@@ -70,6 +70,8 @@ struct read_wait {
 // Encodes a command with one operation and no user, for the node's own maintenance. The caller owns
 // the reference.
 struct blob *submission_encode(const struct op *op);
+// The same for a requester that needs no user.
+struct blob *submission_encode_as(enum requester_kind requester, const struct op *op);
 // Returns the number of the client: the same for one user, or for one address if there is no user.
 uint64_t submission_client(const struct requester *requester);
 // Returns a barrier that holds only for one session or lock entry, and for the user and the session

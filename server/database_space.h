@@ -9,5 +9,27 @@
 // Like live_room, but for a database in a tmpfs the free space is capped by the memory limit.
 // Thread: any.
 enum error database_space_read(struct live *live, uint64_t enough, struct state_room *room);
-// Returns the pair `action`, after a space, for the log line about a full database.
-const char *database_space_advice(const struct state_room *room);
+
+// Returns the size of the map for this --map-size. It is larger, so that deletes and the writes
+// under way still fit when the node refuses writes.
+uint64_t database_map_bytes(uint64_t limit);
+// Returns whether the znodes are larger than a node with this --map-size can have let them grow.
+bool database_is_far_too_small(uint64_t limit, uint64_t znode_bytes);
+
+// What takes the room.
+struct database_usage {
+    uint64_t znodes;
+    uint64_t znode_bytes; // all rows except the histories
+    uint64_t old_bytes;   // all histories
+    unsigned recorded;    // the number of recorded histories
+    bool can_erase;       // the format has HISTORY_ERASE
+};
+// Errors: CORRUPT, IO.
+enum error database_usage_read(struct view *view, struct database_usage *usage);
+// Returns the room that the largest transaction on these znodes needs, even if it only deletes.
+// `disk_bytes` is the size of the file system.
+uint64_t database_transaction_bytes(const struct database_usage *usage, uint64_t disk_bytes);
+// Describes the usage for people, with the command that frees old values if the nodes will not.
+enum { DATABASE_USAGE_TEXT_MAX = 160 };
+void database_usage_describe(const struct database_usage *usage,
+                             char text[DATABASE_USAGE_TEXT_MAX]);

@@ -2,8 +2,6 @@
 // Uses _exit, because no exit handler may run after a fatal error.
 #include "server/fatal.h"
 
-#include <signal.h>
-#include <stddef.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -33,19 +31,4 @@ _Noreturn void fatal_exit_with_reason(const char *what, enum error error, const 
               error_entry(error)->slug, log_quote(quoted, reason));
     log_queue_drain();
     _exit(FATAL_EXIT_STATUS);
-}
-
-// Logging is safe here: SIGBUS comes from the faulting instruction, which is never inside the
-// logger.
-static void on_bus_error(int signal)
-{
-    (void)signal;
-    fatal_exit("the file system of the live directory is full or cannot be read", ERROR_IO);
-}
-
-void fatal_catch_sigbus(void)
-{
-    const struct sigaction action = {.sa_handler = on_bus_error};
-
-    sigaction(SIGBUS, &action, NULL);
 }

@@ -15,7 +15,3 @@ _Noreturn void fatal_exit(const char *what, enum error error);
 _Noreturn void fatal_exit_with_action(const char *what, enum error error, const char *action);
 // Like fatal_exit, with details that vary. They stay out of `what`, because people alert on it.
 _Noreturn void fatal_exit_with_reason(const char *what, enum error error, const char *reason);
-
-// Turns SIGBUS into a fatal_exit. The database is a memory-mapped file, so the process gets SIGBUS
-// when the file system has no space for a page or cannot read one.
-void fatal_catch_sigbus(void);

@@ -9,6 +9,8 @@ server_libserver_a_SOURCES = \
 	server/limits.c server/limits.h \
 	server/memory_limit.c server/memory_limit.h \
 	server/database_space.c server/database_space.h \
+	server/no_space.c server/no_space.h \
+	server/node_room.c \
 	server/names.c server/names.h \
 	server/node.c server/node.h \
 	server/node_apply.c \
@@ -48,6 +50,7 @@ server_libserver_a_SOURCES = \
 	server/catchup/growth.c server/catchup/growth.h \
 	server/catchup/installer.c server/catchup/installer.h \
 	server/catchup/maintenance.c server/catchup/maintenance.h \
+	server/catchup/space.c server/catchup/space.h \
 	server/catchup/piece.c server/catchup/piece.h \
 	server/catchup/recovery.c server/catchup/recovery.h \
 	server/catchup/retention.c server/catchup/retention.h \
@@ -57,6 +60,7 @@ server_libserver_a_SOURCES = \
 	server/members/directory.c server/members/directory.h \
 	server/members/bootstrap.c server/members/bootstrap.h \
 	server/members/bootstrap_rules.c server/members/bootstrap_rules.h \
+	server/members/fullness.c server/members/fullness.h \
 	server/members/handover.c server/members/handover.h \
 	server/members/joining.c server/members/joining.h \
 	server/members/network.c server/members/network.h \

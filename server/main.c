@@ -17,6 +17,7 @@
 #include "server/backup/check.h"
 #include "server/fatal.h"
 #include "server/limits.h"
+#include "server/no_space.h"
 #include "server/node.h"
 #include "server/options.h"
 #include "server/task.h"
@@ -157,7 +158,7 @@ int main(int argc, char **argv)
         puts("curlewd " PACKAGE_VERSION);
         return EXIT_SUCCESS;
     }
-    fatal_catch_sigbus();
+    no_space_catch_sigbus();
     int status = task.kind == NULL ? run(&options) : task_run(&task, &options);
     log_queue_drain();
     return status;

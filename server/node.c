@@ -21,6 +21,7 @@
 #include "server/members/bootstrap.h"
 #include "server/members/bootstrap_rules.h"
 #include "server/members/addresses.h"
+#include "server/no_space.h"
 #include "server/node_parts.h"
 #include "server/prefault.h"
 #include "server/catchup/recovery.h"
@@ -122,12 +123,17 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
     struct prefault *prefault = prefault_start(state);
     error = recovery_run(node->disk, &node->identity, &settings, state, recovered, failure);
     prefault_stop(prefault);
+    if (error == ERROR_OK)
+        error = installer_check_size(&node->installer, state, failure);
     if (error != ERROR_OK) {
+        journal_close(recovered->journal);
+        paxos_free(recovered->paxos);
         state_close(state);
         return error;
     }
     recovered->unverified = resumed;
     node->journal = recovered->journal;
+    journal_wait_when_full(node->journal, no_space_wait_for_journal);
     node->live = live_new(state);
     return ERROR_OK;
 }
@@ -159,7 +165,8 @@ static void start_maintenance(struct node *node, const struct recovery_result *r
                                       .live = node->live,
                                       .checkpoint_us = &node->metrics.checkpoint_us,
                                       .context = node,
-                                      .room = node_on_room};
+                                      .room = node_on_room,
+                                      .drop_old = node_drop_old};
 
     node->maintenance =
         maintenance_start(&settings, &ports, &recovered->checkpoint, recovered->older_checkpoint);
@@ -446,7 +453,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     digests_init(&node->digests);
     node->bind_times = bind_times_new();
     node->started_ns = clock_monotonic_ns();
-    atomic_init(&node->disk_free_bytes, UINT64_MAX);
+    node_room_init(&node->room);
     enum error error = ERROR_OK;
     if (options->audit[0] != '\0')
         error = audit_open(&node->frontend->audit, options->audit, failure);
@@ -492,6 +499,7 @@ void node_stop(struct node *node)
     if (node == NULL)
         return;
     atomic_store(&node->draining, true);
+    no_space_give_up();
     voter_change_stop(node->voter_change);
     if (node->core.started) {
         reaper_stop(node->reaper);
@@ -517,6 +525,7 @@ void node_stop(struct node *node)
     voter_change_free(node->voter_change);
     waiters_deinit(&node->waiters);
     digests_deinit(&node->digests);
+    node_room_deinit(&node->room);
     bind_times_free(node->bind_times);
     audit_drain(&node->frontend->audit);
     frontend_stop(node->frontend);

@@ -12,6 +12,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "server/fatal.h"
+#include "server/no_space.h"
 #include "server/node_parts.h"
 
 enum { RUN_NS = 5000000 };
@@ -46,6 +47,7 @@ void node_apply_entry(void *context, const struct entry *entry)
     struct job *job = memory_alloc(sizeof *job);
 
     summary_observe(&node->metrics.entry_bytes, entry->value->length);
+    node->room.decided += entry->value->length;
     job->install = 0;
     job->entry = *entry;
     job->committed_ns = clock_monotonic_ns();
@@ -217,7 +219,9 @@ static void execute_run(struct node *node, struct fifo *jobs)
     uint64_t began_ns = clock_monotonic_ns();
     uint64_t until_ns = began_ns + RUN_NS;
     paxos_slot slot = 0;
+    uint64_t bytes = 0;
 
+    no_space_guard(state);
     require(state_begin(state));
     do {
         struct job *job = job_of(fifo_pop(jobs));
@@ -229,12 +233,15 @@ static void execute_run(struct node *node, struct fifo *jobs)
         for (size_t i = 0; i < state_bound_sessions(state); i++)
             bind_times_note(node->bind_times, state_bound_session(state, i), job->decided_ns);
         slot = job->entry.slot;
+        bytes += job->entry.value->length;
         blob_unref(job->entry.value);
         free(job);
     } while (!fifo_empty(jobs) && job_of(jobs->head)->install == 0 && !state_wants_commit(state) &&
              clock_monotonic_ns() < until_ns);
     struct state_position position = *state_writing_position(state);
     require(state_commit(state));
+    no_space_guard(NULL);
+    atomic_fetch_add(&node->room.executed, bytes);
     histogram_observe(&node->metrics.apply, clock_monotonic_ns() - began_ns);
     note_format(node, position.format);
     atomic_store(&node->zxid, position.zxid);

@@ -121,10 +121,10 @@ struct node_facts node_facts(struct node *node)
                                .heartbeat_us = node->options->heartbeat_ms * 1000,
                                .draining = atomic_load(&node->draining),
                                .alone = node_is_alone(node),
-                               .disk_full = atomic_load(&node->disk_full),
+                               .disk_full = atomic_load(&node->room.full),
                                .damaged = maintenance_has_seen_damage(node->maintenance),
                                .closed = node->access_setup.access_mode.closed,
-                               .disk_free_bytes = atomic_load(&node->disk_free_bytes),
+                               .disk_free_bytes = atomic_load(&node->room.disk_free_bytes),
                                .client = node->client,
                                .replace_after_ms = node->options->replace_after_ms,
                                .format = replica_format(node->replica),
@@ -223,5 +223,6 @@ struct backend node_backend(struct node *node)
                             .open_download = open_download,
                             .open_scratch = open_scratch,
                             .has_room = has_room,
+                            .explain_full = node_room_explain,
                             .in_contact = in_contact};
 }

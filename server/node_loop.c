@@ -133,7 +133,7 @@ static void process_inbox(struct node *node, struct inbox *inbox)
         replica_applied(replica, inbox->applied, node_now());
     if (inbox->persisted != 0)
         replica_persisted(replica, inbox->persisted, node_now());
-    replica_set_disk_full(replica, atomic_load(&node->disk_full));
+    node_room_update(node);
     if (inbox->has_install &&
         maintenance_begin_install(node->maintenance, inbox->install.position.slot))
         maintenance_end_install(node->maintenance,
@@ -257,6 +257,7 @@ static void note_removal(struct node *node)
 static void tick(struct node *node, uint64_t now_ns)
 {
     node->core.tick_ns = now_ns;
+    node_room_update(node);
     node->core.ticked = node->core.sessions_due = true;
     node_peers_publish(node);
     note_removal(node);

@@ -7,6 +7,7 @@
 //   node_apply.c    the apply thread
 //   node_loop.c     the core loop's thread; with node_network.c, node_peers.c, node_upgrade.c
 //   node_backend.c  the services for client protocols; with node_metrics.c
+//   node_room.c     what follows from the free space
 #pragma once
 
 #include <stdatomic.h>
@@ -70,6 +71,19 @@ struct roster {
     uint64_t handed_ns;          // time of that offer
 };
 
+// The free space. The last four counts are bytes of entries since the start of the node.
+struct node_room {
+    pthread_mutex_t lock; // guards `checked`
+    struct room checked;
+    atomic_bool full, map_full;
+    atomic_uint full_node;                // the last one for which writes were refused
+    atomic_uint_fast64_t disk_free_bytes; // UINT64_MAX: not measured yet
+    uint64_t decided;                     // core loop only
+    atomic_uint_fast64_t executed;
+    uint64_t measured;               // `executed` at the last check; maintenance thread only
+    atomic_uint_fast64_t fits_until; // the node is not full before `decided` reaches this
+};
+
 struct node {
     const struct options *options;
     struct peer_list list;
@@ -116,9 +130,8 @@ struct node {
     atomic_uint_fast64_t zxid;
     atomic_bool draining;
     atomic_bool left; // the member rows show that this node has left the cluster
-    atomic_bool disk_full;
-    atomic_uint_fast64_t disk_free_bytes; // UINT64_MAX: not measured yet
-    char client[NODE_URL_MAX];            // URL for clients; empty: unknown
+    struct node_room room;
+    char client[NODE_URL_MAX]; // URL for clients; empty: unknown
     // These are written in every iteration, so they are kept apart from the fields that other
     // threads read.
     struct core_thread core;
@@ -147,7 +160,6 @@ struct departures_ports node_departures_ports(struct node *node);
 struct transfer_ports node_transfer_ports(struct node *node);
 struct registration_ports node_registration_ports(struct node *node);
 struct voter_change_ports node_voter_change_ports(struct node *node);
-void node_on_room(void *context, bool full, uint64_t disk_free_bytes);
 
 // ---- node_apply.c -------------------------------------------------------------------------------
 
@@ -216,3 +228,17 @@ void node_submit(void *context, struct submission *submission);
 struct node_facts node_facts(struct node *node);
 // Fills in `status`. The core loop must exist.
 void node_status(struct node *node, struct node_status *status);
+
+// ---- node_room.c --------------------------------------------------------------------------------
+
+void node_room_init(struct node_room *room);
+void node_room_deinit(struct node_room *room);
+// The ports of storage maintenance.
+void node_on_room(void *context, const struct room *checked);
+void node_drop_old(void *context, uint64_t kept_bytes);
+// Tells the driver which writes it may accept. Thread: the core loop's, as for the next function.
+void node_room_update(struct node *node);
+// Returns the bytes of commands that this node can still take before it is full.
+uint64_t node_room_spare_bytes(const struct node *node);
+// Implements `explain_full` of struct backend.
+void node_room_explain(void *context, char *text, size_t size);

@@ -190,6 +190,8 @@ static void describe_node(struct node *node, struct report *report)
     report->zxid = facts.zxid;
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
+    report->map_full = facts.disk_full && atomic_load(&node->room.map_full);
+    report->spare_bytes = node_room_spare_bytes(node);
     report->closed = facts.closed;
     report->gate = (uint8_t)replica_gate(node->replica);
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);

@@ -112,16 +112,6 @@ struct departures_ports node_departures_ports(struct node *node)
     return (struct departures_ports){.context = node, .submit = node_submit, .wake = wake};
 }
 
-// ---- Port of storage maintenance ----------------------------------------------------------------
-
-void node_on_room(void *context, bool full, uint64_t disk_free_bytes)
-{
-    struct node *node = context;
-
-    atomic_store(&node->disk_full, full);
-    atomic_store(&node->disk_free_bytes, disk_free_bytes);
-}
-
 // ---- Ports of the catch-up thread --------------------------------------------------------------
 
 static void send_bulk(void *context, uint16_t to, const void *data, size_t length, bool again)

@@ -2,11 +2,13 @@
 // The directories are used in rotation, so that readers can finish with an old database.
 #include "server/catchup/installer.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
 #include "base/bytes.h"
+#include "server/database_space.h"
 
 enum { LOCKED_TRIES = 500, LOCKED_PAUSE_NS = 10000000 };
 
@@ -20,6 +22,38 @@ static void name_directories(struct installer *installer, const char *directory)
         buffer_u8(&name, 0);
         installer->directories[i] = (char *)name.data;
     }
+}
+
+static enum error open_database(const struct installer *installer, unsigned index,
+                                struct state **state, struct failure *failure)
+{
+    enum error error = state_open(installer->directories[index],
+                                  database_map_bytes(installer->map_bytes), state, failure);
+
+    if (error == ERROR_OK)
+        state_limit(*state, installer->map_bytes);
+    return error;
+}
+
+enum error installer_check_size(const struct installer *installer, struct state *state,
+                                struct failure *failure)
+{
+    struct database_usage usage;
+    struct view *view;
+    enum error error = view_open(state, &view);
+
+    if (error == ERROR_OK) {
+        error = database_usage_read(view, &usage);
+        view_close(view);
+    }
+    if (error != ERROR_OK)
+        return failure_set(failure, error, "the database could not be read");
+    if (!database_is_far_too_small(installer->map_bytes, usage.znode_bytes))
+        return ERROR_OK;
+    return failure_set(failure, ERROR_DISK_FULL,
+                       "the database needs more space: its znodes take %" PRIu64
+                       " bytes; raise --map-size",
+                       usage.znode_bytes);
 }
 
 static enum error remove_remains(struct installer *installer, struct failure *failure)
@@ -38,7 +72,7 @@ enum error installer_start(struct installer *installer, const char *directory, s
                            struct failure *failure)
 {
     name_directories(installer, directory);
-    enum error error = state_open(installer->directories[0], installer->map_bytes, state, failure);
+    enum error error = open_database(installer, 0, state, failure);
 
     if (error != ERROR_OK)
         return error;
@@ -76,7 +110,7 @@ static enum error open_other(const struct installer *installer, unsigned *index,
         if (i >= INSTALLER_TREES)
             nanosleep(&pause, NULL);
         *index = (installer->current + 1 + i % (INSTALLER_TREES - 1)) % INSTALLER_TREES;
-        error = state_open(installer->directories[*index], installer->map_bytes, state, failure);
+        error = open_database(installer, *index, state, failure);
     }
     return error;
 }
@@ -90,6 +124,8 @@ enum error installer_load(struct installer *installer, paxos_slot slot, struct s
     if (error != ERROR_OK)
         return error;
     error = checkpoint_load(installer->disk, installer->identity, slot, *state, info, failure);
+    if (error == ERROR_OK)
+        error = installer_check_size(installer, *state, failure);
     if (error != ERROR_OK) {
         state_close(*state);
         return error;

@@ -27,3 +27,7 @@ enum error installer_room(const struct installer *installer, uint64_t *bytes);
 // because the node's journal continues after this checkpoint. Thread: apply.
 enum error installer_load(struct installer *installer, paxos_slot slot, struct state **state,
                           struct checkpoint_info *info, struct failure *failure);
+// Fails with DISK_FULL if `map_bytes` is far too small for the state. A smaller excess only makes
+// the node full.
+enum error installer_check_size(const struct installer *installer, struct state *state,
+                                struct failure *failure);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two checkpoints are kept, with the journal since the older one, so that damage to the newest
-// loses nothing. While space is short, only the newest is kept, after it has been verified. The
-// disk counts as full when its free space is below a reserve: `disk_reserve_bytes`, plus the space
-// for the missing spare segments and the next checkpoint.
+// loses nothing. While space is short, only the newest is kept, after it has been verified.
 #include "server/catchup/maintenance.h"
 
 #include <errno.h>
@@ -27,15 +25,15 @@ enum {
     CHECK_MS = 200,
     // Used while a burst could fill the space within CHECK_MS, or a checkpoint's view is open.
     CHECK_NEAR_MS = 10,
-    NEAR_RESERVES = 8,       // space is "near" with fewer reserves left than this
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
     CANCELLED_PAUSE_MS = 1000,
     // Recovery loads this many bytes of a checkpoint as fast as it executes one change.
     CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
     DOWNLOAD_MAX_S = 3600,
-    WRITE_BACK_S = 40,      // by default, Linux writes a changed page back within 35 s
     RELIEF_BYTES = 1 << 20, // freeing less is not worth losing the older checkpoint
+    RELIEF_PART = 8, // a checkpoint that does not end a shortage must free this part of itself
+    STUCK_MS = 1000, // old values are dropped after writes were refused for so long
 };
 
 struct maintenance {
@@ -46,24 +44,15 @@ struct maintenance {
     pthread_mutex_t kept;             // held briefly; taken after `files`
     struct retention retention;       // under `kept`, but `newest` and `older` belong to the thread
     atomic_uint_fast64_t newest_slot; // for other threads
-    bool full;                        // the disk is nearly full
-    bool journal_full;                // so is the journal's disk, which may be a separate one
-    bool journal_logged;              // `journal_full` was logged, so its end is logged too
-    bool database_full;               // the database is nearly full
-    bool near;                        // not full yet, but close to it
-    uint64_t available;               // free bytes of the disk at the last check
-    uint64_t journal_available;       // the same for the journal's disk
-    uint64_t checked_ns;              // time of the last check
-    uint64_t no_room_ns;              // no checkpoint is tried before this time
-    bool newest_is_damaged;           // the newest checkpoint is known to be damaged
-    atomic_uint_fast64_t renewed;     // slot passed to maintenance_renew; 0: none
-    atomic_bool damaged;              // a damaged file was found
+    struct space space;
+    uint64_t roomy_ns;                 // time of the last check at which writes were accepted
+    uint64_t checked_ns;               // time of the last check
+    uint64_t no_room_ns;               // no checkpoint is tried before this time
+    bool newest_is_damaged;            // the newest checkpoint is known to be damaged
+    atomic_uint_fast64_t renewed;      // slot passed to maintenance_renew; 0: none
+    atomic_bool damaged;               // a damaged file was found
     atomic_uint_fast64_t disk_reserve; // as of the last check
-    uint64_t disk_spare;               // free bytes of the disk above its reserve
-    uint64_t period_ns;                // time of the last sample in uncounted_bytes; 0: none
-    uint64_t period_bytes;             // size of the database at that time
-    uint64_t counted_bytes;            // its size one period earlier
-    uint64_t live_reserve;             // reserve of the database
+    uint64_t unreleased_bytes;         // free pages that the last release_free_pages has left
     struct checkpoint_pace pace;       // of the checkpoint that is being written
     struct growth growth;              // of the database during that checkpoint
     bool is_reading;                   // that checkpoint's view is open
@@ -118,14 +107,6 @@ static struct state_position read_position(struct maintenance *maintenance)
     return position;
 }
 
-// Estimates the size of a checkpoint of the current state.
-static uint64_t estimate_checkpoint(struct maintenance *maintenance)
-{
-    uint64_t bytes = read_position(maintenance).data_bytes;
-
-    return bytes + bytes / 8;
-}
-
 // Returns the bytes that are kept only in case the newest checkpoint is damaged: the older one, and
 // the journal between the two.
 static uint64_t superfluous_bytes(struct maintenance *maintenance)
@@ -166,164 +147,70 @@ static bool slows_a_start(struct maintenance *maintenance)
 }
 
 // A checkpoint that does not fit would take the last free bytes from the journal and the database.
-static bool checkpoint_fits(struct maintenance *maintenance)
+static bool checkpoint_fits(const struct maintenance *maintenance)
 {
-    return !maintenance->full || maintenance->available > estimate_checkpoint(maintenance);
+    const struct space *space = &maintenance->space;
+
+    return !space->disk_full || space->available > space->checkpoint_bytes;
+}
+
+// Returns what a checkpoint would free if it replaced the newest one and the journal since.
+static uint64_t checkpoint_relief(struct maintenance *maintenance)
+{
+    const struct state_position *then = &maintenance->retention.newest.position;
+    struct state_position now = read_position(maintenance);
+    struct journal_statistics journal;
+
+    if (now.applied <= then->applied)
+        return 0;
+    journal_statistics(maintenance->ports.journal, &journal);
+    uint64_t before = then->data_bytes + (larger(journal.segments, 1) - 1) * JOURNAL_SEGMENT_BYTES;
+    return larger(before, now.data_bytes) - now.data_bytes;
 }
 
 static bool checkpoint_due(struct maintenance *maintenance)
 {
+    const struct space *space = &maintenance->space;
     uint64_t since =
         journal_bytes_since(maintenance->ports.journal, maintenance_newest(maintenance));
 
     if (clock_monotonic_ns() < maintenance->no_room_ns)
         return false;
-    if (maintenance->full)
-        return since > 0 && checkpoint_fits(maintenance) &&
-               maintenance->retention.newest.bytes + superfluous_bytes(maintenance) + since >
-                   estimate_checkpoint(maintenance) + 3 * JOURNAL_SEGMENT_BYTES;
-    if (maintenance->journal_full && since >= JOURNAL_SEGMENT_BYTES)
+    if (space->disk_full || (space->database_full && !space->map_full && space->shares_disk)) {
+        uint64_t relief = checkpoint_relief(maintenance);
+        return checkpoint_fits(maintenance) && relief >= RELIEF_BYTES &&
+               (relief >= space_lacks(space) || relief >= space->checkpoint_bytes / RELIEF_PART);
+    }
+    if (space->journal_full && since >= JOURNAL_SEGMENT_BYTES)
         return true;
     return since > journal_limit(maintenance) ||
            (since > maintenance->settings.checkpoint_journal_bytes && slows_a_start(maintenance));
 }
 
-static uint64_t missing_spares(struct maintenance *maintenance)
+static uint64_t check_pause_ns(const struct maintenance *maintenance)
 {
-    struct journal_statistics statistics;
-
-    journal_statistics(maintenance->ports.journal, &statistics);
-    return statistics.spares < JOURNAL_SPARES ? JOURNAL_SPARES - statistics.spares : 0;
-}
-
-// The database can fill up before the disk: on another file system, or at --map-size.
-static void check_live(struct maintenance *maintenance)
-{
-    struct state_room room;
-
-    if (database_space_read(maintenance->ports.live, maintenance->settings.disk_reserve_bytes,
-                            &room) != ERROR_OK)
-        fatal_exit("the free space of the database could not be read", ERROR_IO);
-    uint64_t quarter = room.total_bytes / 4;
-    uint64_t reserve = maintenance->settings.disk_reserve_bytes;
-    if (reserve > quarter)
-        reserve = quarter;
-    maintenance->live_reserve = reserve;
-    bool database_full =
-        room.free_bytes < (maintenance->database_full ? reserve + reserve / 16 : reserve);
-    if (database_full != maintenance->database_full)
-        log_write(database_full ? LOG_ERROR : LOG_INFO,
-                  database_full ? "the database is nearly full: only reads and deletes are served"
-                                : "the database has room again: all requests are served",
-                  "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 " total_bytes=%" PRIu64 "%s",
-                  room.free_bytes, reserve, room.total_bytes,
-                  database_full ? database_space_advice(&room) : "");
-    maintenance->database_full = database_full;
-    if (room.free_bytes < NEAR_RESERVES * reserve && room.free_bytes < room.total_bytes / 2)
-        maintenance->near |= !database_full;
-}
-
-// The database is never flushed, so btrfs reports the space of its new pages late, and all in one
-// step. Returns how much the database has grown in this period of WRITE_BACK_S and the one before.
-static uint64_t uncounted_bytes(struct maintenance *maintenance)
-{
-    uint64_t now_ns = clock_monotonic_ns();
-    struct state_room room;
-
-    if (!maintenance->ports.disk->counts_late || !maintenance->settings.tree_on_disk)
-        return 0;
-    if (live_room(maintenance->ports.live, 0, &room) != ERROR_OK)
-        fatal_exit("the free space of the database could not be read", ERROR_IO);
-    if (maintenance->period_ns == 0 ||
-        now_ns - maintenance->period_ns >= WRITE_BACK_S * 1000000000ull) {
-        maintenance->counted_bytes =
-            maintenance->period_ns == 0 ? room.used_bytes : maintenance->period_bytes;
-        maintenance->period_bytes = room.used_bytes;
-        maintenance->period_ns = now_ns;
-    }
-    return larger(room.used_bytes, maintenance->counted_bytes) - maintenance->counted_bytes;
+    return (maintenance->space.near || maintenance->is_reading ? CHECK_NEAR_MS : CHECK_MS) *
+           1000000ull;
 }
 
 // `written`: the bytes of the next checkpoint that are on the disk already.
-static void check_disk(struct maintenance *maintenance, uint64_t written)
-{
-    struct disk *disk = maintenance->ports.disk;
-    uint64_t checkpoint = estimate_checkpoint(maintenance);
-    uint64_t reserve = maintenance->settings.disk_reserve_bytes +
-                       (checkpoint > written ? checkpoint - written : 0) +
-                       missing_spares(maintenance) * JOURNAL_SEGMENT_BYTES;
-
-    if (disk->operations->free_bytes(disk, "", &maintenance->available) != ERROR_OK)
-        fatal_exit("the free space of the data directory could not be read", ERROR_IO);
-    uint64_t uncounted = uncounted_bytes(maintenance);
-    maintenance->available = larger(maintenance->available, uncounted) - uncounted;
-    atomic_store(&maintenance->disk_reserve, reserve + uncounted); // for maintenance_has_room
-    maintenance->disk_spare =
-        maintenance->available > reserve ? maintenance->available - reserve : 0;
-    bool full = maintenance->available < (maintenance->full ? reserve + reserve / 16 : reserve);
-    if (full != maintenance->full)
-        log_write(
-            full ? LOG_ERROR : LOG_INFO,
-            full ? "the disk is nearly full: only reads and deletes are served"
-                 : "the disk has room again: all requests are served",
-            "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 "%s", maintenance->available, reserve,
-            full ? " action=\"free space on the file system of --data-dir; writes then resume\""
-                 : "");
-    maintenance->full = full;
-    if (maintenance->available < NEAR_RESERVES * reserve)
-        maintenance->near |= !full;
-}
-
-// On a separate disk, the journal needs space for the segments that fill up during a checkpoint;
-// spare segments count as such space. On a shared disk the default reserve covers this.
-static void check_journal(struct maintenance *maintenance)
-{
-    struct disk *disk = maintenance->ports.disk;
-
-    if (disk->operations->free_bytes(disk, "journal", &maintenance->journal_available) != ERROR_OK)
-        fatal_exit("the free space of the journal could not be read", ERROR_IO);
-    uint64_t missing = missing_spares(maintenance) * JOURNAL_SEGMENT_BYTES;
-    bool full = maintenance->journal_available < missing + JOURNAL_SEGMENT_BYTES;
-    // While the data directory's disk is reported as full, a second line would add nothing.
-    bool logged = full && (maintenance->journal_logged || !maintenance->full);
-    if (logged != maintenance->journal_logged)
-        log_write(full ? LOG_ERROR : LOG_INFO,
-                  full ? "the disk of the journal is nearly full: only reads and deletes are served"
-                       : "the disk of the journal has room again: all requests are served",
-                  "free_bytes=%" PRIu64, maintenance->journal_available);
-    maintenance->journal_logged = logged;
-    maintenance->journal_full = full;
-    if (maintenance->journal_available < NEAR_RESERVES * JOURNAL_SEGMENT_BYTES)
-        maintenance->near |= !full;
-}
-
-static uint64_t check_pause_ns(const struct maintenance *maintenance)
-{
-    return (maintenance->near || maintenance->is_reading ? CHECK_NEAR_MS : CHECK_MS) * 1000000ull;
-}
-
-static bool refuses_writes(const struct maintenance *maintenance)
-{
-    return maintenance->full || maintenance->journal_full || maintenance->database_full;
-}
-
 static void check_space(struct maintenance *maintenance, uint64_t written)
 {
-    maintenance->near = false;
-    check_disk(maintenance, written);
-    check_journal(maintenance);
-    check_live(maintenance);
+    struct room room = space_check(&maintenance->space, written);
+
+    atomic_store(&maintenance->disk_reserve, maintenance->space.disk_reserve);
     maintenance->checked_ns = clock_monotonic_ns();
-    maintenance->ports.room(maintenance->ports.context, refuses_writes(maintenance),
-                            maintenance->available);
+    if (!room.full)
+        maintenance->roomy_ns = maintenance->checked_ns;
+    maintenance->ports.room(maintenance->ports.context, &room);
 }
 
 static void make_spares(struct maintenance *maintenance)
 {
     // A full disk needs its space for the checkpoint that will free more. Without spares, the
     // journal creates a segment itself.
-    if (missing_spares(maintenance) == 0 || maintenance->full ||
-        maintenance->journal_available < JOURNAL_SEGMENT_BYTES)
+    if (space_missing_spares(&maintenance->space) == 0 || maintenance->space.disk_full ||
+        maintenance->space.journal_available < JOURNAL_SEGMENT_BYTES)
         return;
     enum error error = journal_make_spares(maintenance->ports.journal, JOURNAL_SPARES);
     if (error != ERROR_OK && error != ERROR_DISK_FULL)
@@ -334,7 +221,8 @@ static void make_spares(struct maintenance *maintenance)
 // (growth.c) is less than another journal_limit.
 static bool is_short_of_room(const struct maintenance *maintenance)
 {
-    return refuses_writes(maintenance) || maintenance->disk_spare / 2 < journal_limit(maintenance);
+    return space_is_full(&maintenance->space) ||
+           maintenance->space.disk_spare / 2 < journal_limit(maintenance);
 }
 
 // Without this limit, the journal would grow for ever if checkpoints kept being cancelled.
@@ -349,8 +237,9 @@ static bool is_overdue(const struct maintenance *maintenance)
 static void begin_growth(struct maintenance *maintenance)
 {
     struct growth_start start = {
-        .reserve_bytes = maintenance->live_reserve,
-        .disk_bytes = maintenance->settings.tree_on_disk ? maintenance->disk_spare : UINT64_MAX,
+        .reserve_bytes = maintenance->space.live_reserve,
+        .disk_bytes =
+            maintenance->settings.tree_on_disk ? maintenance->space.disk_spare : UINT64_MAX,
         .is_last_resort = is_short_of_room(maintenance) || is_overdue(maintenance),
     };
 
@@ -516,6 +405,8 @@ static void renew(struct maintenance *maintenance)
         atomic_compare_exchange_strong(&maintenance->renewed, &none, slot); // retry later
 }
 
+// ---- Making room -------------------------------------------------------------------------------
+
 // Removes the older checkpoint and the journal before the newest one, if that frees enough.
 static void drop_older_checkpoint(struct maintenance *maintenance)
 {
@@ -528,6 +419,45 @@ static void drop_older_checkpoint(struct maintenance *maintenance)
               "slot=%" PRIu64 " freed_bytes=%" PRIu64, slot, bytes);
     maintenance->retention.older = slot;
     trim(maintenance);
+}
+
+// The database's file never shrinks by itself.
+static void release_free_pages(struct maintenance *maintenance)
+{
+    struct live *live = maintenance->ports.live;
+    struct state_room room;
+
+    if (live_room(live, UINT64_MAX, &room) != ERROR_OK)
+        return;
+    if (room.reusable_bytes >= maintenance->unreleased_bytes + RELIEF_BYTES) {
+        if (live_release_free_pages(live) && live_room(live, UINT64_MAX, &room) == ERROR_OK)
+            maintenance->unreleased_bytes = room.reusable_bytes;
+    } else if (room.reusable_bytes < maintenance->unreleased_bytes) {
+        maintenance->unreleased_bytes = room.reusable_bytes;
+    }
+}
+
+// Old values go last, and only if that ends the shortage.
+static void make_room(struct maintenance *maintenance)
+{
+    struct space *space = &maintenance->space;
+
+    if (!space_is_full(space))
+        return;
+    if (space->disk_full && space->shares_disk)
+        release_free_pages(maintenance);
+    if (space->disk_full || space->journal_full ||
+        (space->database_full && !space->map_full && space->shares_disk))
+        drop_older_checkpoint(maintenance);
+    check_space(maintenance, 0);
+    if (maintenance->checked_ns - maintenance->roomy_ns < STUCK_MS * 1000000ull ||
+        checkpoint_due(maintenance))
+        return;
+    uint64_t kept = space_old_bytes_to_keep(space, checkpoint_relief(maintenance));
+    if (kept != UINT64_MAX) {
+        maintenance->roomy_ns = maintenance->checked_ns;
+        maintenance->ports.drop_old(maintenance->ports.context, kept);
+    }
 }
 
 // The margin is for other callers that ask at the same time.
@@ -572,7 +502,7 @@ static bool takes_room(struct maintenance *maintenance, const struct download *d
 static void expire_download(struct maintenance *maintenance)
 {
     if (maintenance->served != NULL &&
-        ((maintenance->full && takes_room(maintenance, maintenance->served)) ||
+        ((maintenance->space.disk_full && takes_room(maintenance, maintenance->served)) ||
          !download_is_shared(maintenance->served) ||
          clock_monotonic_ns() >= maintenance->served_until_ns))
         revoke_download(maintenance);
@@ -701,8 +631,7 @@ static void *run(void *argument)
         if (checkpoint_due(maintenance))
             write_checkpoint(maintenance);
         renew(maintenance);
-        if (maintenance->full || maintenance->journal_full)
-            drop_older_checkpoint(maintenance);
+        make_room(maintenance);
         serve_download_waits(maintenance);
         wait_for_next_check(maintenance);
     }
@@ -717,6 +646,12 @@ struct maintenance *maintenance_start(const struct maintenance_settings *setting
 
     maintenance->settings = *settings;
     maintenance->ports = *ports;
+    maintenance->space = (struct space){.disk = ports->disk,
+                                        .journal = ports->journal,
+                                        .live = ports->live,
+                                        .reserve_bytes = settings->disk_reserve_bytes,
+                                        .shares_disk = settings->tree_on_disk};
+    maintenance->roomy_ns = clock_monotonic_ns();
     maintenance->retention = (struct retention){.newest = *newest, .older = older};
     maintenance->renewed = settings->unverified ? newest->position.applied + 1 : 0;
     publish_newest(maintenance);

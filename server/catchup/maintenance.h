@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/metrics.h"
+#include "server/catchup/space.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/journal.h"
 #include "storage/state/live.h"
@@ -15,10 +16,8 @@ struct maintenance;
 struct maintenance_settings {
     uint64_t checkpoint_journal_bytes; // journal growth that makes a checkpoint due
     uint64_t checkpoint_changes;       // fewer changes never make a checkpoint due early
-    // Space to keep free, in addition to what is known to be needed. For the database, at most a
-    // quarter of its total space.
-    uint64_t disk_reserve_bytes;
-    bool tree_on_disk; // the database and the checkpoints share a file system
+    uint64_t disk_reserve_bytes;       // see struct space
+    bool tree_on_disk;                 // the database and the checkpoints share a file system
     // Neither the database nor the newest checkpoint has been verified. Another checkpoint is
     // written soon, which checks the rows.
     bool unverified;
@@ -31,11 +30,11 @@ struct maintenance_ports {
     struct live *live;
     struct summary *checkpoint_us; // receives the duration of each checkpoint; may be NULL
     void *context;
-    // Called after every check of the free space. `full`: writes must be refused.
-    void (*room)(void *context, bool full, uint64_t disk_free_bytes);
+    // Called after every check of the free space.
+    void (*room)(void *context, const struct room *room);
+    // Asks the cluster to drop the oldest changes of the histories, until they have this size.
+    void (*drop_old)(void *context, uint64_t kept_bytes);
 };
-
-enum { JOURNAL_SPARES = 2 };
 
 // Starts the thread. `newest`: the checkpoint that recovery loaded, with slot 0 if there is none.
 // `older`: the slot of the one before it.

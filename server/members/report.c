@@ -34,6 +34,8 @@ static void write_tail(const struct report *report, struct buffer *into)
     buffer_string(into, report->name.name, strlen(report->name.name));
     buffer_string(into, report->name.colour, strlen(report->name.colour));
     buffer_u8(into, report->gate);
+    buffer_u8(into, report->map_full);
+    buffer_u64(into, report->spare_bytes);
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -87,6 +89,11 @@ static void read_tail(struct reader *reader, struct report *report)
         return;
     report->has_gate = true;
     report->gate = reader_u8(reader);
+    if (reader_done(reader))
+        return;
+    report->has_room = true;
+    report->map_full = reader_u8(reader) != 0;
+    report->spare_bytes = reader_u64(reader);
 }
 
 void report_encode(const struct report *report, struct buffer *into)

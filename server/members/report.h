@@ -45,6 +45,9 @@ struct report {
     bool has_name; // set by report_decode: the report includes `name`, which may be empty
     uint8_t gate;  // enum bulk_gate of server/replication/bulk_window.h
     bool has_gate; // set by report_decode: the sender is later than 0.3.0, and limits its bulk
+    bool map_full; // `disk_full` is set because of --map-size
+    uint64_t spare_bytes; // of commands that the sender can still take before it is full
+    bool has_room;        // set by report_decode: the report includes the last two
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

@@ -95,7 +95,7 @@ void replica_submit(struct replica *replica, struct submission *submission)
     atomic_fetch_add(&replica->outstanding, 1);
     if (is_too_new(replica, submission->command))
         answer(replica, submission, ERROR_UPGRADE_UNFINISHED, NULL);
-    else if (replica->disk_full && !submission->shrinks)
+    else if (replica->refuses != NULL && replica->refuses(submission))
         answer(replica, submission, ERROR_DISK_FULL, NULL);
     else if (!backlog_add(&replica->backlog, submission))
         answer(replica, submission, ERROR_OVERLOADED, NULL);
@@ -559,6 +559,11 @@ static bool grows(const struct submission *submission)
     return !submission->shrinks;
 }
 
+static bool grows_much(const struct submission *submission)
+{
+    return submission->bulk && grows(submission);
+}
+
 static bool is_any(const struct submission *submission)
 {
     (void)submission;
@@ -566,13 +571,16 @@ static bool is_any(const struct submission *submission)
 }
 
 // Waiting submissions are refused too, because they might not fit into the remaining reserve.
-void replica_set_disk_full(struct replica *replica, bool full)
+void replica_set_room(struct replica *replica, struct replica_room room)
 {
-    bool risen = full && !replica->disk_full;
+    static const submission_test tests[] = {[REFUSES_BULK] = grows_much, [REFUSES_GROWTH] = grows};
+    submission_test before = replica->refuses;
 
-    replica->disk_full = full;
-    if (risen)
-        answer_each(replica, backlog_take_if(&replica->backlog, grows), ERROR_DISK_FULL);
+    replica->refuses = tests[room.refuses];
+    replica->backlog.window.has_room_limit = true;
+    replica->backlog.window.room_bytes = room.bulk_bytes;
+    if (replica->refuses != NULL && replica->refuses != before)
+        answer_each(replica, backlog_take_if(&replica->backlog, replica->refuses), ERROR_DISK_FULL);
 }
 
 void replica_retire(struct replica *replica)

@@ -119,9 +119,13 @@ void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t n
 enum bulk_gate replica_gate(const struct replica *replica);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
-// While `full` is set, only submissions with `shrinks` are accepted. All others, even those already
-// waiting, get DISK_FULL.
-void replica_set_disk_full(struct replica *replica, bool full);
+// What the room of the voters allows. It never limits submissions with `shrinks`.
+struct replica_room {
+    // These get DISK_FULL, even those that already wait for a batch.
+    enum { REFUSES_NOTHING, REFUSES_BULK, REFUSES_GROWTH } refuses;
+    uint64_t bulk_bytes; // further bulk waits while this much is under way
+};
+void replica_set_room(struct replica *replica, struct replica_room room);
 // Proposes to end the epoch. The new voters, which may be any nodes, take over as soon as a quorum
 // of the current voters has stored the change. They must be derived from the state at change->slot:
 // compute them from a view, and pass its position. replica_status shows the current voters.

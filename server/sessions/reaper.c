@@ -5,6 +5,7 @@
 #include "server/sessions/reaper.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -13,7 +14,9 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "server/database_space.h"
 #include "server/fatal.h"
 #include "storage/state/access.h"
 #include "storage/state/quota.h"
@@ -24,6 +27,12 @@ enum {
     PAUSE_OF_MANY_MS = 20,       // the pause after a full burst
     BURST = 256,                 // most proposals in flight
     REAP_WITHIN_NS = 1000000000, // deadline of a proposal
+    // A step drops one row for this many bytes that must go. A row has up to 2 kB, and several
+    // nodes may make a step at the same time.
+    DROP_ROW_BYTES = 8 << 10,
+    DROP_ROWS_LEAST = 32,
+    DROP_ROWS_MOST = 2000,
+    CURRENT_US = 1000000, // a database that lags more says nothing about the histories
 };
 
 struct reaper {
@@ -32,7 +41,8 @@ struct reaper {
     uint64_t log_time_us; // of the last entry seen
     uint64_t seen_ns;     // when that entry was first seen
     atomic_size_t under_way;
-    atomic_bool many; // the last burst was full, and none of it has failed so far
+    atomic_bool many;                // the last burst was full, and none of it has failed so far
+    atomic_uint_fast64_t kept_bytes; // see reaper_drop_old; UINT64_MAX: drop nothing
     struct fifo found;
     size_t found_count;
     pthread_t thread;
@@ -52,8 +62,10 @@ static void answered(struct submission *submission, enum error error, struct blo
     struct reaping *reaping = CONTAINER_OF(submission, struct reaping, submission);
     struct reaper *reaper = reaping->reaper;
 
-    if (error != ERROR_OK)
+    if (error != ERROR_OK) {
         atomic_store(&reaper->many, false);
+        atomic_store(&reaper->kept_bytes, UINT64_MAX);
+    }
     blob_unref(result);
     blob_unref(submission->command);
     free(reaping);
@@ -61,16 +73,21 @@ static void answered(struct submission *submission, enum error error, struct blo
 }
 
 // Queues a proposal. Returns whether the burst has room for more.
-static bool add(struct reaper *reaper, const struct op *op)
+static bool add_as(struct reaper *reaper, enum requester_kind requester, const struct op *op)
 {
     struct reaping *reaping = memory_zalloc(sizeof *reaping);
 
     reaping->reaper = reaper;
-    reaping->submission.command = submission_encode(op);
+    reaping->submission.command = submission_encode_as(requester, op);
     reaping->submission.shrinks = true;
     reaping->submission.complete = answered;
     fifo_push(&reaper->found, &reaping->link);
     return ++reaper->found_count < BURST;
+}
+
+static bool add(struct reaper *reaper, const struct op *op)
+{
+    return add_as(reaper, REQUESTER_NODE, op);
 }
 
 static bool found_znode(void *context, const struct due_item *item)
@@ -136,12 +153,50 @@ static void find_work(struct reaper *reaper)
         fatal_exit("expired znodes, tokens or quotas could not be read from the database", error);
 }
 
+static bool is_current(const struct reaper *reaper)
+{
+    return core_loop_serving(reaper->loop) || core_loop_age_us(reaper->loop) <= CURRENT_US;
+}
+
+// Returns whether it has found a step. The frozen formats allow this operation only to operators.
+static bool find_old(struct reaper *reaper)
+{
+    uint64_t kept = atomic_load(&reaper->kept_bytes);
+    struct database_usage usage;
+    struct live_view view;
+
+    if (kept == UINT64_MAX || live_acquire(reaper->live, &view) != ERROR_OK)
+        return false;
+    enum error error = database_usage_read(view.view, &usage);
+    live_release(reaper->live, &view);
+    if (error != ERROR_OK || usage.old_bytes <= kept || usage.recorded > 0 || !is_current(reaper)) {
+        atomic_store(&reaper->kept_bytes, UINT64_MAX);
+        return false;
+    }
+    uint64_t rows = DROP_ROWS_LEAST + (usage.old_bytes - kept) / DROP_ROW_BYTES;
+    const struct op op = {.type = OP_HISTORY_ERASE,
+                          .kind = ERASE_CHANGES,
+                          .path = "/",
+                          .path_length = 1,
+                          .version = -1,
+                          .limit = (uint32_t)(rows < DROP_ROWS_MOST ? rows : DROP_ROWS_MOST)};
+    add_as(reaper, REQUESTER_ROOT, &op);
+    return true;
+}
+
+void reaper_drop_old(struct reaper *reaper, uint64_t kept_bytes)
+{
+    if (is_current(reaper) && atomic_exchange(&reaper->kept_bytes, kept_bytes) == UINT64_MAX)
+        log_write(LOG_WARNING, "space is low: the oldest changes of the histories are dropped",
+                  "kept_bytes=%" PRIu64, kept_bytes);
+}
+
 // Runs after the view is closed, because a thread must not block while it holds a view.
-static void propose(struct reaper *reaper)
+static void propose(struct reaper *reaper, bool drops)
 {
     struct fifo_link *link;
 
-    atomic_store(&reaper->many, reaper->found_count >= BURST);
+    atomic_store(&reaper->many, drops || reaper->found_count >= BURST);
     reaper->found_count = 0;
     while ((link = fifo_pop(&reaper->found)) != NULL) {
         struct reaping *reaping = CONTAINER_OF(link, struct reaping, link);
@@ -175,10 +230,9 @@ static void *run(void *argument)
         if (atomic_load(&reaper->under_way) > 0)
             continue;
         atomic_store(&reaper->many, false);
-        if (!core_loop_serving(reaper->loop))
-            continue;
-        find_work(reaper);
-        propose(reaper);
+        if (core_loop_serving(reaper->loop))
+            find_work(reaper);
+        propose(reaper, find_old(reaper));
     }
     return NULL;
 }
@@ -189,6 +243,7 @@ struct reaper *reaper_start(struct core_loop *loop, struct live *live)
 
     reaper->loop = loop;
     reaper->live = live;
+    reaper->kept_bytes = UINT64_MAX;
     pthread_mutex_init(&reaper->lock, NULL);
     condition_init(&reaper->wake);
     int failed = pthread_create(&reaper->thread, NULL, run, reaper);

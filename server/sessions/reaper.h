@@ -10,6 +10,10 @@
 struct reaper;
 
 struct reaper *reaper_start(struct core_loop *loop, struct live *live);
+// Drops the oldest changes of the histories until they have at most this size, to make room. Any
+// node can do this. It gives up when a step fails, or a subtree has a recorded history.
+// Thread: any.
+void reaper_drop_old(struct reaper *reaper, uint64_t kept_bytes);
 // Ends the thread, which then proposes nothing more.
 void reaper_stop(struct reaper *reaper);
 // Requires that no proposal is in flight. NULL is allowed.

@@ -133,15 +133,28 @@ static void require_rules(struct journal *journal, const struct paxos_record *re
     require(journal_rules_end(&journal->rules));
 }
 
+void journal_wait_when_full(struct journal *journal, bool (*wait)(void))
+{
+    journal->wait = wait;
+}
+
+static bool tries_again(const struct journal *journal, enum error error)
+{
+    return error == ERROR_DISK_FULL && journal->wait != NULL && journal->wait();
+}
+
 // Switches to the next segment. The table is updated only once the group is durable, so that the
 // previous segment cannot be removed before that.
 static enum error enter_next_segment(struct journal *journal)
 {
     const struct disk_operations *operations = journal->disk->operations;
     char name[JOURNAL_NAME_MAX];
+    enum error error;
     bool enough;
 
-    enum error error = journal_spare_make(journal, 1, &enough);
+    do
+        error = journal_spare_make(journal, 1, &enough);
+    while (tries_again(journal, error));
     if (error != ERROR_OK)
         return error;
     pthread_mutex_lock(&journal->table);
@@ -179,11 +192,13 @@ static void seal_group(struct journal *journal, uint64_t sectors)
 static enum error write_group(struct journal *journal, size_t bytes)
 {
     const struct disk_operations *operations = journal->disk->operations;
+    enum error error;
 
     ASSERT(journal->position % JOURNAL_ALIGNMENT == 0);
     ASSERT(journal->position + bytes <= journal->segment_bytes);
-    enum error error = operations->write(journal->file, journal->position, journal->sectors, bytes);
-
+    do // a file system that copies on write needs new space even here
+        error = operations->write(journal->file, journal->position, journal->sectors, bytes);
+    while (tries_again(journal, error));
     return error == ERROR_OK ? operations->sync(journal->file) : error;
 }
 

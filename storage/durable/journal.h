@@ -88,6 +88,10 @@ enum {
     JOURNAL_GROUP_BYTES_MAX = PAXOS_WINDOW_BYTES_MAX + PAXOS_VALUE_MAX
 };
 
+// Makes journal_append call `wait` when the disk has no space for a segment or a write, and try
+// again if it returns true. A failed flush is still final.
+void journal_wait_when_full(struct journal *journal, bool (*wait)(void));
+
 // Creates zero-filled spare segments until there are `wanted`. Thread: any except the journal
 // thread; may run concurrently with journal_append.
 enum error journal_make_spares(struct journal *journal, unsigned wanted);

@@ -29,6 +29,7 @@ struct journal {
     uint8_t *sectors; // from mmap; the group being built
     size_t sectors_capacity;
     struct buffer head;
+    bool (*wait)(void); // see journal_wait_when_full
 
     atomic_int failed; // enum error: the first error, see journal_latch
 

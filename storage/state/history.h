@@ -99,6 +99,7 @@ struct past_change {
 struct kept_history {
     uint64_t id;
     uint64_t from;      // the history is complete after this zxid
+    uint64_t bytes;     // the size of its changes
     size_t path_length; // of the subtree's root, which is a prefix of the path
 };
 

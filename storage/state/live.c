@@ -115,6 +115,15 @@ enum error live_room(struct live *live, uint64_t enough, struct state_room *room
     return error;
 }
 
+bool live_release_free_pages(struct live *live)
+{
+    struct holder *holder = enter(live);
+    bool released = state_release_free_pages(holder->state);
+
+    leave(live, holder);
+    return released;
+}
+
 struct state *live_state(struct live *live)
 {
     pthread_mutex_lock(&live->lock);

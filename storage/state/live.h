@@ -27,5 +27,7 @@ void live_release(struct live *live, struct live_view *view);
 uint32_t live_format(struct live *live);
 // Calls state_room for the current state. Thread: any.
 enum error live_room(struct live *live, uint64_t enough, struct state_room *room);
+// Calls state_release_free_pages for the current state. Thread: any.
+bool live_release_free_pages(struct live *live);
 // Returns the current state, for writing. Thread: apply.
 struct state *live_state(struct live *live);

@@ -234,26 +234,32 @@ static enum error make_row(struct tree *tree, enum change_kind kind, const char 
     return error;
 }
 
-// Appends the row if it is the last one of the table, as new rows of the default history are. LMDB
-// then fills its pages; otherwise it leaves one part on each, which takes twice the space.
-static enum error put_part(struct tree *tree, struct bytes key, struct bytes value)
-{
-    enum error error = table_append(tree->transaction, TABLE_PAST, key, value);
-
-    return error == ERROR_CORRUPT ? table_put(tree->transaction, TABLE_PAST, key, value) : error;
-}
-
-static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uint32_t index)
+static enum error write_part(struct tree *tree, uint64_t id, uint64_t zxid, uint32_t index,
+                             uint32_t part, bool appends)
 {
     const struct buffer *row = &tree->past.row;
+    size_t at = (size_t)part * PART_BYTES, left = row->length - at;
     uint8_t key[CHANGE_KEY_BYTES];
-    enum error error = ERROR_OK;
-    uint32_t part = 0;
 
-    for (size_t at = 0; at < row->length && error == ERROR_OK; at += PART_BYTES) {
-        size_t left = row->length - at;
-        error = put_part(tree, change_key(key, id, zxid, index, part++),
-                         (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
+    return (appends ? table_append : table_put)(
+        tree->transaction, TABLE_PAST, change_key(key, id, zxid, index, part),
+        (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
+}
+
+// A page holds two parts. LMDB fills it if rows are appended, as those of the default history are,
+// or if a row is put between two others. So other parts are written in the order 0, 2, 1, 4, 3.
+static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uint32_t index)
+{
+    uint32_t parts = (uint32_t)((tree->past.row.length + PART_BYTES - 1) / PART_BYTES);
+    enum error error = write_part(tree, id, zxid, index, 0, true);
+    bool appends = error != ERROR_CORRUPT;
+
+    if (!appends)
+        error = write_part(tree, id, zxid, index, 0, false);
+    for (uint32_t i = 1; i < parts && error == ERROR_OK; i++) {
+        uint32_t swapped = i % 2 == 0 ? i - 1 : i + 1;
+        error =
+            write_part(tree, id, zxid, index, appends || swapped == parts ? i : swapped, appends);
     }
     return error;
 }
@@ -394,7 +400,7 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
 static struct kept_history history_of(const struct past_line *line)
 {
     return (struct kept_history){
-        .id = line->id, .from = line->from, .path_length = line->path.length};
+        .id = line->id, .from = line->from, .bytes = line->bytes, .path_length = line->path.length};
 }
 
 // Describes the chosen history that covers `path`, or the default history if `path` is NULL.

@@ -105,19 +105,24 @@ void state_close(struct state *state)
     free(state);
 }
 
+void state_limit(struct state *state, uint64_t bytes)
+{
+    tables_limit(state->tables, bytes);
+}
+
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room)
 {
-    struct tables_room found = {0};
-    enum error error = tables_room(state->tables, enough, &found);
+    return tables_room(state->tables, enough, room);
+}
 
-    *room = (struct state_room){.used_bytes = found.used_bytes,
-                                .free_bytes = found.free_bytes,
-                                .reusable_bytes = found.reusable_bytes,
-                                .held_bytes = found.held_bytes,
-                                .total_bytes = found.total_bytes,
-                                .in_memory = found.in_memory,
-                                .limited_by_map = found.limited_by_map};
-    return error;
+bool state_release_free_pages(struct state *state)
+{
+    return tables_release_free_pages(state->tables);
+}
+
+bool state_lacks_space_at(const struct state *state, const void *address)
+{
+    return tables_lacks_space_at(state->tables, address);
 }
 
 bool state_prefault(struct state *state, uint64_t offset, size_t length)

@@ -54,19 +54,29 @@ void state_close(struct state *state);
 // Sets the voters that decide the first slot. Requires that nothing was executed or loaded yet.
 void state_bootstrap(struct state *state, const struct paxos_members *members);
 
-// state_room reports how much the environment can still grow, within its address space and its file
+// Makes state_room count against this size instead of the whole map. Execution can exceed it.
+void state_limit(struct state *state, uint64_t bytes);
+// state_room reports how much the environment can still grow, within its limit and its file
 // system. It counts free pages only if less than `enough` is free without them. Errors: IO. Thread:
 // any.
 struct state_room {
-    uint64_t used_bytes; // the size of the environment, including free pages
-    uint64_t free_bytes;
-    uint64_t reusable_bytes; // the part of `free_bytes` in free pages of the environment
-    uint64_t held_bytes;     // freed by writes, but needed by open views
-    uint64_t total_bytes;
-    bool in_memory;      // the file system is a tmpfs
-    bool limited_by_map; // the map has less space left than the file system
+    uint64_t used_bytes;      // the size of the environment, including free pages
+    uint64_t free_bytes;      // the smaller of the next two
+    uint64_t map_free_bytes;  // within the limit
+    uint64_t disk_free_bytes; // within the file system
+    uint64_t reusable_bytes;  // the part of `disk_free_bytes` in free pages of the environment
+    uint64_t held_bytes;      // freed by writes, but needed by open views
+    uint64_t total_bytes;     // the limit or the file system, whichever is smaller
+    uint64_t disk_bytes;      // the file system
+    bool in_memory;           // the file system is a tmpfs
 };
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room);
+// Gives the space of free pages back to the file system. The writer waits meanwhile. Returns false,
+// and does nothing, while a write transaction is open. Thread: any.
+bool state_release_free_pages(struct state *state);
+// Returns whether a SIGBUS at this address means that the file system has no space for a page of
+// the environment. The write can then be repeated. Thread: the writer, in its signal handler.
+bool state_lacks_space_at(const struct state *state, const void *address);
 // Takes the page faults for this range of the file in advance, without changing its content. Both
 // numbers are multiples of the page size. Returns false if the range is not within the map, or the
 // system cannot do it. Thread: any.

@@ -5,7 +5,7 @@
 // The writer changes pages directly in the map (MDB_WRITEMAP) instead of writing each with a system
 // call, which halves the cost of execution. The two risks are handled elsewhere. If a stray pointer
 // damages a page, the digest check fails when a checkpoint is written. If the file system is full,
-// the process exits with a message (fatal_catch_sigbus).
+// the writer gets a SIGBUS and waits (server/no_space.h).
 //
 // Readahead is off because writes grow the file: each new page would wait for up to 8 MiB of zeros
 // after it.
@@ -16,12 +16,14 @@
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <lmdb.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -29,6 +31,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "storage/durable/directory_lock.h"
+#include "storage/state/state.h"
 #include "storage/state/undo.h"
 
 #ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map
@@ -40,6 +43,7 @@
 enum {
     READERS_MAX = 512,
     MAP_GRAIN = 64 << 10,
+    HOLE_PAGES = 8, // fewer adjacent free pages are not worth a system call
 };
 
 struct tables {
@@ -48,6 +52,9 @@ struct tables {
     MDB_dbi handles[TABLE_COUNT];
     char *data_name;
     char *lock_name;
+    uint64_t limit;
+    uint8_t *map;            // NULL: unknown
+    pthread_mutex_t writing; // held by a write transaction, and while free pages are released
 };
 
 static const char *const table_names[] = {
@@ -133,6 +140,29 @@ static int compare_keys(const MDB_val *a, const MDB_val *b)
     return (a->mv_size > b->mv_size) - (a->mv_size < b->mv_size);
 }
 
+// LMDB does not report the address of its map. But each page begins with its number, and the list
+// of tables is never empty. Returns NULL on failure.
+static uint8_t *find_map(struct tables *tables)
+{
+    MDB_val name = {strlen(table_names[0]), (void *)(uintptr_t)table_names[0]}, value;
+    uint8_t *map = NULL;
+    MDB_txn *txn;
+    MDB_dbi list;
+    MDB_stat stat;
+    size_t number;
+
+    mdb_env_stat(tables->environment, &stat);
+    if (mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &txn) != 0)
+        return NULL;
+    if (mdb_dbi_open(txn, NULL, 0, &list) == 0 && mdb_get(txn, list, &name, &value) == 0) {
+        uint8_t *page = (uint8_t *)value.mv_data - (uintptr_t)value.mv_data % stat.ms_psize;
+        memcpy(&number, page, sizeof number);
+        map = page - number * stat.ms_psize;
+    }
+    mdb_txn_abort(txn);
+    return map;
+}
+
 static int open_tables(struct tables *tables)
 {
     MDB_txn *txn;
@@ -146,8 +176,10 @@ static int open_tables(struct tables *tables)
             code = mdb_set_compare(txn, tables->handles[i], compare_keys);
     }
     if (code == 0)
-        return mdb_txn_commit(txn);
-    mdb_txn_abort(txn);
+        code = mdb_txn_commit(txn);
+    else
+        mdb_txn_abort(txn);
+    tables->map = code == 0 ? find_map(tables) : NULL;
     return code;
 }
 
@@ -196,6 +228,8 @@ enum error tables_open(const char *directory, uint64_t map_bytes, struct tables 
     struct tables *opened = memory_zalloc(sizeof *opened);
 
     opened->directory = -1;
+    opened->limit = map_bytes;
+    pthread_mutex_init(&opened->writing, NULL);
     enum error error = lock_directory(opened, directory, failure);
     if (error == ERROR_OK)
         error = make_tables(opened, directory, map_bytes, failure);
@@ -217,6 +251,7 @@ void tables_close(struct tables *tables)
         remove_files(tables);
     if (tables->directory >= 0)
         close(tables->directory);
+    pthread_mutex_destroy(&tables->writing);
     free(tables->data_name);
     free(tables->lock_name);
     free(tables);
@@ -285,14 +320,48 @@ static int note_reader(const char *line, void *context)
     return 0;
 }
 
+static void punch_hole(const struct tables *tables, uint64_t offset, uint64_t length)
+{
+    int file;
+
+    if (mdb_env_get_fd(tables->environment, &file) == 0)
+        fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)length);
+}
+
+static size_t item_of(const MDB_val *list, size_t index)
+{
+    size_t item;
+
+    memcpy(&item, (const uint8_t *)list->mv_data + index * sizeof item, sizeof item);
+    return item;
+}
+
+// The list has its length in front, and then the numbers of pages, highest first.
+static void release_pages(const struct tables *tables, const MDB_val *list)
+{
+    MDB_stat stat;
+    size_t count = item_of(list, 0), run = 0;
+
+    mdb_env_stat(tables->environment, &stat);
+    for (size_t i = 1; i <= count; i++) {
+        run++;
+        if (i < count && item_of(list, i + 1) + 1 == item_of(list, i))
+            continue;
+        if (run >= HOLE_PAGES)
+            punch_hole(tables, (uint64_t)item_of(list, i) * stat.ms_psize,
+                       (uint64_t)run * stat.ms_psize);
+        run = 0;
+    }
+}
+
 struct free_pages {
     uint64_t ready; // reused before the file grows
     uint64_t held;  // still needed by a reader
 };
 
-// LMDB keeps the numbers of free pages in its table 0. The key of each record is the transaction
-// that freed them, and its value is a list with the length in front.
-static int count_free_pages(struct tables *tables, struct free_pages *pages)
+// LMDB keeps lists of free pages in its table 0, each under the transaction that freed them. Like
+// LMDB, `release` spares those of the last one, because a reader may be about to begin before it.
+static int visit_free_pages(struct tables *tables, bool release, struct free_pages *pages)
 {
     uint64_t oldest = UINT64_MAX;
     MDB_txn *txn;
@@ -307,10 +376,10 @@ static int count_free_pages(struct tables *tables, struct free_pages *pages)
     code = mdb_cursor_open(txn, 0, &cursor);
     if (code == 0) {
         while ((code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
-            size_t transaction, count;
-            memcpy(&transaction, key.mv_data, sizeof transaction);
-            memcpy(&count, value.mv_data, sizeof count);
-            *(transaction < oldest ? &pages->ready : &pages->held) += count;
+            size_t transaction = item_of(&key, 0);
+            *(transaction < oldest ? &pages->ready : &pages->held) += item_of(&value, 0);
+            if (release && transaction < oldest && transaction < mdb_txn_id(txn))
+                release_pages(tables, &value);
         }
         mdb_cursor_close(cursor);
     }
@@ -318,59 +387,68 @@ static int count_free_pages(struct tables *tables, struct free_pages *pages)
     return code == MDB_NOTFOUND ? 0 : code;
 }
 
+bool tables_release_free_pages(struct tables *tables)
+{
+    struct free_pages pages;
+
+    if (pthread_mutex_trylock(&tables->writing) != 0)
+        return false;
+    visit_free_pages(tables, true, &pages);
+    pthread_mutex_unlock(&tables->writing);
+    return true;
+}
+
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-enum error tables_room(struct tables *tables, uint64_t enough, struct tables_room *room)
+void tables_limit(struct tables *tables, uint64_t bytes)
 {
-    struct free_pages pages;
-    struct statfs disk;
-    MDB_envinfo map;
-    MDB_stat stat;
+    tables->limit = bytes;
+}
 
-    if (fstatfs(tables->directory, &disk) != 0)
-        return failed(errno);
-    mdb_env_info(tables->environment, &map);
+// A free page counts for the file system only if it is not a hole.
+enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room)
+{
+    const uint64_t used = used_bytes(tables), limit = tables->limit;
+    struct free_pages pages = {0};
+    struct statfs disk;
+    struct stat file;
+    MDB_stat stat;
+    int descriptor, code = mdb_env_get_fd(tables->environment, &descriptor);
+
+    if (code != 0 || fstatfs(descriptor, &disk) != 0 || fstat(descriptor, &file) != 0)
+        return failed(code != 0 ? code : errno);
     mdb_env_stat(tables->environment, &stat);
-    const uint64_t block = (uint64_t)disk.f_frsize;
-    const uint64_t used = ((uint64_t)map.me_last_pgno + 1) * stat.ms_psize;
-    *room = (struct tables_room){
-        .used_bytes = used,
-        .free_bytes = smaller(map.me_mapsize - used, disk.f_bavail * block),
-        .total_bytes = smaller(map.me_mapsize, disk.f_blocks * block),
-        .in_memory = disk.f_type == TMPFS_MAGIC,
-        .limited_by_map = map.me_mapsize - used < disk.f_bavail * block,
-    };
-    if (room->free_bytes >= enough)
-        return ERROR_OK;
-    int code = count_free_pages(tables, &pages);
-    room->reusable_bytes = pages.ready * stat.ms_psize;
-    room->held_bytes = pages.held * stat.ms_psize;
-    room->free_bytes += room->reusable_bytes;
+    const uint64_t available = disk.f_bavail * (uint64_t)disk.f_frsize;
+    if (smaller(limit - smaller(used, limit), available) < enough)
+        code = visit_free_pages(tables, false, &pages);
+    const uint64_t needed = used - smaller(pages.ready * stat.ms_psize, used);
+    const uint64_t allocated = smaller((uint64_t)file.st_blocks * 512, used);
+    *room = (struct state_room){.used_bytes = used,
+                                .map_free_bytes = limit - smaller(needed, limit),
+                                .reusable_bytes = allocated - smaller(needed, allocated),
+                                .held_bytes = pages.held * stat.ms_psize,
+                                .disk_bytes = disk.f_blocks * (uint64_t)disk.f_frsize,
+                                .in_memory = disk.f_type == TMPFS_MAGIC};
+    room->disk_free_bytes = available + room->reusable_bytes;
+    room->free_bytes = smaller(room->map_free_bytes, room->disk_free_bytes);
+    room->total_bytes = smaller(limit, room->disk_bytes);
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-// LMDB does not report the address of its map. But each page begins with its number, and the list
-// of tables is never empty. Returns NULL on failure.
-static uint8_t *find_map(struct tables *tables, size_t page_bytes)
+// The other causes are a truncated file, a page that cannot be read, and a file system that has
+// become read-only.
+bool tables_lacks_space_at(const struct tables *tables, const void *address)
 {
-    MDB_val name = {strlen(table_names[0]), (void *)(uintptr_t)table_names[0]}, value;
-    uint8_t *map = NULL;
-    MDB_txn *txn;
-    MDB_dbi list;
-    size_t number;
+    struct statvfs disk;
+    uint8_t byte;
+    int file;
 
-    if (mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &txn) != 0)
-        return NULL;
-    if (mdb_dbi_open(txn, NULL, 0, &list) == 0 && mdb_get(txn, list, &name, &value) == 0) {
-        uint8_t *page = (uint8_t *)value.mv_data - (uintptr_t)value.mv_data % page_bytes;
-        memcpy(&number, page, sizeof number);
-        map = page - number * page_bytes;
-    }
-    mdb_txn_abort(txn);
-    return map;
+    return tables->map != NULL && mdb_env_get_fd(tables->environment, &file) == 0 &&
+           pread(file, &byte, 1, (off_t)((uintptr_t)address - (uintptr_t)tables->map)) == 1 &&
+           fstatvfs(file, &disk) == 0 && (disk.f_flag & ST_RDONLY) == 0;
 }
 
 // A virtual machine may fault again at the first write, so write to each page once. The write is
@@ -384,7 +462,7 @@ bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
     mdb_env_stat(tables->environment, &stat);
     if (stat.ms_psize > (unsigned)getpagesize() || offset + length > info.me_mapsize)
         return false;
-    uint8_t *map = find_map(tables, stat.ms_psize);
+    uint8_t *map = tables->map;
     if (map == NULL || madvise(map + offset, length, MADV_POPULATE_WRITE) != 0)
         return false;
     for (size_t at = 0; at < length; at += stat.ms_psize)
@@ -397,11 +475,9 @@ bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
 void tables_release_unused(struct tables *tables, uint64_t end)
 {
     uint64_t used = used_bytes(tables);
-    int file;
 
-    if (end > used && mdb_env_get_fd(tables->environment, &file) == 0)
-        fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)used,
-                  (off_t)(end - used));
+    if (end > used)
+        punch_hole(tables, used, end - used);
 }
 
 enum error table_count(struct transaction *transaction, enum table table, uint64_t *count)
@@ -463,13 +539,17 @@ enum error transaction_begin(struct tables *tables, struct transaction *transact
     transaction->tables = tables;
     transaction->writing = true;
     transaction->undoing = false;
+    pthread_mutex_lock(&tables->writing);
     int code = mdb_txn_begin(tables->environment, NULL, 0, &transaction->handle);
+    if (code != 0)
+        pthread_mutex_unlock(&tables->writing);
     return code == 0 ? ERROR_OK : failed(code);
 }
 
 // LMDB closes the cursors of a write transaction when it ends.
-static void forget_handles(struct transaction *transaction)
+static void end_writing(struct transaction *transaction)
 {
+    pthread_mutex_unlock(&transaction->tables->writing);
     transaction->handle = NULL;
     memset(transaction->cursors, 0, sizeof transaction->cursors);
 }
@@ -479,14 +559,14 @@ enum error transaction_commit(struct transaction *transaction)
     ASSERT(!transaction->undoing);
     int code = mdb_txn_commit(transaction->handle);
 
-    forget_handles(transaction);
+    end_writing(transaction);
     return code == 0 ? ERROR_OK : failed(code);
 }
 
 void transaction_abort(struct transaction *transaction)
 {
     mdb_txn_abort(transaction->handle);
-    forget_handles(transaction);
+    end_writing(transaction);
 }
 
 // ---- Access ------------------------------------------------------------------------------------

@@ -88,17 +88,12 @@ void tables_close(struct tables *tables);
 enum error tables_save(struct tables *tables, const char *name);
 enum error tables_resume(struct tables *tables, const char *name);
 
-// See state_room.
-struct tables_room {
-    uint64_t used_bytes;
-    uint64_t free_bytes;
-    uint64_t reusable_bytes;
-    uint64_t held_bytes;
-    uint64_t total_bytes;
-    bool in_memory;
-    bool limited_by_map;
-};
-enum error tables_room(struct tables *tables, uint64_t enough, struct tables_room *room);
+// See state_limit, state_room, state_release_free_pages and state_lacks_space_at.
+struct state_room;
+void tables_limit(struct tables *tables, uint64_t bytes);
+enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room);
+bool tables_release_free_pages(struct tables *tables);
+bool tables_lacks_space_at(const struct tables *tables, const void *address);
 // See state_prefault and state_release_unused.
 bool tables_prefault(struct tables *tables, uint64_t offset, size_t length);
 void tables_release_unused(struct tables *tables, uint64_t end);

@@ -308,6 +308,7 @@ enum error tree_data(struct transaction *transaction, const struct spot *spot,
     return ERROR_OK;
 }
 
+// A new blob has the highest id. Appending fills the pages, which table_put would leave half empty.
 static enum error write_blob(struct tree *tree, uint64_t id, const struct content *content)
 {
     uint8_t key[BLOB_KEY_BYTES];
@@ -317,7 +318,7 @@ static enum error write_blob(struct tree *tree, uint64_t id, const struct conten
     for (size_t at = 0; at < content->length && error == ERROR_OK; at += BLOB_CHUNK_BYTES) {
         struct bytes value = {.data = content->data + at,
                               .length = chunk_length(content->length, at)};
-        error = table_put(tree->transaction, TABLE_BLOB, blob_key(key, id, chunk++), value);
+        error = table_append(tree->transaction, TABLE_BLOB, blob_key(key, id, chunk++), value);
     }
     return error;
 }

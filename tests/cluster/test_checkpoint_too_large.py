@@ -37,9 +37,10 @@ def test_checkpoint_that_does_not_fit_is_explained(make_cluster, tmp_path):
 
     away.options = ['--map-size', '16MiB']
     away.spawn()
-    cluster.wait(lambda: not away.alive(), 'the database is too small')
-    assert away.process.returncode == 71
-    assert re.search(r'a checkpoint received from a peer could not be loaded.*raise --map-size', away.log.read_text())
+    cluster.wait_ready()
+    reply = cluster.wait(lambda: (reply := cluster.leader().ask('PUT', '/v1/znodes/small')).status == 507 and reply, 'the cluster is full')
+    assert f'node {away.number} is nearly full' in reply.json['detail'] and 'restart with a larger --map-size' in away.log.read_text()
+    away.terminate()
 
     away.options = []
     away.spawn()

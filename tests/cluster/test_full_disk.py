@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The disk of one node, or of all nodes, is full. No acknowledged write is lost, no node exits, and the cluster
 recovers by itself when there is space again."""
+import concurrent.futures
+import itertools
 import os
 import subprocess
 
@@ -111,6 +113,50 @@ def test_follower_with_a_full_disk_does_not_stop_the_others(full, disks):
     cluster.wait_ready()
     goes_on_with_all(cluster, workload)
     workload.finish()
+
+
+def write_until(cluster, node, value, status):
+    numbers = itertools.count()
+    return cluster.wait(lambda: (reply := node.ask('PUT', f'/v1/znodes/{len(value)}/{next(numbers)}?parents', value)).status == status and reply,
+                        f'status {status}')
+
+
+def test_a_full_voter_stops_the_growth_of_the_cluster(make_cluster, disks):
+    """Small writes continue as long as a quorum has room."""
+    cluster = make_cluster(3, '--disk-reserve-bytes', RESERVE)
+    small, other = cluster[3], cluster[1]
+    disks[3].grow(64)
+    small.options, small.expected_faults = ['--live-dir', str(disks[3].place / 'live')], 'is nearly full'
+    other.expected_faults = cluster[2].expected_faults = 'is nearly full'
+    cluster.start()
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        for reply in pool.map(lambda number: write_until(cluster, cluster[1 + number % 2], bytes(999_000 + number), 507), range(8)):
+            assert reply.json['detail'].startswith('node 3 is nearly full')
+    assert other.ask('PUT', '/v1/znodes/small', b'x').status == 201
+    cluster[2].terminate()
+    write_until(cluster, other, b'x', 507)
+    for number in range(8):
+        assert other.ask('DELETE', f'/v1/znodes/{999_000 + number}?recursive').status in (204, 404)
+    write_until(cluster, other, bytes(1_000_000), 201)
+    cluster.check_logs()
+
+
+@pytest.mark.long(30)
+def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
+    """Small writes through the others fill its last journal segment."""
+    follower, leader = cluster.others(cluster.leader())[0], cluster.leader()
+    for node in cluster.others(follower):
+        disks[node.number].grow(400)
+    cluster.wait(disks[follower.number].has_spares, 'the spare segments exist')
+    disks[follower.number].fill(left=0)
+    connection = leader.connection()
+    while 'the node waits for space' not in follower.log.read_text():
+        lives(*cluster)
+        for _ in range(200):
+            assert connection.request('PUT', '/v1/znodes/small', bytes(1500)).status in (200, 201)
+    disks[follower.number].clear()
+    cluster.wait(lambda: cluster.same_state(leader.ask('GET', '/v1/znodes').zxid), 'all nodes have the same state')
+    cluster.check_logs()
 
 
 @pytest.mark.long

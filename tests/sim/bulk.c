@@ -127,8 +127,13 @@ static void watch_space(struct node *node)
     uint64_t reserve = node->world->swarm.reserve;
     uint64_t bytes;
 
-    if (reserve > 0 && node->disk->operations->free_bytes(node->disk, "", &bytes) == ERROR_OK)
-        replica_set_disk_full(node->replica, bytes < reserve);
+    if (reserve == 0 || node->disk->operations->free_bytes(node->disk, "", &bytes) != ERROR_OK)
+        return;
+    struct replica_room room = {.bulk_bytes = bytes - reserve + 1};
+    if (bytes < reserve)
+        room = (struct replica_room){.refuses =
+                                         bytes < reserve / 4 * 3 ? REFUSES_GROWTH : REFUSES_BULK};
+    replica_set_room(node->replica, room);
 }
 
 void bulk_on_check(struct world *world, struct event *event)

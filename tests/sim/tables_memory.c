@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "storage/state/state.h"
 #include "storage/state/undo.h"
 
 // A row owns one block, with the key followed by the value.
@@ -140,15 +141,34 @@ void tables_close(struct tables *tables)
     free(tables);
 }
 
-enum error tables_room(struct tables *tables, uint64_t enough, struct tables_room *room)
+enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room)
 {
     (void)tables;
     (void)enough;
-    *room = (struct tables_room){.free_bytes = UINT64_MAX, .total_bytes = UINT64_MAX};
+    *room = (struct state_room){.free_bytes = UINT64_MAX, .total_bytes = UINT64_MAX};
     return ERROR_OK;
 }
 
 // There is no file.
+void tables_limit(struct tables *tables, uint64_t bytes)
+{
+    (void)tables;
+    (void)bytes;
+}
+
+bool tables_release_free_pages(struct tables *tables)
+{
+    (void)tables;
+    return false;
+}
+
+bool tables_lacks_space_at(const struct tables *tables, const void *address)
+{
+    (void)tables;
+    (void)address;
+    return false;
+}
+
 bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
 {
     (void)tables;

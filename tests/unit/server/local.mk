@@ -68,6 +68,9 @@ tests_unit_server_members_test_bootstrap_LDADD = tests/lib/libdisk.a $(SERVER_LI
 check_PROGRAMS += tests/unit/server/members/test_digests
 tests_unit_server_members_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/members/test_fullness
+tests_unit_server_members_test_fullness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/members/test_handover
 tests_unit_server_members_test_handover_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

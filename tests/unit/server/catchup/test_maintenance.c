@@ -117,11 +117,12 @@ static enum error tell_free_bytes(struct disk *disk, const char *directory, uint
 
 static atomic_uint looks; // how often the thread has checked the space
 
-static void note_room(void *context, bool full, uint64_t disk_free_bytes)
+static void note_room(void *context, const struct room *room)
 {
+    bool full = room->full;
+
     atomic_fetch_add(&looks, 1);
     (void)context;
-    (void)disk_free_bytes;
     if (full)
         atomic_store(&beside.refused, true);
     if (full && !atomic_load(&shrinking.ended))

@@ -127,7 +127,8 @@ static enum error decode_resized(const struct report *report, int change, struct
 static void the_tail_may_be_missing_or_longer(void **state)
 {
     enum {
-        GATE_BYTES = 1,
+        ROOM_BYTES = 9,
+        GATE_BYTES = 1 + ROOM_BYTES,
         NAME_BYTES = 15 + GATE_BYTES,
         EXPIRY_BYTES = 18 + NAME_BYTES,
         TAIL_BYTES = 39 + EXPIRY_BYTES
@@ -137,7 +138,9 @@ static void the_tail_may_be_missing_or_longer(void **state)
                                   .wish = {.format = 19, .without_count = 1, .without = {4}},
                                   .expiries = {{5, TLS_AUTHORITY}, {6, TLS_PARTS}},
                                   .name = {"prod", "red"},
-                                  .gate = 2};
+                                  .gate = 2,
+                                  .map_full = true,
+                                  .spare_bytes = 7};
     struct report back;
 
     (void)state;
@@ -151,7 +154,10 @@ static void the_tail_may_be_missing_or_longer(void **state)
     assert_true(back.has_name);
     assert_memory_equal(&back.name, &report.name, sizeof back.name);
     assert_true(back.has_gate && back.gate == 2);
+    assert_true(back.has_room && back.map_full && back.spare_bytes == 7);
     assert_int_equal(decode_resized(&report, -2, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -ROOM_BYTES, &back), ERROR_OK);
+    assert_true(back.has_gate && !back.has_room && !back.map_full);
     assert_int_equal(decode_resized(&report, -GATE_BYTES, &back), ERROR_OK);
     assert_true(back.has_name && !back.has_gate);
     assert_int_equal(decode_resized(&report, -NAME_BYTES, &back), ERROR_OK);

@@ -416,7 +416,7 @@ static void full_disk_accepts_only_commands_that_free_space(void **state)
     init_submission(&waits, 1, 10);
     replica_submit(fixture->replica, &waits.submission);
     assert_int_equal(waits.answers, 0);
-    replica_set_disk_full(fixture->replica, true);
+    replica_set_room(fixture->replica, (struct replica_room){.refuses = REFUSES_GROWTH});
     assert_int_equal(waits.error, ERROR_DISK_FULL);
     init_submission(&grows, 1, 10);
     init_submission(&shrinks, 2, 10);
@@ -431,6 +431,31 @@ static void full_disk_accepts_only_commands_that_free_space(void **state)
     blob_unref(waits.submission.command);
     blob_unref(grows.submission.command);
     blob_unref(shrinks.submission.command);
+}
+
+static void bulk_waits_for_room_and_is_refused_for_a_full_voter(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_submission bulk, small;
+
+    become_leader(fixture);
+    replica_set_room(fixture->replica, (struct replica_room){.bulk_bytes = 0});
+    init_submission(&bulk, 1, 10);
+    init_submission(&small, 2, 10);
+    bulk.submission.bulk = true;
+    replica_submit(fixture->replica, &bulk.submission);
+    replica_submit(fixture->replica, &small.submission);
+    while (small.answers == 0)
+        turn(fixture);
+    assert_int_equal(replica_waiting_bulk(fixture->replica).count, 1);
+    replica_set_room(fixture->replica, (struct replica_room){.refuses = REFUSES_BULK});
+    assert_int_equal(bulk.error, ERROR_DISK_FULL);
+    replica_submit(fixture->replica, &small.submission);
+    while (small.answers == 1)
+        turn(fixture);
+    assert_int_equal(small.error, ERROR_OK);
+    blob_unref(bulk.submission.command);
+    blob_unref(small.submission.command);
 }
 
 struct test_read {
@@ -573,6 +598,7 @@ int main(void)
         TEST(more_nodes_forward_in_a_ballot_than_are_members_at_a_time),
         TEST(no_more_is_forwarded_than_the_leader_has_room_for),
         TEST(full_disk_accepts_only_commands_that_free_space),
+        TEST(bulk_waits_for_room_and_is_refused_for_a_full_voter),
         TEST(reads_of_one_iteration_share_a_barrier),
         TEST(late_reply_to_a_repeated_read_request_counts),
         TEST(read_wakes_the_loop_only_when_a_request_can_be_sent),

@@ -336,6 +336,35 @@ static void full_disk_at_a_roll_over_is_final(void **state)
     assert_reopens_with_everything(fixture);
 }
 
+static struct disk *waited_for;
+static unsigned waits;
+
+static bool free_space_at_the_third_wait(void)
+{
+    if (++waits == 3)
+        disk_fake_set_free(waited_for, 1 << 20);
+    return true;
+}
+
+static void full_disk_can_be_waited_for(void **state)
+{
+    struct fixture *fixture = *state;
+
+    waited_for = fixture->disk;
+    journal_wait_when_full(fixture->journal, free_space_at_the_third_wait);
+    fixture_fill(fixture, 1, 50000);
+    disk_fake_set_free(fixture->disk, 1000);
+    fixture_fill(fixture, 1, 50000);
+    assert_int_equal(waits, 3);
+    disk_fake_fail(fixture->disk, 1, ERROR_DISK_FULL, false); // the write
+    fixture_fill(fixture, 1, 10);
+    assert_int_equal(waits, 4);
+    disk_fake_fail(fixture->disk, 2, ERROR_DISK_FULL, false); // the flush
+    fixture_entry(fixture, 10);
+    assert_int_equal(fixture_flush(fixture), ERROR_DISK_FULL);
+    assert_int_equal(waits, 4);
+}
+
 static void full_disk_fails_spares_but_not_appends(void **state)
 {
     struct fixture *fixture = *state;
@@ -380,6 +409,7 @@ int main(void)
         TEST(failed_write_is_final),
         TEST(failed_flush_is_final),
         TEST(full_disk_at_a_roll_over_is_final),
+        TEST(full_disk_can_be_waited_for),
         TEST(full_disk_fails_spares_but_not_appends),
         TEST(failed_spare_is_final),
     };

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// When the handler returns, the processor repeats the write. The handler may log and sleep: the
+// signal comes from an instruction inside LMDB, so the thread holds no lock that others need.
+#include "server/no_space.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "server/fatal.h"
+
+enum { PAUSE_NS = 100000000, LOG_EVERY_S = 60 };
+
+static atomic_bool given_up;
+static _Thread_local const struct state *guarded;
+static _Thread_local uint64_t next_log_ns;
+
+static bool wait_for_space(const char *option)
+{
+    uint64_t now_ns = clock_monotonic_ns();
+
+    if (now_ns >= next_log_ns) {
+        next_log_ns = now_ns + LOG_EVERY_S * UINT64_C(1000000000);
+        log_write(LOG_ERROR, "the disk is completely full: the node waits for space",
+                  "action=\"free space on the file system of %s; the node then continues\"",
+                  option);
+    }
+    nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+    return !atomic_load(&given_up);
+}
+
+static void on_bus_error(int signal, siginfo_t *info, void *context)
+{
+    int saved = errno;
+
+    (void)signal;
+    (void)context;
+    if (guarded == NULL || !state_lacks_space_at(guarded, info->si_addr) ||
+        !wait_for_space("--live-dir, which is in the data directory by default"))
+        fatal_exit("the file system of the live directory is full or cannot be read", ERROR_IO);
+    errno = saved;
+}
+
+void no_space_catch_sigbus(void)
+{
+    const struct sigaction action = {.sa_sigaction = on_bus_error, .sa_flags = SA_SIGINFO};
+
+    sigaction(SIGBUS, &action, NULL);
+}
+
+void no_space_guard(const struct state *state)
+{
+    guarded = state;
+}
+
+bool no_space_wait_for_journal(void)
+{
+    return wait_for_space("--data-dir");
+}
+
+void no_space_give_up(void)
+{
+    atomic_store(&given_up, true);
+}
