@@ -11,6 +11,7 @@
 
 #include "storage/state/acl_rows.h"
 #include "storage/state/changes.h"
+#include "storage/state/path.h"
 #include "storage/state/view_internal.h"
 
 enum {
@@ -22,7 +23,8 @@ enum {
     CHANGE_FLAGS = 31
 };
 enum {
-    SPILL_BYTES = 256 << 10,
+    CHANGE_BYTES_MAX = ZNODE_PATH_MAX + HISTORY_DATA_MAX + 2 * ACL_BYTES_MAX + 512,
+    WINDOW_BYTES = 4 * CHANGE_BYTES_MAX, // about so much of a record is in memory
     LENGTH_BYTES = 4,
     HEADER_BYTES = LENGTH_BYTES + 8 + 1, // without the user's name
 };
@@ -55,13 +57,11 @@ static void note_path(struct changes *changes, const struct change *change)
 }
 
 // Leaves room for the length and the time, which history_keep fills in.
-static void begin_row(struct changes *changes)
+static void begin_row(struct buffer *row, const char *user, size_t length)
 {
-    size_t length = changes->user != NULL ? strlen(changes->user) : 0;
-
-    buffer_zero(&changes->row, LENGTH_BYTES + 8);
-    buffer_u8(&changes->row, (uint8_t)length);
-    buffer_append(&changes->row, changes->user, length);
+    buffer_zero(row, LENGTH_BYTES + 8);
+    buffer_u8(row, (uint8_t)length);
+    buffer_append(row, user, length);
 }
 
 static uint64_t collected_bytes(const struct changes *changes)
@@ -80,7 +80,7 @@ void changes_note(struct changes *changes, const struct change *change)
     if (changes->too_long)
         return;
     if (row->length == 0 && changes->spilled == 0)
-        begin_row(changes);
+        begin_row(row, changes->user, changes->user != NULL ? strlen(changes->user) : 0);
     buffer_u8(row, change->kind);
     buffer_u8(row, (uint8_t)flags);
     note_path(changes, change);
@@ -157,19 +157,24 @@ static void count_zxid(struct state_position *position, uint64_t bytes)
     position->history_bytes += bytes + (uint64_t)parts_of(bytes) * HISTORY_KEY_BYTES;
 }
 
-enum error changes_spill(struct transaction *transaction, struct changes *changes)
+static enum error spill(struct transaction *transaction, struct changes *changes, row_write write)
 {
     struct buffer *row = &changes->row;
     size_t whole = row->length - row->length % HISTORY_PART_BYTES;
 
-    if (changes->zxid == 0 || row->length < SPILL_BYTES)
+    if (changes->zxid == 0 || row->length < WINDOW_BYTES)
         return ERROR_OK;
     enum error error = write_parts(transaction, changes->zxid, changes->spilled,
-                                   (struct bytes){row->data, whole}, table_append);
+                                   (struct bytes){row->data, whole}, write);
     changes->spilled += parts_of(whole);
     row->length -= whole;
     memmove(row->data, row->data + whole, row->length);
     return error;
+}
+
+enum error changes_spill(struct transaction *transaction, struct changes *changes)
+{
+    return spill(transaction, changes, table_append);
 }
 
 // Computes the size and the number of rows of a zxid from its first row. Errors: CORRUPT.
@@ -182,17 +187,16 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
     return ERROR_OK;
 }
 
-// Removes the rows of a zxid whose changes have this many bytes.
+// Stops counting a record of this many bytes, and removes its parts from number `part` on.
 static enum error remove_parts(struct transaction *transaction, struct state_position *position,
-                               uint64_t zxid, uint64_t bytes)
+                               uint64_t zxid, uint32_t part, uint64_t bytes)
 {
     uint8_t key[HISTORY_KEY_BYTES];
     enum error error = ERROR_OK;
-    uint32_t part = 0;
 
-    for (uint64_t at = 0; at < bytes && error == ERROR_OK; at += HISTORY_PART_BYTES)
-        error = table_remove(transaction, TABLE_HISTORY, history_key(key, zxid, part++));
-    bytes += (uint64_t)part * HISTORY_KEY_BYTES;
+    for (; part < parts_of(bytes) && error == ERROR_OK; part++)
+        error = table_remove(transaction, TABLE_HISTORY, history_key(key, zxid, part));
+    bytes += (uint64_t)parts_of(bytes) * HISTORY_KEY_BYTES;
     if (error == ERROR_MISSING || position->history_zxids == 0 || position->history_bytes < bytes)
         return ERROR_CORRUPT;
     position->history_zxids--;
@@ -212,7 +216,7 @@ static enum error drop_oldest(struct transaction *transaction, struct state_posi
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     uint64_t zxid = bytes_get_u64_be(row.key.data);
-    error = remove_parts(transaction, position, zxid, bytes);
+    error = remove_parts(transaction, position, zxid, 0, bytes);
     position->history_start = zxid;
     return error;
 }
@@ -259,23 +263,33 @@ static enum error fill_spilled_header(struct transaction *transaction, uint64_t 
     return write_parts(transaction, zxid, 0, (struct bytes){part, sizeof part}, table_put);
 }
 
-// A record that is too long is completed as far as it was spilled, so that leave_gap can remove it.
-enum error history_keep(struct transaction *transaction, struct state_position *position,
-                        struct changes *changes, uint64_t zxid, uint64_t time_ms)
+// Stores what was not spilled, and counts the record.
+static enum error complete(struct transaction *transaction, struct state_position *position,
+                           struct changes *changes, uint64_t time_ms, row_write write)
 {
     const struct buffer *row = &changes->row;
     uint64_t bytes = collected_bytes(changes);
     enum error error = ERROR_OK;
 
+    if (bytes == 0)
+        return ERROR_OK;
+    count_zxid(position, bytes);
     if (changes->spilled > 0)
-        error = fill_spilled_header(transaction, zxid, bytes, time_ms);
-    else if (bytes > 0)
+        error = fill_spilled_header(transaction, changes->zxid, bytes, time_ms);
+    else
         fill_header(row->data, bytes, time_ms);
-    if (error == ERROR_OK)
-        error = write_parts(transaction, zxid, changes->spilled,
-                            (struct bytes){row->data, row->length}, table_append);
-    if (bytes > 0)
-        count_zxid(position, bytes);
+    return error != ERROR_OK ? error
+                             : write_parts(transaction, changes->zxid, changes->spilled,
+                                           (struct bytes){row->data, row->length}, write);
+}
+
+// A record that is too long is completed as far as it was spilled, so that leave_gap can remove it.
+enum error history_keep(struct transaction *transaction, struct state_position *position,
+                        struct changes *changes, uint64_t zxid, uint64_t time_ms)
+{
+    changes->zxid = zxid;
+    enum error error = complete(transaction, position, changes, time_ms, table_append);
+
     if (error == ERROR_OK && changes->too_long)
         error = leave_gap(transaction, position, zxid);
     changes_forget(changes);
@@ -305,35 +319,86 @@ enum error history_check_row(struct history_load *load, struct bytes key, struct
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// Reads all parts of the zxid whose first row is at the cursor. *changes points into that row, or
-// into `whole` if there are several parts.
-static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
-                         uint64_t *zxid, struct bytes *changes)
+// Reads the record of one zxid. A record can have 32 MiB, so only a window of it is in memory.
+struct record {
+    struct transaction *transaction;
+    struct buffer *window;
+    struct reader reader; // in `window`, or in the row if there is only one
+    uint64_t zxid;
+    uint64_t bytes, loaded; // of the whole record, and of its parts that were read so far
+    uint64_t time_ms;
+    uint8_t user_length;
+    char user[UINT8_MAX];
+};
+
+// Makes sure that the reader has the whole next change. Moves the table's cursor if there are
+// several parts. Returns MISSING at the end of the record.
+static enum error record_advance(struct record *record)
 {
+    struct reader *reader = &record->reader;
+    struct buffer *window = record->window;
+    size_t rest = reader_left(reader);
     uint8_t key[HISTORY_KEY_BYTES];
-    uint64_t bytes;
+    struct row row;
+
+    if (record->loaded == record->bytes || rest > CHANGE_BYTES_MAX)
+        return reader->failed ? ERROR_CORRUPT : rest > 0 ? ERROR_OK : ERROR_MISSING;
+    uint64_t all = rest + record->bytes - record->loaded;
+    buffer_clear(window); // it grows only the first time, when the reader is not inside it
+    memmove(buffer_reserve(window, all < WINDOW_BYTES ? all : WINDOW_BYTES), reader->at, rest);
+    window->length = rest;
+    struct bytes wanted = history_key(key, record->zxid, parts_of(record->loaded));
+    enum error error = table_seek(record->transaction, TABLE_HISTORY, wanted, &row);
+    while (error == ERROR_OK) {
+        if (row.key.length != wanted.length || memcmp(row.key.data, key, wanted.length) != 0 ||
+            row.value.length != part_length(record->bytes - record->loaded))
+            return ERROR_CORRUPT;
+        buffer_append(window, row.value.data, row.value.length);
+        record->loaded += row.value.length;
+        if (record->loaded == record->bytes || window->length + HISTORY_PART_BYTES > WINDOW_BYTES)
+            break;
+        history_key(key, record->zxid, parts_of(record->loaded));
+        error = table_next(record->transaction, TABLE_HISTORY, &row);
+    }
+    reader_init(reader, window->data, window->length);
+    return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+}
+
+// Reads the header of the record that begins with this row.
+static enum error record_open(struct record *record, struct transaction *transaction,
+                              struct buffer *window, const struct row *first)
+{
+    struct reader *reader = &record->reader;
     uint32_t parts;
 
-    enum error error = count_parts(&row, &bytes, &parts);
-    if (error != ERROR_OK)
-        return error;
-    *zxid = bytes_get_u64_be(row.key.data);
-    *changes = row.value;
-    if (parts > 1) {
-        buffer_clear(whole);
-        buffer_append(whole, row.value.data, row.value.length);
-    }
-    for (uint32_t part = 1; part < parts; part++) {
-        struct bytes wanted = history_key(key, *zxid, part);
-        error = table_next(transaction, TABLE_HISTORY, &row);
-        if (error != ERROR_OK)
-            return error == ERROR_MISSING ? ERROR_CORRUPT : error;
-        if (row.key.length != wanted.length || memcmp(row.key.data, key, wanted.length) != 0)
-            return ERROR_CORRUPT;
-        buffer_append(whole, row.value.data, row.value.length);
-        *changes = (struct bytes){whole->data, whole->length};
-    }
-    return changes->length == bytes ? ERROR_OK : ERROR_CORRUPT;
+    enum error error = count_parts(first, &record->bytes, &parts);
+    if (error != ERROR_OK || first->value.length != part_length(record->bytes))
+        return ERROR_CORRUPT;
+    record->transaction = transaction;
+    record->window = window;
+    record->zxid = bytes_get_u64_be(first->key.data);
+    record->loaded = first->value.length;
+    reader_init(reader, first->value.data, first->value.length);
+    reader_u32(reader);
+    record->time_ms = reader_u64(reader);
+    record->user_length = reader_u8(reader);
+    const uint8_t *user = reader_bytes(reader, record->user_length);
+    if (reader->failed)
+        return ERROR_CORRUPT;
+    memcpy(record->user, user, record->user_length);
+    return ERROR_OK;
+}
+
+// Finds the first row of the next record. Requires that the table was not changed since
+// record_open, if the record has only one part. Errors: MISSING.
+static enum error record_skip(const struct record *record, struct row *row)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+
+    if (record->bytes <= HISTORY_PART_BYTES)
+        return table_next(record->transaction, TABLE_HISTORY, row);
+    return table_seek(record->transaction, TABLE_HISTORY, history_key(key, record->zxid + 1, 0),
+                      row);
 }
 
 // `path` holds the path of the previous change, and receives the new one.
@@ -406,48 +471,52 @@ static enum error hide(struct view *view, struct change *change)
 
 // Whether the rest of the transaction deletes the znode. Another znode at its path can then have
 // the same zxid and version.
-static bool is_deleted_later(struct reader rest, const struct change *change)
+static bool is_deleted_later(struct record rest, const struct change *change)
 {
-    struct buffer path = {0};
+    struct buffer path = {0}, window = {0};
     bool deleted = false;
 
+    rest.window = &window;
     buffer_append(&path, change->path, change->path_length);
-    while (!deleted && !rest.failed && reader_left(&rest) > 0) {
+    while (!deleted && record_advance(&rest) == ERROR_OK) {
         struct change later = {0};
-        read_change(&rest, &path, &later);
+        read_change(&rest.reader, &path, &later);
+        if (rest.reader.failed)
+            break;
         deleted = later.kind == CHANGE_DELETED && later.path_length == change->path_length &&
                   memcmp(later.path, change->path, later.path_length) == 0;
     }
     buffer_deinit(&path);
+    buffer_deinit(&window);
     return deleted;
 }
 
 // Sets *going to false if the visitor stops.
-static enum error visit_changes(struct view *view, uint64_t zxid, struct bytes changes,
-                                change_visit visit, void *context, bool *going)
+static enum error visit_changes(struct view *view, struct record *record, change_visit visit,
+                                void *context, bool *going)
 {
-    struct reader reader;
+    const struct change begun = {.zxid = record->zxid,
+                                 .time_ms = record->time_ms,
+                                 .user = record->user,
+                                 .user_length = record->user_length};
+    struct reader *reader = &record->reader;
+    enum error error = ERROR_OK;
 
-    reader_init(&reader, changes.data, changes.length);
-    reader_u32(&reader);
-    struct change begun = {.zxid = zxid, .time_ms = reader_u64(&reader)};
-    begun.user_length = reader_u8(&reader);
-    begun.user = (const char *)reader_bytes(&reader, begun.user_length);
     buffer_clear(&view->change_path);
-    while (*going && reader_left(&reader) > 0) {
+    while (*going && (error = record_advance(record)) == ERROR_OK) {
         struct change change = begun;
-        read_change(&reader, &view->change_path, &change);
+        read_change(reader, &view->change_path, &change);
         // A command has room for few such values, so searching for each one is cheap.
-        if (!reader.failed && change.data_left_out && change.stat.data_length > HISTORY_DATA_MAX)
-            change.data_lost |= is_deleted_later(reader, &change);
-        enum error error = reader.failed ? ERROR_CORRUPT : hide(view, &change);
+        if (!reader->failed && change.data_left_out && change.stat.data_length > HISTORY_DATA_MAX)
+            change.data_lost |= is_deleted_later(*record, &change);
+        error = reader->failed ? ERROR_CORRUPT : hide(view, &change);
         if (error == ERROR_OK)
             error = view_step(view, change.path_length + change.data_length);
         if (error != ERROR_OK)
             return error;
         *going = visit(context, &change);
     }
-    return ERROR_OK;
+    return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
 enum error view_changes(struct view *view, uint64_t after, change_visit visit, void *context)
@@ -461,13 +530,12 @@ enum error view_changes(struct view *view, uint64_t after, change_visit visit, v
     enum error error =
         table_seek(&view->transaction, TABLE_HISTORY, history_key(key, after + 1, 0), &row);
     while (error == ERROR_OK && going) {
-        struct bytes changes;
-        uint64_t zxid;
-        error = gather(&view->transaction, &view->changes, row, &zxid, &changes);
+        struct record record;
+        error = record_open(&record, &view->transaction, &view->changes, &row);
         if (error == ERROR_OK)
-            error = visit_changes(view, zxid, changes, visit, context, &going);
+            error = visit_changes(view, &record, visit, context, &going);
         if (error == ERROR_OK && going)
-            error = table_next(&view->transaction, TABLE_HISTORY, &row);
+            error = record_skip(&record, &row);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
@@ -538,11 +606,10 @@ enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *pos
 // ---- Erasing -----------------------------------------------------------------------------------
 
 struct rewrite {
-    struct buffer whole; // the changes of one zxid, if they are in several rows
-    struct buffer path;
-    struct buffer row; // the same changes without the values
-    bool erases;       // a value was left out of `row`
-    bool deletes;      // the zxid deletes a znode at or below the path
+    struct buffer window, path; // for reading
+    struct changes erased;      // the same changes without the values
+    bool erases;                // the zxid has a value to leave out
+    bool deletes;               // it deletes a znode at or below the path
 };
 
 // Appends an encoded change without its value, which is its last field.
@@ -556,76 +623,84 @@ static void append_erased(struct buffer *row, const uint8_t *start, const struct
     row->data[at + 1] |= (uint8_t)flags;
 }
 
-// Copies the changes of a zxid to rewrite->row, and sets `flags` where it leaves a value out.
-static enum error copy_erased(struct rewrite *rewrite, struct bytes changes, const struct op *op,
-                              unsigned flags)
+// Finds out what the record has at or below the path.
+static enum error survey(struct rewrite *rewrite, struct record record, const struct op *op)
 {
-    struct reader reader;
+    enum error error;
 
-    reader_init(&reader, changes.data, changes.length);
-    reader_bytes(&reader, HEADER_BYTES - 1);
-    reader_bytes(&reader, reader_u8(&reader));
-    buffer_clear(&rewrite->path);
-    buffer_clear(&rewrite->row);
-    buffer_append(&rewrite->row, changes.data, changes.length - reader_left(&reader));
     rewrite->erases = rewrite->deletes = false;
-    while (!reader.failed && reader_left(&reader) > 0) {
-        const uint8_t *start = reader.at;
+    buffer_clear(&rewrite->path);
+    while ((error = record_advance(&record)) == ERROR_OK) {
         struct change change = {0};
-        read_change(&reader, &rewrite->path, &change);
-        if (reader.failed)
-            break;
+        read_change(&record.reader, &rewrite->path, &change);
+        if (record.reader.failed)
+            return ERROR_CORRUPT;
         bool within = path_is_within(change.path, change.path_length, op->path, op->path_length);
         rewrite->deletes |= within && change.kind == CHANGE_DELETED;
         rewrite->erases |= within && change.data != NULL;
-        if (within && change.data != NULL)
-            append_erased(&rewrite->row, start, &change, flags);
-        else
-            buffer_append(&rewrite->row, start, (size_t)(reader.at - start));
     }
-    bytes_put_u32(rewrite->row.data, (uint32_t)(rewrite->row.length - LENGTH_BYTES));
-    return reader.failed ? ERROR_CORRUPT : ERROR_OK;
+    return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
+// Replaces a record that `survey` has read. The new one is shorter, so it overwrites only parts
+// that were read.
+//
 // A reader takes a missing value from the znode if zxid and version match. A transaction that
 // deletes a znode and creates it again can write two values with the same version, so its values
 // get CHANGE_LOST.
-static enum error make_erased(struct rewrite *rewrite, struct bytes changes, const struct op *op)
+static enum error erase_record(struct rewrite *rewrite, struct record *record,
+                               struct state_position *position, const struct op *op)
 {
-    enum error error = copy_erased(rewrite, changes, op, CHANGE_LEFT_OUT);
+    unsigned flags = CHANGE_LEFT_OUT | (rewrite->deletes ? CHANGE_LOST : 0);
+    struct changes *erased = &rewrite->erased;
+    enum error error = ERROR_OK;
 
-    if (error == ERROR_OK && rewrite->erases && rewrite->deletes)
-        error = copy_erased(rewrite, changes, op, CHANGE_LEFT_OUT | CHANGE_LOST);
-    return error;
+    changes_forget(erased);
+    erased->zxid = record->zxid;
+    begin_row(&erased->row, record->user, record->user_length);
+    buffer_clear(&rewrite->path);
+    while (error == ERROR_OK && (error = record_advance(record)) == ERROR_OK) {
+        const uint8_t *start = record->reader.at;
+        struct change change = {0};
+        read_change(&record->reader, &rewrite->path, &change);
+        if (change.data != NULL &&
+            path_is_within(change.path, change.path_length, op->path, op->path_length))
+            append_erased(&erased->row, start, &change, flags);
+        else
+            buffer_append(&erased->row, start, (size_t)(record->reader.at - start));
+        error = spill(record->transaction, erased, table_put);
+    }
+    if (error == ERROR_MISSING)
+        error = remove_parts(record->transaction, position, record->zxid,
+                             parts_of(collected_bytes(erased)), record->bytes);
+    return error != ERROR_OK
+               ? error
+               : complete(record->transaction, position, erased, record->time_ms, table_put);
 }
 
 static enum error erase_values(struct transaction *transaction, struct state_position *position,
                                struct erasure *erasure, struct rewrite *rewrite)
 {
     uint8_t key[HISTORY_KEY_BYTES];
-    struct bytes changes;
+    struct record record;
     struct row row;
-    uint64_t zxid;
 
     enum error error = table_first(transaction, TABLE_HISTORY, &row);
     while (error == ERROR_OK) {
-        error = gather(transaction, &rewrite->whole, row, &zxid, &changes);
+        error = record_open(&record, transaction, &rewrite->window, &row);
         if (error == ERROR_OK)
-            error = make_erased(rewrite, changes, erasure->op);
+            error = survey(rewrite, record, erasure->op);
         if (error != ERROR_OK || (rewrite->erases && !erasure_continues(erasure)))
             return error;
         if (!rewrite->erases) {
-            error = table_next(transaction, TABLE_HISTORY, &row);
+            error = record_skip(&record, &row);
             continue;
         }
-        erasure->rows += 1 + changes.length / HISTORY_PART_BYTES;
-        error = remove_parts(transaction, position, zxid, changes.length);
+        erasure->rows += 1 + record.bytes / HISTORY_PART_BYTES;
+        error = erase_record(rewrite, &record, position, erasure->op);
         if (error == ERROR_OK)
-            error = write_parts(transaction, zxid, 0,
-                                (struct bytes){rewrite->row.data, rewrite->row.length}, table_put);
-        count_zxid(position, rewrite->row.length);
-        if (error == ERROR_OK)
-            error = table_seek(transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
+            error =
+                table_seek(transaction, TABLE_HISTORY, history_key(key, record.zxid + 1, 0), &row);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
@@ -653,8 +728,8 @@ enum error history_erase(struct transaction *transaction, struct state_position 
     if (erasure->op->kind == ERASE_CHANGES)
         return erase_changes(transaction, position, erasure);
     enum error error = erase_values(transaction, position, erasure, &rewrite);
-    buffer_deinit(&rewrite.whole);
+    buffer_deinit(&rewrite.window);
     buffer_deinit(&rewrite.path);
-    buffer_deinit(&rewrite.row);
+    changes_deinit(&rewrite.erased);
     return error;
 }

@@ -123,6 +123,48 @@ static void two_values_with_one_version_are_marked(void **context)
     check_changes(fixture, "1+/a:! 1-/a: 1+/a:! ");
 }
 
+enum { MANY = 48, MANY_BYTES = 50000 };
+
+// The values of /keep are all there, and those of /gone are lost.
+static bool check_long(void *context, const struct change *change)
+{
+    unsigned *seen = context, number = (*seen)++;
+
+    assert_int_equal(change->last, number == MANY);
+    if (change->kind == CHANGE_DELETED)
+        return true;
+    assert_int_equal(change->data_lost, number % 3 == 0);
+    assert_int_equal(change->data_length, number % 3 == 0 ? 0 : MANY_BYTES + number);
+    for (size_t i = 0; i < change->data_length; i += 999)
+        assert_int_equal(change->data[i], 'a' + i % 23);
+    return true;
+}
+
+// Its record is written, read and rewritten in several pieces.
+static void long_transaction_loses_only_these_values(void **context)
+{
+    static uint8_t value[MANY_BYTES + MANY];
+    struct fixture *fixture = *context;
+    struct op ops[MANY + 1];
+    struct view *view;
+    unsigned seen = 0;
+
+    for (size_t i = 0; i < sizeof value; i++)
+        value[i] = (uint8_t)('a' + i % 23);
+    for (size_t i = 0; i < MANY; i++) {
+        ops[i] = op_make(OP_PUT, i % 3 == 0 ? "/gone" : "/keep");
+        ops[i].data = value, ops[i].data_length = MANY_BYTES + i;
+    }
+    ops[MANY] = op_delete("/gone", -1);
+    assert_int_equal(run_multi(fixture, ops, MANY + 1), ERROR_OK);
+    assert_false(step(fixture, ERASE_VALUES, "/gone", 100000));
+    assert_true(is_stored(fixture, "abc"));
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    assert_int_equal(view_changes(view, 0, check_long, &seen), ERROR_OK);
+    view_close(view);
+    assert_int_equal(seen, MANY + 1);
+}
+
 static void kept_histories_lose_only_these_values(void **context)
 {
     struct fixture *fixture = *context;
@@ -247,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(erasing_values_keeps_the_changes),
         TEST(two_values_with_one_version_are_marked),
+        TEST(long_transaction_loses_only_these_values),
         TEST(kept_histories_lose_only_these_values),
         TEST(small_steps_erase_the_same_as_one),
         TEST(only_the_last_step_is_stored_under_a_key),
