@@ -4132,7 +4132,7 @@ components:
       headers: *problem_headers
       content: *problem_content
     DiskFull:
-      description: '`disk-full`: the node serves only reads and deletes until there is enough free disk space.'
+      description: '`disk-full`: this node or a voter is short of space. Reads and deletes still work. `detail` says what takes the room.'
       headers: *problem_headers
       content: *problem_content
 

@@ -117,7 +117,7 @@ static const struct option_row rows[] = {
     ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
         "web console at /console/: on, off, or read-only, which only shows data"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
-        "maximum size of the database; reserves address space, not memory"),
+        "size of the database at which writes are refused; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
         "space to keep free, in addition to what the journal and the next checkpoint need; with "
         "less, the node serves only reads and deletes. Also applies to the database"),
