@@ -63,6 +63,13 @@ def empty_queue(queries, accept, cluster, size, measured):
         close_each_when(connections, has_token if accept == TEXT else lambda reply: b'"token"' in reply)
 
 
+def fill_queue(cluster, size, measured):
+    with measured():
+        connections = [enter(cluster, number, "slots=5", LINES) for number in range(size)]
+    for connection in connections:
+        connection.close()
+
+
 # ---- Merges --------------------------------------------------------------------------------------
 
 def is_merged(reply):
@@ -91,6 +98,7 @@ JOBS = [
     ("locks", "  JSON lines", 100, 1, queue("slots=5")),
     ("locks", "  server-sent events", 100, 1, queue("slots=5", accept=EVENTS)),
     ("locks", "  JSON lines, three nodes", 100, 3, queue("slots=5")),
+    ("locks", "  it fills: JSON lines", 100, 1, fill_queue),
     ("locks", "a queue for a lock empties", 100, 1, queue("")),
     ("locks", "  with four readers to each writer", 100, 1, queue("", *["shared"] * 4)),
     ("merges", "clients merge into one value together", 50, 1, merge_together),

@@ -34,13 +34,14 @@ class Server:
         """Waits until the process has printed its port."""
         late = threading.Timer(START_S, self.process.kill)
         late.start()
+        line = ""
         for line in self.process.stdout:
             found = re.search(self.pattern, line)
             if found:
                 self.port = int(found.group(1))
                 break
         else:
-            sys.exit(f"{self.name} did not start")
+            sys.exit(f"{self.name} did not start: {line}")
         late.cancel()
         threading.Thread(target=self.process.stdout.read, daemon=True).start()
         return self
