@@ -11,7 +11,7 @@
 
 // A node reads a whole transaction for each page that has a part of it, so long lists use large
 // pages.
-enum { DAY_MS = 86400000, LATER_LIMIT = 1000 };
+enum { DAY_MS = 86400000, LATER_LIMIT = 2500 };
 
 struct listing {
     struct call *call;
