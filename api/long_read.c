@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "api/read.h"
 #include "api/reply.h"
@@ -17,6 +18,7 @@ enum {
     BRIEF_NS = 1000000,      // processor time that a read gets on its worker
     PIECE_BYTES = 256 << 10, // memory that it gets there; later it takes pieces of this size
     WAITING_MAX = 256,
+    NICER = 5, // a third of a worker's share of a busy processor, so views still close soon
     MEMO_MS = 2000,
     RUNNING_MS = 10000, // limits how long a view stays open, unless the request has more time
     NS_PER_MS = 1000000,
@@ -265,6 +267,7 @@ static void *run(void *context)
     struct long_reads *reads = context;
 
     pthread_setname_np(pthread_self(), "long-reads");
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICER); // Linux: only this thread
     for (bool stopping = false; !stopping;) {
         pthread_mutex_lock(&reads->lock);
         if (reads->count == 0 && !reads->stopping)
