@@ -104,7 +104,7 @@ void database_usage_describe(const struct database_usage *usage, char text[DATAB
     const char *remedy = "";
 
     if (usage->recorded > 0)
-        remedy = usage->can_erase ? "; `curlew api -X DELETE /v1/old-changes` drops the old values"
+        remedy = usage->can_erase ? "; `curlew api DELETE /v1/old-changes` drops the old values"
                                   : "; DELETE /v1/history/PATH drops a recorded history";
     snprintf(text, DATABASE_USAGE_TEXT_MAX,
              "znodes take %.1f MB, and old values in the histories %.1f MB%s",

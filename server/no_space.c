@@ -12,23 +12,27 @@
 #include "base/log.h"
 #include "server/fatal.h"
 
-enum { PAUSE_NS = 100000000, LOG_EVERY_S = 60 };
+enum {
+    PAUSE_NS = 100000000,
+    QUIET_PAUSES = 10, // a checkpoint that has taken the last bytes gives them back by then
+    LOG_EVERY_PAUSES = 600,
+    SAME_WAIT_S = 5, // a pause that follows another one this soon continues its wait
+};
 
 static atomic_bool given_up;
 static _Thread_local const struct state *guarded;
-static _Thread_local uint64_t next_log_ns;
+static _Thread_local uint64_t pauses, paused_ns;
 
 static bool wait_for_space(const char *option)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-
-    if (now_ns >= next_log_ns) {
-        next_log_ns = now_ns + LOG_EVERY_S * UINT64_C(1000000000);
+    if (clock_monotonic_ns() > paused_ns + SAME_WAIT_S * UINT64_C(1000000000))
+        pauses = 0;
+    if (pauses++ % LOG_EVERY_PAUSES == QUIET_PAUSES)
         log_write(LOG_ERROR, "the disk is completely full: the node waits for space",
                   "action=\"free space on the file system of %s; the node then continues\"",
                   option);
-    }
     nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+    paused_ns = clock_monotonic_ns();
     return !atomic_load(&given_up);
 }
 

@@ -138,9 +138,19 @@ void journal_wait_when_full(struct journal *journal, bool (*wait)(void))
     journal->wait = wait;
 }
 
-static bool tries_again(const struct journal *journal, enum error error)
+// Waits until the disk reports that `bytes` are free, because each failure is logged.
+static bool tries_again(const struct journal *journal, enum error error, uint64_t bytes)
 {
-    return error == ERROR_DISK_FULL && journal->wait != NULL && journal->wait();
+    struct disk *disk = journal->disk;
+    uint64_t available;
+
+    while (error == ERROR_DISK_FULL && journal->wait != NULL && journal->wait()) {
+        if (disk->operations->free_bytes(disk, "journal", &available) != ERROR_OK)
+            return false;
+        if (available >= bytes)
+            return true;
+    }
+    return false;
 }
 
 // Switches to the next segment. The table is updated only once the group is durable, so that the
@@ -154,7 +164,7 @@ static enum error enter_next_segment(struct journal *journal)
 
     do
         error = journal_spare_make(journal, 1, &enough);
-    while (tries_again(journal, error));
+    while (tries_again(journal, error, journal->segment_bytes));
     if (error != ERROR_OK)
         return error;
     pthread_mutex_lock(&journal->table);
@@ -198,7 +208,7 @@ static enum error write_group(struct journal *journal, size_t bytes)
     ASSERT(journal->position + bytes <= journal->segment_bytes);
     do // a file system that copies on write needs new space even here
         error = operations->write(journal->file, journal->position, journal->sectors, bytes);
-    while (tries_again(journal, error));
+    while (tries_again(journal, error, bytes));
     return error == ERROR_OK ? operations->sync(journal->file) : error;
 }
 

@@ -21,9 +21,6 @@ enum {
     REAPED_PER_KEYED_COMMAND = 2,
 };
 
-// Not an error of the command: it has failed, and only redo.h can take it back.
-static const enum error must_redo = ERROR_OVERLOADED;
-
 // ---- One command -------------------------------------------------------------------------------
 
 // Whether the operation uses up a zxid. Changes of members do not, because clients do not watch
@@ -224,7 +221,7 @@ static enum error run(struct state *state, const struct command *command, struct
         redo_note_failure(
             &state->redo,
             (struct failed_run){.error = result->error, .op = result->failed_op, .result = failed});
-        return must_redo;
+        return MUST_REDO;
     }
     tree_forget(&state->tree);
     state->position = before;
@@ -434,14 +431,6 @@ enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t
     return write_progress(transaction, node, &(struct progress){.boot = boot});
 }
 
-// Passes on each result of an entry once, even if the entry is executed again.
-struct delivery {
-    state_result receive; // may be NULL
-    void *context;
-    size_t reached; // results of this attempt
-    size_t done;    // results that were passed on
-};
-
 static void deliver(struct delivery *delivery, const struct origin *origin, struct blob *result)
 {
     if (delivery->reached++ < delivery->done || delivery->receive == NULL)
@@ -529,8 +518,7 @@ static enum error change_members(struct state *state, const struct entry *entry)
     return ERROR_OK;
 }
 
-static enum error execute_entry(struct state *state, const struct entry *entry,
-                                struct delivery *delivery)
+enum error execute_entry(struct state *state, const struct entry *entry, struct delivery *delivery)
 {
     struct state_position *position = &state->position;
     enum error error = ERROR_OK;
@@ -556,30 +544,4 @@ static enum error execute_entry(struct state *state, const struct entry *entry,
     position->digest = state->writer.digest;
     position->data_bytes = state->writer.bytes;
     return ERROR_OK;
-}
-
-// Takes the transaction back, and executes all its entries except the last one again.
-static enum error redo_earlier(struct state *state)
-{
-    enum error error = state_rewind(state);
-
-    for (size_t i = 0; i + 1 < redo_entry_count(&state->redo) && error == ERROR_OK; i++)
-        error = execute_entry(state, redo_entry(&state->redo, i), &(struct delivery){0});
-    return error;
-}
-
-enum error state_execute(struct state *state, const struct entry *entry, state_result receive,
-                         void *context)
-{
-    struct delivery delivery = {.receive = receive, .context = context};
-    enum error error;
-
-    redo_keep_entry(&state->redo, entry);
-    while ((error = execute_entry(state, entry, &delivery)) == must_redo) {
-        error = redo_earlier(state);
-        if (error != ERROR_OK)
-            break;
-        delivery.reached = 0;
-    }
-    return error;
 }

@@ -11,7 +11,6 @@
 
 #include "storage/state/acl_rows.h"
 #include "storage/state/changes.h"
-#include "storage/state/path.h"
 #include "storage/state/view_internal.h"
 
 enum {
@@ -23,8 +22,7 @@ enum {
     CHANGE_FLAGS = 31
 };
 enum {
-    CHANGE_BYTES_MAX = ZNODE_PATH_MAX + HISTORY_DATA_MAX + 2 * ACL_BYTES_MAX + 512,
-    WINDOW_BYTES = 4 * CHANGE_BYTES_MAX, // about so much of a record is in memory
+    WINDOW_BYTES = 4 * HISTORY_CHANGE_BYTES_MAX, // about so much of a record is in memory
     LENGTH_BYTES = 4,
     HEADER_BYTES = LENGTH_BYTES + 8 + 1, // without the user's name
 };
@@ -341,7 +339,7 @@ static enum error record_advance(struct record *record)
     uint8_t key[HISTORY_KEY_BYTES];
     struct row row;
 
-    if (record->loaded == record->bytes || rest > CHANGE_BYTES_MAX)
+    if (record->loaded == record->bytes || rest > HISTORY_CHANGE_BYTES_MAX)
         return reader->failed ? ERROR_CORRUPT : rest > 0 ? ERROR_OK : ERROR_MISSING;
     uint64_t all = rest + record->bytes - record->loaded;
     buffer_clear(window); // it grows only the first time, when the reader is not inside it

@@ -9,14 +9,16 @@
 // opened a session, has no changes.
 #pragma once
 
+#include "storage/state/path.h"
 #include "storage/state/state.h"
 
 enum {
     HISTORY_ZXIDS_MAX = 100000,   // zxids in the history
     HISTORY_BYTES_MAX = 32 << 20, // all rows together; a zxid that needs more is not stored
     HISTORY_DATA_MAX = 64 << 10,  // longer data is left out, and the change is marked
-    PASTS_MAX = 8,                // chosen histories, which never overlap
-    PAST_CHANGES_MAX = 10000,     // in one chosen history; the oldest are dropped first
+    HISTORY_CHANGE_BYTES_MAX = ZNODE_PATH_MAX + HISTORY_DATA_MAX + 2 * ACL_BYTES_MAX + 512,
+    PASTS_MAX = 8,            // chosen histories, which never overlap
+    PAST_CHANGES_MAX = 10000, // in one chosen history; the oldest are dropped first
     PAST_BYTES_MAX = 32 << 20,
     PAST_DEFAULT_FACTOR =
         10, // the default history keeps this many times more changes, within the same byte limit

@@ -243,10 +243,31 @@ void state_abort(struct state *state)
     redo_clear(&state->redo);
 }
 
-enum error state_rewind(struct state *state)
+// Takes the transaction back, and executes all its entries except the last one again.
+static enum error redo_earlier(struct state *state)
 {
     take_back(state);
-    return state_begin(state);
+    enum error error = state_begin(state);
+
+    for (size_t i = 0; i + 1 < redo_entry_count(&state->redo) && error == ERROR_OK; i++)
+        error = execute_entry(state, redo_entry(&state->redo, i), &(struct delivery){0});
+    return error;
+}
+
+enum error state_execute(struct state *state, const struct entry *entry, state_result receive,
+                         void *context)
+{
+    struct delivery delivery = {.receive = receive, .context = context};
+    enum error error;
+
+    redo_keep_entry(&state->redo, entry);
+    while ((error = execute_entry(state, entry, &delivery)) == MUST_REDO) {
+        error = redo_earlier(state);
+        if (error != ERROR_OK)
+            break;
+        delivery.reached = 0;
+    }
+    return error;
 }
 
 void state_limit_undo(struct state *state, size_t bytes)

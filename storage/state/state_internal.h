@@ -40,7 +40,17 @@ struct state {
     uint64_t loaded_owned;      // rows of TABLE_EPHEMERAL; must equal ephemerals plus those entries
 };
 
-// Aborts the write transaction and begins it again, but keeps `redo`. Errors: as state_begin.
-enum error state_rewind(struct state *state);
+// Passes on each result of an entry once, even if the entry is executed again.
+struct delivery {
+    state_result receive; // may be NULL
+    void *context;
+    size_t reached; // results of this attempt
+    size_t done;    // results that were passed on
+};
+
+// Like state_execute. Returns MUST_REDO if a command has failed and only redo.h can take it back.
+#define MUST_REDO ERROR_OVERLOADED
+enum error execute_entry(struct state *state, const struct entry *entry, struct delivery *delivery);
+
 // Frees the idle views.
 void view_free_idle(struct state *state);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes with 64 MiB of memory and small disks get the largest legal requests. The test fills them, deletes and
-restarts them at random. No node ends, each start succeeds, and writes work again after the deletes."""
+restarts them at random. No node ends, each start succeeds, and writes work again after the deletes.
+CURLEW_ROUNDS=N repeats all that N times."""
 import concurrent.futures
 import contextlib
 import json
@@ -14,9 +15,10 @@ from cramped import MIB, ext4, memory_limit
 
 pytestmark = pytest.mark.xdist_group('much disk')
 
-ROUNDS = int(os.environ.get('CURLEW_ROUNDS') or (6 if os.environ.get('CURLEW_LONG') == '1' else 1))
+ROUNDS = int(os.environ.get('CURLEW_ROUNDS') or 1)
 CLIENTS = 3
-LONGEST_VALUE, LONGEST_PATH, LONGEST_NAME, MOST_OPS = 1_000_000, 65_000, 8192, 1000
+WAIT_S = 300  # with so little page cache, one large transaction can take many seconds
+LONGEST_VALUE, LONGEST_NAME, MOST_OPS = 1_000_000, 8192, 1000
 LONGEST_LIST = [f'digest:user{number}:{"d" * 400}:r' for number in range(2)] + ['world:anyone:cdrwa']
 REFUSALS = {503, 504, 507}
 
@@ -66,8 +68,7 @@ class Tenant:
         self.multi([{'op': 'create', 'path': f'{path}/{number:04}{"n" * (LONGEST_NAME - 4)}', 'parents': True} for number in range(120)])
 
     def create_deep(self):
-        levels = self.random.choice([2000, 9000])
-        self.multi([{'op': 'create', 'path': self.new_path() + '/deep' * levels, 'parents': True}])
+        self.multi([{'op': 'create', 'path': self.new_path() + self.random.choice(['/deep' * 2000, '/d' * 32000]), 'parents': True}])
 
     def empty_large(self):
         """A short multi that replaces many large values. Half of them fail at the end."""
@@ -94,7 +95,7 @@ class Tenant:
             assert reply is None or reply.status in (200, 404, 503, 504), reply
             return reply is not None and reply.status == 404
 
-        self.cluster.wait(is_gone, f'{self.top} is deleted', 120)
+        self.cluster.wait(is_gone, f'{self.top} is deleted', WAIT_S)
         self.large, self.folders, self.refused = [], [], 0
 
 
@@ -105,7 +106,7 @@ def cluster(make_cluster, tmp_path):
         cluster = make_cluster(3, '--disk-reserve-bytes', '16MiB', '--heartbeat', '300ms', place=lambda number: disks[number] / 'data')
         for node in cluster:
             node.prefix = stack.enter_context(memory_limit(64 * MIB, f'-{node.number}'))
-            node.expected_faults = 'is nearly full|file="checkpoint/.*No space left'  # a delete may take a checkpoint's room
+            node.expected_faults = 'is nearly full|waits for space|file="checkpoint/.*No space left'  # a delete may take a checkpoint's room
         stack.callback(lambda: [node.kill() for node in cluster if node.alive()])
         yield cluster.start()
 
@@ -119,7 +120,7 @@ def restart(cluster, chance):
     for node in nodes:
         node.spawn()
     for node in nodes:
-        cluster.wait(lambda: not node.alive() or (node.status() or {}).get('leader'), f'{node} has started', 120)
+        cluster.wait(lambda: not node.alive() or (node.status() or {}).get('leader'), f'{node} has started', WAIT_S)
     cluster.check_logs()
 
 
@@ -146,8 +147,7 @@ def fill(cluster, tenants, chance, pool):
         each.result()
 
 
-@pytest.mark.optimised
-@pytest.mark.takes_turns
+@pytest.mark.long(120)
 def test_no_request_ends_a_node_and_each_start_succeeds(cluster, seed):
     chance = random.Random(seed)
     tenants = [Tenant(cluster, f'/t{number}', seed) for number in range(CLIENTS)]
@@ -161,7 +161,7 @@ def test_no_request_ends_a_node_and_each_start_succeeds(cluster, seed):
             restart(cluster, chance)
             for each in deleting:
                 each.result()
-            cluster.wait(lambda: is_writable(cluster), 'writes work again', 120)
-            cluster.wait_ready(deadline_s=120)
+            cluster.wait(lambda: is_writable(cluster), 'writes work again', WAIT_S)
+            cluster.wait_ready(deadline_s=WAIT_S)
     cluster.wait(lambda: cluster.same_state(cluster[1].ask('GET', '/v1/znodes').zxid), 'all nodes have the same state')
     cluster.check_logs()

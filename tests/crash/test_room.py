@@ -105,7 +105,7 @@ def test_a_full_database_can_be_emptied_in_one_delete(make, live, tmp_path, limi
         api = restarted(node)
         assert api.stat('/big') is None
         detail = write_until_refused(api, '/again').json['detail']
-        assert 'old values in the histories 6' in detail and '`curlew api -X DELETE /v1/old-changes`' in detail
+        assert 'old values in the histories 6' in detail and '`curlew api DELETE /v1/old-changes`' in detail
         expect(api.request('DELETE', '/v1/old-changes'), 200)
         wait_until(lambda: is_writable(api), what='room')
         assert 'waits for space' not in node.log() and 'are dropped' not in node.log()
