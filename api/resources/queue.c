@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api/access.h"
+#include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
@@ -290,17 +291,23 @@ void queue_show(struct request *request, struct view *view)
         queue_reply_entry(request, &info);
 }
 
+static void answer_list(struct request *request, struct view *view)
+{
+    long_read(request, view, *(read_answer *)request->kept, NULL);
+}
+
 void queue_get(struct request *request, read_answer list)
 {
     struct problem problem = {0};
 
+    *(read_answer *)request_keep(request, sizeof list, NULL) = list;
     if (queue_check_path(request, &problem) != ERROR_OK ||
         poll_check_cluster(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else if (query_has(&request->query, QUERY_TOKEN))
         read_lock_entry(request, queue_token(request), queue_show);
     else
-        poll_get(request, POLL_CHILDREN, list);
+        poll_get(request, POLL_CHILDREN, poll_wanted(request) ? list : answer_list);
 }
 
 void lock_get(struct request *request)

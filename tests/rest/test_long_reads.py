@@ -90,6 +90,13 @@ def test_large_reads_give_whole_replies(start):
     assert changes == [f'/big/{name}' for name in reversed(names)] + ['/big']
 
 
+@pytest.mark.optimised
+def test_listing_a_lock_with_many_other_children_is_a_long_read(start):
+    node = Node(start, 100000)
+    assert node.get('/v1/locks/big')['held'] == []
+    assert node.metric('long_reads_total') == 1
+
+
 def test_a_summary_is_shortened_to_its_share_of_the_memory(start):
     node = Node(start, 3000, '--max-bodies-bytes', '1MiB')
     pause()
