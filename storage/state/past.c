@@ -161,6 +161,9 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
         return error;
     uint64_t zxid = bytes_get_u64_be((const uint8_t *)row.key.data + 8);
     uint32_t index = __builtin_bswap32(bytes_get_u32((const uint8_t *)row.key.data + 16));
+    for (uint32_t part = 0; part + TABLE_AHEAD_ROWS / 2 < parts; part += TABLE_AHEAD_ROWS)
+        table_read_ahead(tree->transaction, TABLE_PAST,
+                         change_key(key, line->id, zxid, index, part));
     for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
         error = table_remove(tree->transaction, TABLE_PAST,
                              change_key(key, line->id, zxid, index, part));

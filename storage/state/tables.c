@@ -664,6 +664,16 @@ enum error table_before(struct transaction *transaction, enum table table, struc
     return error != ERROR_OK ? error : table_previous(transaction, table, row);
 }
 
+void table_read_ahead(struct transaction *transaction, enum table table, struct bytes key)
+{
+    struct bytes value;
+
+    if (table_get(transaction, table, key, &value) != ERROR_OK)
+        return;
+    uintptr_t start = (uintptr_t)value.data - (uintptr_t)value.data % (uintptr_t)getpagesize();
+    madvise((void *)start, TABLE_AHEAD_ROWS * 2048, MADV_WILLNEED);
+}
+
 // ---- Changes -----------------------------------------------------------------------------------
 
 // One search serves both cases: LMDB adds a new row, or else returns the old one and leaves the

@@ -132,6 +132,12 @@ enum error table_before(struct transaction *transaction, enum table table, struc
                         struct row *row);
 enum error table_previous(struct transaction *transaction, enum table table, struct row *row);
 
+// Starts to read the pages of this row and of about TABLE_AHEAD_ROWS rows of 2 kB that were written
+// with it. Otherwise a database that does not fit into the memory is read one page at a time. Moves
+// the cursor as table_get does.
+enum { TABLE_AHEAD_ROWS = 64 };
+void table_read_ahead(struct transaction *transaction, enum table table, struct bytes key);
+
 // Returns what a row adds to the set digest.
 static inline struct hash128 table_row_hash(enum table table, struct bytes key, struct bytes value)
 {

@@ -277,6 +277,15 @@ static size_t chunk_length(size_t length, size_t offset)
     return length - offset < BLOB_CHUNK_BYTES ? length - offset : BLOB_CHUNK_BYTES;
 }
 
+static void read_ahead(struct transaction *transaction, uint64_t id, uint32_t length)
+{
+    uint8_t key[BLOB_KEY_BYTES];
+
+    for (uint32_t chunk = 0; chunk + TABLE_AHEAD_ROWS / 2 < length / BLOB_CHUNK_BYTES;
+         chunk += TABLE_AHEAD_ROWS)
+        table_read_ahead(transaction, TABLE_BLOB, blob_key(key, id, chunk));
+}
+
 enum error tree_data(struct transaction *transaction, const struct spot *spot,
                      struct buffer *scratch, const uint8_t **data)
 {
@@ -287,6 +296,8 @@ enum error tree_data(struct transaction *transaction, const struct spot *spot,
         *data = spot->inline_data;
         return ERROR_OK;
     }
+    if (transaction->writing)
+        read_ahead(transaction, spot->node.blob, spot->node.data_length);
     buffer_clear(scratch);
     uint8_t *into = buffer_reserve(scratch, spot->node.data_length);
     struct bytes wanted = blob_key(key, spot->node.blob, 0);
@@ -329,6 +340,7 @@ static enum error remove_blob(struct tree *tree, uint64_t id, uint32_t length)
     enum error error = ERROR_OK;
     uint32_t chunk = 0;
 
+    read_ahead(tree->transaction, id, length);
     for (size_t at = 0; at < length && error == ERROR_OK; at += BLOB_CHUNK_BYTES)
         error = table_remove(tree->transaction, TABLE_BLOB, blob_key(key, id, chunk++));
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;

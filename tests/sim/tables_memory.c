@@ -302,6 +302,13 @@ enum error table_before(struct transaction *transaction, enum table table, struc
     return at == 0 ? ERROR_MISSING : stand_on(transaction, table, at - 1, row);
 }
 
+void table_read_ahead(struct transaction *transaction, enum table table, struct bytes key)
+{
+    (void)transaction;
+    (void)table;
+    (void)key;
+}
+
 enum error table_count(struct transaction *transaction, enum table table, uint64_t *count)
 {
     *count = sorted_of(transaction, table)->count;
