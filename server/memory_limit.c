@@ -16,6 +16,7 @@ enum {
     CONNECTIONS_MAX = 10000,
     CONNECTION_BYTES = 36 << 10, // including libmicrohttpd's memory for headers
     TLS_BYTES = 18 << 10,
+    OWN_BYTES = 28 << 20, // for the entries that a start or a catch-up holds
 };
 static const uint64_t bodies_least = 4ull << 20, bodies_most = 1ull << 30;
 
@@ -161,8 +162,8 @@ static uint64_t own_memory(const char *root)
 
 uint64_t memory_left(const char *root, uint64_t tmpfs_bytes)
 {
-    uint64_t limit = limit_with_swap(root);
-    uint64_t taken = tmpfs_bytes + own_memory(root);
+    uint64_t limit = limit_with_swap(root), own = own_memory(root);
+    uint64_t taken = tmpfs_bytes + (own > OWN_BYTES ? own : OWN_BYTES);
 
     return limit > taken ? limit - taken : 0;
 }

@@ -11,7 +11,8 @@
 // RLIMIT_AS.
 uint64_t memory_limit(const char *root, uint64_t address_space);
 // Returns how much more memory this process may use, including swap. `tmpfs_bytes` is the size of
-// its files in a tmpfs, which count as its memory.
+// its files in a tmpfs, which count as its memory. The process itself counts with at least what it
+// needs to start again.
 uint64_t memory_left(const char *root, uint64_t tmpfs_bytes);
 // Returns the default of --max-bodies-bytes: an eighth of `limit`, at least 4 MiB and at most
 // 1 GiB. Each write is copied several times on its way to the disk and the peers, and the database

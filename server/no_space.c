@@ -15,11 +15,13 @@
 enum {
     PAUSE_NS = 100000000,
     QUIET_PAUSES = 10, // a checkpoint that has taken the last bytes gives them back by then
+    STUCK_PAUSES = 30,
     LOG_EVERY_PAUSES = 600,
     SAME_WAIT_S = 5, // a pause that follows another one this soon continues its wait
 };
 
 static atomic_bool given_up;
+static atomic_uint_fast64_t stuck_until_ns;
 static _Thread_local const struct state *guarded;
 static _Thread_local uint64_t pauses, paused_ns;
 
@@ -33,6 +35,8 @@ static bool wait_for_space(const char *option)
                   option);
     nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
     paused_ns = clock_monotonic_ns();
+    if (pauses >= STUCK_PAUSES)
+        atomic_store(&stuck_until_ns, paused_ns + QUIET_PAUSES * (uint64_t)PAUSE_NS);
     return !atomic_load(&given_up);
 }
 
@@ -63,6 +67,11 @@ void no_space_guard(const struct state *state)
 bool no_space_wait_for_journal(void)
 {
     return wait_for_space("--data-dir");
+}
+
+bool no_space_is_stuck(void)
+{
+    return clock_monotonic_ns() < atomic_load(&stuck_until_ns);
 }
 
 void no_space_give_up(void)

@@ -13,5 +13,7 @@ void no_space_catch_sigbus(void);
 void no_space_guard(const struct state *state);
 // Pauses before the journal tries again. Returns false if it must give up.
 bool no_space_wait_for_journal(void);
+// Returns whether a thread has been waiting for three seconds or more. Thread: any.
+bool no_space_is_stuck(void);
 // Ends all waiting for ever, because the process stops. Thread: any.
 void no_space_give_up(void);

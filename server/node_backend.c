@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "server/no_space.h"
 #include "server/node_parts.h"
 
 // A node is in contact with the cluster if the age of its state is below the longer of these two
@@ -122,6 +123,7 @@ struct node_facts node_facts(struct node *node)
                                .draining = atomic_load(&node->draining),
                                .alone = node_is_alone(node),
                                .disk_full = atomic_load(&node->room.full),
+                               .waits_for_space = no_space_is_stuck(),
                                .damaged = maintenance_has_seen_damage(node->maintenance),
                                .closed = node->access_setup.access_mode.closed,
                                .disk_free_bytes = atomic_load(&node->room.disk_free_bytes),

@@ -191,6 +191,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->map_full = facts.disk_full && atomic_load(&node->room.map_full);
+    report->waits_for_space = facts.waits_for_space;
     report->spare_bytes = node_room_spare_bytes(node);
     report->closed = facts.closed;
     report->gate = (uint8_t)replica_gate(node->replica);

@@ -79,10 +79,10 @@ void node_room_explain(void *context, char *text, size_t size)
     pthread_mutex_unlock(&node->room.lock);
     database_usage_describe(&checked.usage, usage);
     if (checked.full)
-        snprintf(text, size, "%s of node %u is nearly full: %s. Its %s", checked.place,
+        snprintf(text, size, "%s of node %u is nearly full: %s. The %s", checked.place,
                  (unsigned)node->identity.node, checked.action, usage);
     else
         snprintf(text, size,
-                 "node %u is nearly full: delete znodes, or do what its log says. Its %s",
+                 "node %u is nearly full: delete znodes, or do what its log says. The %s",
                  full_node, usage);
 }

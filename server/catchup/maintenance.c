@@ -33,6 +33,7 @@ enum {
     DOWNLOAD_MAX_S = 3600,
     RELIEF_BYTES = 1 << 20, // freeing less is not worth losing the older checkpoint
     RELIEF_PART = 8, // a checkpoint that does not end a shortage must free this part of itself
+    SHRUNK_BYTES = 16 << 20,
     STUCK_MS = 1000, // old values are dropped after writes were refused for so long
 };
 
@@ -45,6 +46,7 @@ struct maintenance {
     struct retention retention;       // under `kept`, but `newest` and `older` belong to the thread
     atomic_uint_fast64_t newest_slot; // for other threads
     struct space space;
+    uint64_t peak_bytes;               // the largest estimate for a checkpoint since the newest one
     uint64_t roomy_ns;                 // time of the last check at which writes were accepted
     uint64_t checked_ns;               // time of the last check
     uint64_t no_room_ns;               // no checkpoint is tried before this time
@@ -168,6 +170,13 @@ static uint64_t checkpoint_relief(struct maintenance *maintenance)
     return larger(before, now.data_bytes) - now.data_bytes;
 }
 
+// After a large delete, a member that catches up must not need the room of the deleted data. It
+// would with the old checkpoint, or with the journal of that time.
+static bool has_shrunk(const struct maintenance *maintenance)
+{
+    return maintenance->peak_bytes >= 2 * maintenance->space.checkpoint_bytes + SHRUNK_BYTES;
+}
+
 static bool checkpoint_due(struct maintenance *maintenance)
 {
     const struct space *space = &maintenance->space;
@@ -183,7 +192,7 @@ static bool checkpoint_due(struct maintenance *maintenance)
     }
     if (space->journal_full && since >= JOURNAL_SEGMENT_BYTES)
         return true;
-    return since > journal_limit(maintenance) ||
+    return since > journal_limit(maintenance) || has_shrunk(maintenance) ||
            (since > maintenance->settings.checkpoint_journal_bytes && slows_a_start(maintenance));
 }
 
@@ -199,6 +208,7 @@ static void check_space(struct maintenance *maintenance, uint64_t written)
     struct room room = space_check(&maintenance->space, written);
 
     atomic_store(&maintenance->disk_reserve, maintenance->space.disk_reserve);
+    maintenance->peak_bytes = larger(maintenance->peak_bytes, maintenance->space.checkpoint_bytes);
     maintenance->checked_ns = clock_monotonic_ns();
     if (!room.full)
         maintenance->roomy_ns = maintenance->checked_ns;
@@ -289,6 +299,7 @@ static bool pace_verification(void *context, uint64_t bytes)
 static void publish_newest(struct maintenance *maintenance)
 {
     maintenance->newest_is_damaged = false;
+    maintenance->peak_bytes = maintenance->retention.newest.position.data_bytes;
     atomic_store(&maintenance->newest_slot, maintenance->retention.newest.position.applied);
 }
 

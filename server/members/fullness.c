@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A silent voter stores nothing, so its last report no longer counts.
+// A voter that is silent or waits for space stores nothing, so refusing writes would not help it.
 #include "server/members/fullness.h"
 
 enum { SILENT_NS = 1000000000 };
@@ -24,7 +24,7 @@ struct fullness fullness_judge(const struct own_room *own, const struct paxos_me
     for (const struct core_loop_peer *peer = peers; peer < peers + count; peer++) {
         const struct report *report = &peer->report;
         if (!paxos_members_contain(voters, peer->node) || peer->heard_ns == 0 ||
-            now_ns > peer->heard_ns + SILENT_NS)
+            now_ns > peer->heard_ns + SILENT_NS || report->waits_for_space)
             continue;
         if (report->disk_full && !map_full)
             full_node = peer->node;

@@ -175,7 +175,9 @@ static bool explain_hang(const struct node_facts *facts, const struct core_loop_
     uint64_t execute_s = hangs_s(facts, &health.execute);
     uint64_t flush_s = hangs_s(facts, &health.flush);
 
-    if (execute_s > 0)
+    if (facts->waits_for_space)
+        snprintf(reason, NODE_REASON_MAX, "the disk is completely full: the node waits for space");
+    else if (execute_s > 0)
         snprintf(reason, NODE_REASON_MAX,
                  "the node has executed nothing for %" PRIu64
                  " s: the file system of its live directory hangs, or it gets no CPU time",
@@ -183,7 +185,7 @@ static bool explain_hang(const struct node_facts *facts, const struct core_loop_
     else if (flush_s > 0)
         snprintf(reason, NODE_REASON_MAX,
                  "the disk has not finished a write of the journal for %" PRIu64 " s", flush_s);
-    return execute_s > 0 || flush_s > 0;
+    return facts->waits_for_space || execute_s > 0 || flush_s > 0;
 }
 
 void node_status_reason(const struct node_facts *facts, const struct core_loop_status *loop,

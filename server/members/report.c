@@ -15,6 +15,7 @@ enum {
     FLAG_BUSY = 16,
     FLAG_CLOSED = 32
 };
+enum { ROOM_MAP_FULL = 1, ROOM_WAITS = 2 };
 
 static void write_tail(const struct report *report, struct buffer *into)
 {
@@ -34,7 +35,8 @@ static void write_tail(const struct report *report, struct buffer *into)
     buffer_string(into, report->name.name, strlen(report->name.name));
     buffer_string(into, report->name.colour, strlen(report->name.colour));
     buffer_u8(into, report->gate);
-    buffer_u8(into, report->map_full);
+    buffer_u8(into, (uint8_t)((report->map_full ? ROOM_MAP_FULL : 0) |
+                              (report->waits_for_space ? ROOM_WAITS : 0)));
     buffer_u64(into, report->spare_bytes);
 }
 
@@ -92,7 +94,9 @@ static void read_tail(struct reader *reader, struct report *report)
     if (reader_done(reader))
         return;
     report->has_room = true;
-    report->map_full = reader_u8(reader) != 0;
+    uint8_t room = reader_u8(reader);
+    report->map_full = room & ROOM_MAP_FULL;
+    report->waits_for_space = room & ROOM_WAITS;
     report->spare_bytes = reader_u64(reader);
 }
 

@@ -46,8 +46,9 @@ struct report {
     uint8_t gate;  // enum bulk_gate of server/replication/bulk_window.h
     bool has_gate; // set by report_decode: the sender is later than 0.3.0, and limits its bulk
     bool map_full; // `disk_full` is set because of --map-size
+    bool waits_for_space; // the sender stores nothing; see server/no_space.h
     uint64_t spare_bytes; // of commands that the sender can still take before it is full
-    bool has_room;        // set by report_decode: the report includes the last two
+    bool has_room;        // set by report_decode: the report includes the last three
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

@@ -141,6 +141,21 @@ def test_a_full_voter_stops_the_growth_of_the_cluster(make_cluster, disks):
     cluster.check_logs()
 
 
+@pytest.mark.takes_turns
+def test_a_node_that_returns_needs_no_room_for_deleted_data(make_cluster, disks):
+    cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', 16 * MIB)
+    disks[3].grow(24)
+    cluster[3].options = ['--live-dir', str(disks[3].place / 'live')]
+    cluster.start()[3].kill()
+    for number in range(50):
+        assert cluster[1].ask('PUT', f'/v1/znodes/big/{number}?parents', bytes(1_000_000)).status == 201
+    assert cluster[1].ask('DELETE', '/v1/znodes/big?recursive').status == 204
+    assert cluster[1].ask('DELETE', '/v1/old-changes').status == 200
+    cluster[3].spawn()
+    cluster.wait_ready()
+    cluster.check_logs()
+
+
 @pytest.mark.long(30)
 def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
     """Small writes through the others fill its last journal segment."""
@@ -154,6 +169,8 @@ def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
         lives(*cluster)
         for _ in range(200):
             assert connection.request('PUT', '/v1/znodes/small', bytes(1500)).status in (200, 201)
+    write_until(cluster, leader, bytes(100_000), 201)
+    assert b'waits for space' in follower.ask('GET', '/readyz?verbose').body
     disks[follower.number].clear()
     cluster.wait(lambda: cluster.same_state(leader.ask('GET', '/v1/znodes').zxid), 'all nodes have the same state')
     cluster.check_logs()

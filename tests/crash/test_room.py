@@ -2,7 +2,9 @@
 """One node: each transaction has room, a node that runs can start again, and a full node has a way out."""
 import itertools
 import os
+import pathlib
 import random
+import subprocess
 import threading
 import time
 
@@ -10,6 +12,7 @@ import pytest
 
 from client import Client, expect, wait_until
 from cramped import MIB, ext4, fill, memory_limit, tmpfs
+from daemon import binary, environment
 
 MB = 1_000_000
 
@@ -75,8 +78,19 @@ def test_large_transactions_fit_into_a_small_container(make, tmp_path):
             for first in range(0, 9000, 1000):
                 expect(api.multi(*({'op': 'create', 'path': f'/many/{number}', 'acl': acl} for number in range(first, first + 1000))), 200)
             zxid = expect(api.delete('/many', recursive=True), 204).zxid
-            expect(api.request('GET', f'/v1/watch/many/0?since={zxid - 1}'), 200)
+            assert str(zxid).encode() in expect(api.request('GET', '/v1/history/many/0'), 200).body
             assert restarted(node).children('/big') == []
+        finally:
+            node.kill()
+
+
+def test_a_database_in_memory_leaves_room_for_a_start(make, live):
+    with memory_limit(80 * MIB) as prefix:
+        node, api = started(make, *live[0], prefix=prefix)
+        try:
+            write_until_refused(api, '/big')
+            expect(api.delete('/big', recursive=True), 204)
+            assert restarted(node).stat('/big') is None
         finally:
             node.kill()
 
@@ -106,7 +120,8 @@ def test_a_full_database_can_be_emptied_in_one_delete(make, live, tmp_path, limi
         assert api.stat('/big') is None
         detail = write_until_refused(api, '/again').json['detail']
         assert 'old values in the histories 6' in detail and '`curlew api DELETE /v1/old-changes`' in detail
-        expect(api.request('DELETE', '/v1/old-changes'), 200)
+        command = detail.split('`')[1].split()
+        subprocess.run([pathlib.Path(binary()).with_name(command[0]), *command[1:]], env=environment(CURLEW_URL=f'http://127.0.0.1:{node.port}'), check=True)
         wait_until(lambda: is_writable(api), what='room')
         assert 'waits for space' not in node.log() and 'are dropped' not in node.log()
         node.stop()

@@ -131,7 +131,7 @@ static void the_lower_of_high_and_max_counts(void **state)
 
     (void)state;
     assert_int_equal(limit_in(high, UINT64_MAX), 64 * mib);
-    assert_int_equal(left_in(high, 10 * mib), 55 * mib);
+    assert_int_equal(left_in(high, 10 * mib), 55 * mib - 28 * mib); // the least for the process
     assert_int_equal(limit_in(max, UINT64_MAX), 128 * mib);
 }
 
@@ -152,13 +152,13 @@ static void a_container_finds_its_own_limit(void **state)
     assert_int_equal(limit_in(second, UINT64_MAX), 256 * mib);
 }
 
-// The process itself uses 16 of the 256 MiB, if pages have 4 KiB.
+// The process itself uses 32 of the 256 MiB, if pages have 4 KiB.
 static void tmpfs_takes_memory_and_swap(void **state)
 {
-    const uint64_t own = 4096 * (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t own = 8192 * (uint64_t)sysconf(_SC_PAGESIZE);
 #define CONTAINER                                                                                  \
     {"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "268435456\n"},                 \
-        {"/proc/self/statm", "90000 5096 1000 500 0 3000 0\n"},                                    \
+        {"/proc/self/statm", "90000 9192 1000 500 0 3000 0\n"},                                    \
     {                                                                                              \
         "/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"                             \
     }

@@ -57,7 +57,7 @@ static void a_full_voter_stops_bulk_and_a_needed_one_all_growth(void **state)
     assert_int_equal(judge().full_node, 2);
     peers[1].heard_ns = NOW_NS / 2;
     assert_int_equal(judge().room.refuses, REFUSES_GROWTH);
-    peers[0].heard_ns = NOW_NS / 2;
+    peers[0].report.waits_for_space = true;
     assert_int_equal(judge().room.refuses, REFUSES_NOTHING);
 }
 
