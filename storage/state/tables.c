@@ -565,6 +565,8 @@ enum error transaction_commit(struct transaction *transaction)
 
 void transaction_abort(struct transaction *transaction)
 {
+    if (transaction->handle == NULL) // a commit has failed
+        return;
     mdb_txn_abort(transaction->handle);
     end_writing(transaction);
 }
