@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Request bodies and unread replies share a memory budget, so a node in a small container refuses requests instead
 of being killed. With CURLEW_LONG=1 each load runs for a minute."""
+import contextlib
 import json
 import os
 import pathlib
@@ -12,10 +13,10 @@ import time
 import pytest
 
 from client import Client, expect, wait_until
+from cramped import memory_limit
 from daemon import binary
 from pace import patience
 
-GROUPS = pathlib.Path('/sys/fs/cgroup')
 SECONDS = 60 if os.environ.get('CURLEW_LONG') == '1' else 4
 DEADLINE_S = patience(30)
 MIB = 1 << 20
@@ -26,29 +27,8 @@ VALUE = b'x' * 900000
 def container():
     """Returns a function that creates a cgroup with a memory limit. It returns the prefix that runs a command in
     that cgroup."""
-    made = []
-
-    def make(limit):
-        old = GROUPS / 'memory'
-        group = (old if old.is_dir() else GROUPS) / f'curlew-{os.getpid()}-{limit}'
-        try:
-            group.mkdir()
-            made.append(group)
-            (group / ('memory.limit_in_bytes' if old.is_dir() else 'memory.max')).write_text(str(limit))
-        except OSError as error:
-            pytest.skip(f'NO CGROUPS: no small container was tried ({error})')
-        return ['sh', '-c', f'echo $$ >{group}/cgroup.procs && exec "$@"', 'sh']
-
-    yield make
-    for group in made:
-        limit = time.monotonic() + DEADLINE_S
-        while True:
-            try:
-                group.rmdir()
-                break
-            except OSError:
-                assert time.monotonic() < limit
-                time.sleep(0.01)
+    with contextlib.ExitStack() as stack:
+        yield lambda limit: stack.enter_context(memory_limit(limit))
 
 
 @pytest.fixture
