@@ -270,7 +270,7 @@ void reply_problem(struct request *request, struct problem *problem)
     if (problem->error == ERROR_BEHIND && problem->detail[0] == '\0')
         problem_set(problem, ERROR_BEHIND,
                     "this node has not executed the latest writes, because its disk or its link "
-                    "is too slow; send the request to another node");
+                    "is too slow, or the disk is full; send the request to another node");
     if (problem->error == ERROR_NO_AUTH && problem->detail[0] == '\0')
         explain_list(request, problem);
     if (problem->path == NULL && znode) {

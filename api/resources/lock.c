@@ -395,7 +395,7 @@ static void set_value(struct request *request, const struct lock_entry_info *inf
     op.data_length = info->node.stat.data_length;
     op.data = op.data_length > 0 ? info->node.data : NULL;
     op.match[op.match_count++] = info->node.stat.mzxid;
-    submit_keyless(request, &op, queue_token(request), NULL, false, finish_put);
+    submit_keyless(request, &op, queue_token(request), NULL, true, finish_put); // the value stays
 }
 
 // Performs the next step of a renewal. After each step it is called again with a newer view.

@@ -6,6 +6,7 @@ import itertools
 import os
 import re
 import shutil
+import socket
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -16,6 +17,7 @@ from kazoo.client import KazooClient
 from client import Client, expect, wait_until
 from cramped import MIB, fill, free_bytes, tmpfs
 from daemon import binary, environment
+from sessions import Session
 
 
 @pytest.fixture
@@ -63,6 +65,20 @@ def test_a_full_disk_refuses_writes_and_clears_by_itself(node, disk):
     node.stop()
     assert re.search('the disk is nearly full.*action="free space on the file system of --data-dir', node.log())
     assert node.log().count('is nearly full') == node.log().count('has room again')
+
+
+def test_holders_keep_their_locks_and_sessions_on_a_full_disk(node, disk):
+    api = Client(node.port)
+    token = int(expect(api.request('POST', '/v1/locks/job?ttl=1m', b'label'), 200).body)
+    session = Session(api, 30000)
+    fill(disk, 4 * MIB)
+    wait_until(lambda: is_full(api), what='507')
+    assert api.request('PUT', f'/v1/locks/job?token={token}', b'').status in (200, 204)
+    expect(api.request('PUT', f'/v1/locks/job?token={token}', b'a longer label'), 507)
+    head = f'GET {session.url}/stream HTTP/1.1\r\nHost: localhost\r\nCurlew-Session: {session.credential}\r\n\r\n'
+    with socket.create_connection(('127.0.0.1', node.port), timeout=30) as stream:
+        stream.sendall(head.encode())
+        assert stream.recv(12) == b'HTTP/1.1 200'
 
 
 def test_a_zookeeper_transaction_of_deletes_works_on_a_full_disk(node, disk):
