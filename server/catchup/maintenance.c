@@ -256,6 +256,7 @@ static void begin_growth(struct maintenance *maintenance)
     if (database_space_read(maintenance->ports.live, UINT64_MAX, &start.room) != ERROR_OK)
         fatal_exit("the free space of the database could not be read", ERROR_IO);
     maintenance->growth = growth_begin(&start);
+    maintenance->space.view_yields = !start.is_last_resort;
     maintenance->pace.hurry = maintenance->cancelled || is_short_of_room(maintenance);
     maintenance->cancelled = false;
 }
@@ -275,7 +276,6 @@ static bool check_growth(struct maintenance *maintenance)
 }
 
 // A checkpoint can take minutes while writes continue, so the space checks must continue too.
-// Growth is checked first, so that the checkpoint can be cancelled before writes are refused.
 static bool pace_checkpoint(void *context, uint64_t bytes)
 {
     struct maintenance *maintenance = context;
@@ -333,7 +333,7 @@ static enum error copy_state(struct maintenance *maintenance, struct checkpoint_
     if (view_position(live.view)->applied > 0)
         error = checkpoint_draft(maintenance->ports.disk, &maintenance->ports.identity, live.view,
                                  &maintenance->pace, draft);
-    maintenance->is_reading = false;
+    maintenance->is_reading = maintenance->space.view_yields = false;
     live_release(maintenance->ports.live, &live);
     return error;
 }

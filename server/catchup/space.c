@@ -166,10 +166,12 @@ static void check_database(struct space *space, uint64_t written, struct room *r
     uint64_t on_disk =
         larger(reserve, database_transaction_bytes(&space->usage, live.disk_bytes) + reserve / 4);
     uint64_t disk_free = live.disk_free_bytes + (space->shares_disk ? written : 0);
-    uint64_t map_lacks = lack_of(live.map_free_bytes, reserve, space->map_full);
+    uint64_t held = space->view_yields ? live.held_bytes : 0;
+    uint64_t map_lacks = lack_of(live.map_free_bytes + held, reserve, space->map_full);
     uint64_t spare = smaller(excess(live.map_free_bytes, reserve), excess(disk_free, on_disk));
 
-    space->database_lacks = larger(map_lacks, lack_of(disk_free, on_disk, space->database_full));
+    space->database_lacks =
+        larger(map_lacks, lack_of(disk_free + held, on_disk, space->database_full));
     room->map_full = space->map_full = map_lacks > 0;
     bool full = space->database_lacks > 0;
     if (full != space->database_full)

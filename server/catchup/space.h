@@ -25,7 +25,7 @@ struct room {
     struct database_usage usage;
 };
 
-// The owner sets the first five fields, and zeroes the rest.
+// The owner sets the first six fields, and zeroes the rest.
 struct space {
     struct disk *disk;
     struct journal *journal;
@@ -34,6 +34,8 @@ struct space {
     // quarter of its total space.
     uint64_t reserve_bytes;
     bool shares_disk; // the database and the checkpoints share a file system
+    // A checkpoint's view is open, and is closed if writes need the pages that it holds.
+    bool view_yields;
     // As of the last check:
     struct database_usage usage;
     bool disk_full, journal_full, database_full, map_full;
