@@ -329,6 +329,7 @@ enum error token_add(struct transaction *transaction, const struct token *token)
     struct buffer record = {0};
     enum error error = ERROR_OK;
 
+    transaction_changes_id(transaction, token->id);
     buffer_u64(&record, token->maker);
     buffer_u64(&record, token->ctime);
     buffer_u64(&record, token->expires_ms);

@@ -117,7 +117,7 @@ size_t state_bound_sessions(const struct state *state);
 uint64_t state_bound_session(const struct state *state, size_t index);
 
 // These return the ids of what the last state_execute may have changed, among the rows that a
-// renewal reads: sessions, lock entries (by token), users, and tokens that have ended. An id can
+// renewal reads: sessions, lock entries (by token), users, and tokens. An id can
 // appear more than once, and is never 0.
 size_t state_changed_ids(const struct state *state);
 uint64_t state_changed_id(const struct state *state, size_t index);

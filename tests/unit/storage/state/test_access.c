@@ -646,10 +646,22 @@ static void listings_resume_after_a_cursor(void **context)
     assert_string_equal(tokens.names, "2 ");
 }
 
+// A node that lags must not answer a renewal as if the token did not exist.
+static void new_token_counts_as_a_change_for_renewals(void **context)
+{
+    struct fixture *fixture = *context;
+
+    enter(fixture, "ann", "/t=admin /=write");
+    assert_int_equal(run_as(fixture, root, token_make("ann", "second", 0)), ERROR_OK);
+    assert_int_equal(state_changed_ids(fixture->state), 1);
+    assert_int_equal(state_changed_id(fixture->state, 0), fixture->last.result.zxid);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
+        TEST(new_token_counts_as_a_change_for_renewals),
         TEST(each_operation_needs_its_level),
         TEST(admin_of_a_subtree_manages_no_users),
         TEST(longest_matching_grant_decides_for_every_affected_znode),
