@@ -90,6 +90,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_INEXACT] = {.name = "inexact", .kind = FLAG},
     [QUERY_CONTAINS] = {.name = "contains", .kind = SEARCH},
     [QUERY_SUMMARY] = {.name = "summary", .kind = FLAG},
+    [QUERY_PASSIVE] = {.name = "passive", .kind = FLAG},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,

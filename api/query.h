@@ -54,6 +54,7 @@ enum query_name {
     QUERY_INEXACT,
     QUERY_CONTAINS,
     QUERY_SUMMARY,
+    QUERY_PASSIVE,
     QUERY_COUNT
 };
 

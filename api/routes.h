@@ -31,7 +31,7 @@
 
 #define QUERIES_LOCK                                                                               \
     (QUERY_BIT(SHARED) | QUERY_BIT(SLOTS) | QUERY_BIT(WAIT) | QUERY_BIT(TIMEOUT) |                 \
-     QUERY_BIT(GRACE) | QUERY_BIT(TTL))
+     QUERY_BIT(GRACE) | QUERY_BIT(TTL) | QUERY_BIT(PASSIVE))
 #define QUERIES_QUEUE                                                                              \
     (QUERY_BIT(RAW) | QUERY_BIT(TOKEN) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE) |                      \
      QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
@@ -69,7 +69,8 @@
     X(GET, "/v1/groups/{path}", "group_get", group_get, QUERIES_QUEUE | QUERY_BIT(GROUP_VIEW),     \
       false, READ, READ)                                                                           \
     X(POST, "/v1/groups/{path}", "group_post", lock_post,                                          \
-      QUERY_BIT(TIMEOUT) | QUERY_BIT(GRACE) | QUERY_BIT(TTL), true, WRITE, WATCH)                  \
+      QUERY_BIT(TIMEOUT) | QUERY_BIT(GRACE) | QUERY_BIT(TTL) | QUERY_BIT(PASSIVE), true, WRITE,    \
+      WATCH)                                                                                       \
     X(PUT, "/v1/groups/{path}", "group_put", lock_put, QUERY_BIT(TOKEN), true, WRITE, WRITE)       \
     X(DELETE, "/v1/groups/{path}", "group_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE,    \
       DELETE)                                                                                      \
@@ -101,8 +102,8 @@
     X(PUT, "/v1/sessions/{id}", "session_put", session_put, QUERIES_NONE, false, USER, SESSION)    \
     X(DELETE, "/v1/sessions/{id}", "session_delete", session_delete, QUERIES_NONE, false, USER,    \
       SESSION)                                                                                     \
-    X(GET, "/v1/sessions/{id}/stream", "session_stream_get", session_stream_get, QUERY_BIT(GRACE), \
-      false, USER, WATCH)                                                                          \
+    X(GET, "/v1/sessions/{id}/stream", "session_stream_get", session_stream_get,                   \
+      QUERY_BIT(GRACE) | QUERY_BIT(PASSIVE), false, USER, WATCH)                                   \
     X(GET, "/v1/snapshot", "snapshot_get", snapshot_get, QUERY_BIT(CONSISTENCY), false, OPERATOR,  \
       WATCH)                                                                                       \
     X(GET, "/v1/cluster", "cluster_get", cluster_get, QUERIES_NONE, false, USER, SERVICE)          \

@@ -31,11 +31,12 @@ static void add_always(struct buffer *into, const struct query *query)
 }
 
 // Adds the later parameters, only if given. For a new parameter with a text value, add the text
-// too: it is not in `value`.
+// too: it is not in `value`. `passive` is left out, because it describes the connection and not
+// the entry: a client can continue its entry on a node that does not know the flag.
 static void add_where_given(struct buffer *into, const struct query *query)
 {
     for (unsigned i = QUERIES_ALWAYS; i < QUERY_COUNT; i++) {
-        if (query_has(query, (enum query_name)i)) {
+        if (query_has(query, (enum query_name)i) && i != QUERY_PASSIVE) {
             buffer_u8(into, (uint8_t)i);
             buffer_u64(into, (uint64_t)query->value[i]);
         }

@@ -1262,18 +1262,20 @@ paths:
 
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
-        breaks the connection, before another client can get the lock.
+        breaks the connection. But a node that hangs, or a silent network, leaves the connection open while another
+        client gets the lock. So a holder needs its own deadline: renew with PUT, and stop the work before `timeout` has
+        passed since you sent the last successful renewal.
 
-        If the node breaks the connection, the entry remains for `timeout`. To continue with it, send the same request
-        with the same `Idempotency-Key` to any node. If the reply ends normally, the entry has ended and you cannot
-        continue with it. A delayed request gets `503 behind` if a newer connection may have the entry. Send it again if
-        you have no such connection.
+        If the reply ends without a `lost` event, the entry may remain for `timeout`. To continue with it, send the same
+        request with the same `Idempotency-Key` to any node. If it has ended, the reply is 204. A delayed request gets
+        `503 behind` if a newer connection may have the entry. Send it again if you have no such connection.
 
         The header `X-Zxid` contains the token from the beginning; it does not mean that you hold the lock. To stop
         waiting or to release the lock, send `DELETE` with `?token=`.
 
-        If you ask for events instead of text, the stream has the events `waiting`, `held` and `lost`. The `reason` of
-        `lost` is one of:
+        If you ask for events instead of text, the stream has the events `waiting`, `held` and `lost`. In between come
+        comments, or `heartbeat` events in JSON lines. They show that the node is running, not that you hold the lock.
+        The `reason` of `lost` is one of:
 
         - `freed`: the entry was removed with DELETE, or its znode was deleted.
         - `expired`: the entry timed out.
@@ -1320,6 +1322,7 @@ paths:
             combined with `wait`, `timeout` or `grace`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 50m
+        - $ref: '#/components/parameters/Passive'
         - name: Accept
           in: header
           description: |
@@ -1393,7 +1396,7 @@ paths:
       summary: Renew a lock entry, or change its label
       description: |
         A 200 reply confirms that the entry is valid for its full `timeout` or `ttl`, counted from when you sent the
-        request. A client that keeps its connection open needs this request only to change the label.
+        request. An open connection without `passive` keeps the entry too, but does not prove that to you.
       parameters:
         - name: token
           in: query
@@ -1599,6 +1602,7 @@ paths:
             combined with `timeout` or `grace`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 50m
+        - $ref: '#/components/parameters/Passive'
         - name: Accept
           in: header
           description: |
@@ -1672,7 +1676,7 @@ paths:
       summary: Renew a group entry, or change its address
       description: |
         A 200 reply confirms that the entry is valid for its full `timeout` or `ttl`, counted from when you sent the
-        request. A client that keeps its connection open needs this request only to change the address.
+        request. An open connection without `passive` keeps the entry too, but does not prove that to you.
       parameters:
         - name: token
           in: query
@@ -2396,9 +2400,9 @@ paths:
       tags: [sessions]
       summary: Bind a session to this connection
       description: |
-        While this stream is open, the session needs no other renewals. When the client disconnects, the session ends
-        within milliseconds instead of after its timeout. A client disconnects by closing, half-closing or resetting the
-        connection. The kernel does this for a process that dies.
+        While this stream is open, the session needs no other renewals, except with `passive`. When the client
+        disconnects, the session ends within milliseconds instead of after its timeout. A client disconnects by closing,
+        half-closing or resetting the connection. The kernel does this for a process that dies.
 
         The stream has these events, and ends after any of the last three:
 
@@ -2423,6 +2427,7 @@ paths:
             `0s`. If the bind takes more than 0.5 s and the client disconnects in that time, the grace is at least `3s`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 500ms
+        - $ref: '#/components/parameters/Passive'
         - $ref: '#/components/parameters/AcceptStream'
       responses:
         '200':
@@ -3728,6 +3733,15 @@ components:
         a unit (`ms`, `s`, `m`, `h`), and then starts that far in the past. `complete` in its first `bookmark` says
         whether the history goes back that far.
       schema: {type: string, pattern: '^(([0-9a-f]{8}\.)?[0-9]{1,16}|[0-9]{1,9}(ms|s|m|h))$'}
+    Passive:
+      name: passive
+      in: query
+      description: |
+        The open connection does not renew the entry or session. Renew it with PUT, so that it expires if your program
+        hangs. Closing the connection still ends it. You may add or drop this flag when you repeat a request with its
+        `Idempotency-Key`. Cannot be combined with `ttl`.
+      allowEmptyValue: true
+      schema: {$ref: '#/components/schemas/Flag'}
     WatchRecursive:
       name: recursive
       in: query

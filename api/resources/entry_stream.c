@@ -9,6 +9,9 @@
 //   HOLDING  The token was sent. If no renewal is confirmed for two thirds of the timeout, the
 //            stream is cut, before another client can get the lock.
 //
+// With ?passive, the client renews the entry itself. In HOLDING the stream then asks the majority
+// only whether the entry still exists, so a node without a majority still cuts it.
+//
 // Each check of the queue chooses one of the first three states. A check after the confirmation
 // leads from PROVING to HOLDING, which is final. The stream ends normally if the entry has ended,
 // if another stream has taken over, or if it gives up the entry after ?wait. Otherwise it is cut,
@@ -137,7 +140,10 @@ static void renew(struct lock_entry *entry)
         return;
     if (within_ns > LOCK_ENTRY_WAITING_MS * ns_per_ms)
         within_ns = LOCK_ENTRY_WAITING_MS * ns_per_ms;
-    entry->renewal = read_wait_renewal(entry->settings.token, &entry->user, 0);
+    if (entry->tether.passive && atomic_load(&entry->state) == HOLDING)
+        entry->renewal = read_wait_about(entry->settings.token, &entry->user, 0);
+    else
+        entry->renewal = read_wait_renewal(entry->settings.token, &entry->user, 0);
     entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3;
     entry->renewal.complete = renewed;
     backend->read(backend->context, &entry->renewal);

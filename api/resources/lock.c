@@ -98,6 +98,9 @@ static enum error check_query(const struct query *query, struct problem *problem
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"ttl\" excludes \"wait\", \"timeout\" and \"grace\": such a lock has "
                            "no connection and never waits");
+    if (ttl && query->value[QUERY_PASSIVE] != 0)
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "\"ttl\" excludes \"passive\": such an entry has no connection");
     return ERROR_OK;
 }
 

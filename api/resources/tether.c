@@ -60,6 +60,7 @@ void tether_open(struct tether *tether, const struct stream_source *source)
     struct request *request = tether->request;
 
     tether->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
+    tether->passive = request->query.value[QUERY_PASSIVE] != 0;
     tether->stream = stream_new(source, tether);
     request->service->set_ack_timeout(request, atomic_load(&tether->timeout_ms));
     request->reply.status = 200;
@@ -72,7 +73,7 @@ void tether_touch(struct tether *tether)
 {
     const struct backend *backend = &tether->request->service->backend;
 
-    if (atomic_load(&tether->proof_known))
+    if (!tether->passive && atomic_load(&tether->proof_known))
         backend->touch(backend->context, tether->session, tether->proof);
 }
 

@@ -28,6 +28,8 @@ struct tether {
     uint8_t proof[SESSION_PROOF_BYTES];
     atomic_bool proof_known; // can also be set before tether_open
 
+    bool passive; // set by tether_open: only the client's own requests renew the session
+
     // Results of tether_resume:
     struct event_writer writer;
     bool started;       // `wait` is registered with the hub
@@ -53,7 +55,8 @@ bool tether_resume(struct tether *tether, struct buffer *into);
 // Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
 // Errors: those of access_renew and of views.
 enum error tether_check(struct tether *tether, struct view *view, struct problem *problem);
-// Renews the session without waiting for a confirmation, if its proof is known. Thread: any.
+// Renews the session without waiting for a confirmation, if its proof is known and the stream is
+// not passive. Thread: any.
 void tether_touch(struct tether *tether);
 // Call this from the source's `gone`. If the client has left, `departs` is set and the node is not
 // stopping, the session ends after the grace period. Otherwise it is left to its timeout.
