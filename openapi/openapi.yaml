@@ -934,9 +934,9 @@ paths:
       description: |
         A multi contains either writes or reads, not both.
 
-        Writes (`check`, `create`, `set`, `delete`, `set_acl`) are applied together at one zxid. Each operation sees the
-        effects of the earlier ones. If an operation fails, nothing is applied, and the reply has the status that it
-        would get on its own. `failed_op` is its index, and `results` has a code for every operation:
+        Writes (`check`, `create`, `set`, `put`, `delete`, `set_acl`) are applied together at one zxid. Each operation
+        sees the effects of the earlier ones. If an operation fails, nothing is applied, and the reply has the status that
+        it would get on its own. `failed_op` is its index, and `results` has a code for every operation:
 
         - `OK` for earlier operations, which were rolled back;
         - the error code for the failed operation;
@@ -4558,6 +4558,7 @@ components:
               - $ref: '#/components/schemas/CheckOp'
               - $ref: '#/components/schemas/CreateOp'
               - $ref: '#/components/schemas/SetOp'
+              - $ref: '#/components/schemas/PutOp'
               - $ref: '#/components/schemas/DeleteOp'
               - $ref: '#/components/schemas/SetAclOp'
               - $ref: '#/components/schemas/GetOp'
@@ -4603,6 +4604,19 @@ components:
         version: {$ref: '#/components/schemas/OpVersion'}
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
+    PutOp:
+      type: object
+      description: Sets the value of a znode, or creates a persistent znode. With `version` or `mzxid`, the znode must exist.
+      required: [op, path, data]
+      additionalProperties: false
+      properties:
+        op: {const: put}
+        path: {$ref: '#/components/schemas/Path'}
+        data: {$ref: '#/components/schemas/Data'}
+        encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
+        parents: {type: boolean, default: false, description: Also creates missing ancestors.}
+        version: {type: integer, minimum: -2147483648, maximum: 2147483647, description: The expected version. -1 matches any existing znode.}
+        mzxid: {$ref: '#/components/schemas/OpMzxid'}
     DeleteOp:
       type: object
       description: Deletes a znode. Fails unless the znode exists, has the given version and has no children.
@@ -4670,12 +4684,12 @@ components:
     MultiResult:
       type: object
       description: |
-        The result of one operation. `create`, `set` and `set_acl` return the `stat` after that operation. `get` returns
-        `stat`, `data` and `encoding`. `children` returns `stat` and `children`. A read of a znode that does not exist
-        returns `code` instead.
+        The result of one operation. `create`, `set`, `put` and `set_acl` return the `stat` after that operation. `get`
+        returns `stat`, `data` and `encoding`. `children` returns `stat` and `children`. A read of a znode that does not
+        exist returns `code` instead.
       required: [op, path]
       properties:
-        op: {enum: [check, create, set, delete, set_acl, get, children]}
+        op: {enum: [check, create, set, delete, set_acl, get, children, put]}
         path: {$ref: '#/components/schemas/Path'}
         code: {$ref: '#/components/schemas/Code'}
         stat: {$ref: '#/components/schemas/Stat'}
@@ -5200,7 +5214,7 @@ components:
             type: object
             required: [code]
             properties:
-              op: {enum: [check, create, set, delete, set_acl, get, children]}
+              op: {enum: [check, create, set, delete, set_acl, get, children, put]}
               path: {$ref: '#/components/schemas/Path'}
               code: {$ref: '#/components/schemas/Code'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the state that the request was checked against.}

@@ -39,7 +39,7 @@ static void write_results(struct json_writer *json, struct command command, stru
         write_result_head(json, &op, &outcome);
         if (result->error != ERROR_OK) {
             json_member_string(json, "code", error_entry(outcome.error)->code);
-        } else if ((op.type == OP_CREATE || op.type == OP_SET || op.type == OP_SET_ACL) &&
+        } else if ((op_entry(op.type)->takes_data || op.type == OP_SET_ACL) &&
                    (outcome.flags & RESULT_HAS_STAT) != 0) {
             reply_write_stat(json, &outcome.stat);
         }

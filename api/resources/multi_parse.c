@@ -15,7 +15,7 @@
 
 enum {
     WHERE_MAX = 32,
-    KINDS = 7,
+    KINDS = 8,
     MEMBERS_MAX = 12,
     STAT_MEMBERS = 11,
     LISTED_MAX = 4, // access list entries allowed per operation, on average
@@ -40,6 +40,10 @@ static const struct kind kinds[KINDS] = {
                    OP_SET,
                    false,
                    {"op", "path", "data", "encoding", "version", "mzxid", "next_sequence"}},
+    [MULTI_PUT] = {"put",
+                   OP_PUT,
+                   false,
+                   {"op", "path", "data", "encoding", "parents", "version", "mzxid"}},
     [MULTI_DELETE] = {"delete", OP_DELETE, false, {"op", "path", "version", "mzxid"}},
     [MULTI_SET_ACL] = {"set_acl", OP_SET_ACL, false, {"op", "path", "acl", "version"}},
     [MULTI_GET] = {"get", 0, true, {"op", "path"}},
@@ -75,9 +79,9 @@ static enum error parse_kind(struct json_object *object, const char *where,
             return ERROR_OK;
         }
     }
-    return problem_set(problem, ERROR_BAD_JSON,
-                       "\"op\" of %s must be check, create, set, delete, set_acl, get or children",
-                       where);
+    return problem_set(
+        problem, ERROR_BAD_JSON,
+        "\"op\" of %s must be check, create, set, put, delete, set_acl, get or children", where);
 }
 
 static enum error parse_path(struct json_object *object, const char *where, struct op *op,
@@ -210,6 +214,22 @@ static enum error parse_mzxid(struct json_object *object, const char *where, str
     return ERROR_OK;
 }
 
+// A put with a version needs an existing znode, even if the version is -1, as for PUT with
+// ?version.
+static enum error parse_version(struct json_object *object, const char *where, struct op *op,
+                                struct problem *problem)
+{
+    enum json_presence presence = JSON_ABSENT;
+    int64_t wide;
+
+    enum error error = json_get_int32(object, "version", where, &op->version, problem);
+    if (error == ERROR_OK && op->type == OP_PUT)
+        error = json_get_int64(object, "version", where, &wide, &presence, problem);
+    if (presence == JSON_VALUE)
+        op->flags |= OP_HAS_VERSION;
+    return error;
+}
+
 static enum error parse_lifetime(struct json_object *object, const char *where,
                                  const struct multi_limits *limits, struct op *op,
                                  struct problem *problem)
@@ -250,7 +270,7 @@ static enum error parse_op(struct json_object *object, const char *where,
     if (error == ERROR_OK)
         error = parse_path(object, where, &into->op, problem);
     if (error == ERROR_OK)
-        error = json_get_int32(object, "version", where, &into->op.version, problem);
+        error = parse_version(object, where, &into->op, problem);
     if (error == ERROR_OK)
         error = parse_mzxid(object, where, &into->op, problem);
     if (error == ERROR_OK)
@@ -266,9 +286,9 @@ static enum error parse_op(struct json_object *object, const char *where,
                               &presence, problem);
     if (error == ERROR_OK && into->type == MULTI_SET_ACL && presence == JSON_ABSENT)
         error = problem_set(problem, ERROR_BAD_JSON, "%s has no \"acl\"", where);
-    if (error == ERROR_OK && (into->type == MULTI_CREATE || into->type == MULTI_SET))
-        error =
-            parse_data(object, where, into->type == MULTI_SET, &into->op, &into->decoded, problem);
+    if (error == ERROR_OK && op_entry(into->op.type)->takes_data)
+        error = parse_data(object, where, into->type != MULTI_CREATE, &into->op, &into->decoded,
+                           problem);
     if (error == ERROR_OK && into->op.data_length > limits->value_bytes)
         error = problem_set(problem, ERROR_BODY_TOO_LARGE,
                             "the value of %s has %zu bytes, the limit is %u (--max-body-bytes)",

@@ -10,6 +10,7 @@ enum multi_op_type {
     MULTI_CHECK,
     MULTI_CREATE,
     MULTI_SET,
+    MULTI_PUT,
     MULTI_DELETE,
     MULTI_SET_ACL,
     MULTI_GET,
