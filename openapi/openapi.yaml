@@ -1089,7 +1089,8 @@ paths:
         **Resuming.** `since` or `Last-Event-ID` resumes the stream on any node without a gap, and a `bookmark` reports
         the position. If the connection broke in the middle of a transaction, you receive that whole transaction again.
         No other event is repeated. If you had already applied part of that transaction, your copy is exact again once
-        you have received all of it.
+        you have received all of it. The first bookmark only repeats your position, and even a node without a majority
+        sends it. The second follows as soon as a majority has confirmed that you have all changes.
 
         **Bookmarks.** The first event is a `bookmark`. With `initial`, a `snapshot` event for each znode comes before
         it. At a bookmark, your copy of the data equals the state at its zxid; delete the znodes that the snapshot did

@@ -84,7 +84,8 @@ static bool pass_barrier(struct watch *watch, bool tick)
 
     if (state == BARRIER_PENDING)
         return false;
-    if (state == BARRIER_PASSED || backend->read_at_once(backend->context))
+    watch->confirmed |= state == BARRIER_PASSED || backend->read_at_once(backend->context);
+    if (watch->confirmed)
         return true;
     bool held = clock_monotonic_ns() + BARRIER_HELD_MS * ns_per_ms >= watch->barrier.deadline_ns;
     if (held || tick)
@@ -105,6 +106,7 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 {
     uint64_t zxid = view_position(view)->zxid;
 
+    watch->confirmation_due = true;
     if (is_foreign(watch))
         return watch_reset(watch, "cluster", zxid);
     if (watch->since.zxid > zxid)
@@ -201,6 +203,20 @@ static bool register_with_hub(struct watch *watch)
     return watch->waiting;
 }
 
+// The first bookmark of a resumed stream only repeats its position. The second says that the copy
+// is current, so it follows a barrier and all changes before that barrier. The hub may not have
+// seen these yet, so this reads to the end of the history.
+static enum stream_step confirm(struct watch *watch, bool tick)
+{
+    if (!pass_barrier(watch, tick))
+        return STREAM_IDLE;
+    watch->confirmation_due = false;
+    watch->keep_alive_due = true;
+    watch->behind = true;
+    watch->last = UINT64_MAX;
+    return watch_follow(watch);
+}
+
 // An idle stream opens no view, so it checks its token only on a tick, when the next bookmark is
 // due.
 static enum stream_step advance(struct watch *watch, bool tick)
@@ -209,11 +225,13 @@ static enum stream_step advance(struct watch *watch, bool tick)
 
     if (watch->phase == WATCH_START)
         return begin(watch, tick);
-    if (watch->phase == WATCH_SNAPSHOT)
-        return watch_snapshot(watch);
+    if (watch->phase == WATCH_SNAPSHOT) // its bookmark says that the copy is current
+        return pass_barrier(watch, tick) ? watch_snapshot(watch) : STREAM_IDLE;
     if (tick && watch->request->auth.principal.requester.kind != REQUESTER_OPEN)
         step = watch_with_view(watch, NULL);
-    return step == STREAM_IDLE ? watch_follow(watch) : step;
+    if (step == STREAM_IDLE)
+        step = watch_follow(watch);
+    return step == STREAM_IDLE && watch->confirmation_due ? confirm(watch, tick) : step;
 }
 
 // A bookmark asserts that nothing else has changed, so it is sent only while this node is in
@@ -222,7 +240,8 @@ static void keep_alive(struct watch *watch)
 {
     const struct backend *backend = &watch->service->backend;
 
-    if (watch->phase == WATCH_FOLLOW && backend->in_contact(backend->context))
+    if (watch->phase == WATCH_FOLLOW && !watch->confirmation_due &&
+        backend->in_contact(backend->context))
         watch_bookmark(watch);
     else if (clock_monotonic_ns() - watch->last_write_ns >= silence_ns)
         event_comment(&watch->writer);

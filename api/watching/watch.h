@@ -64,7 +64,9 @@ struct watch {
     uint64_t last_write_ns; // when something was last written
     bool keep_alive_due;    // a bookmark or heartbeat is due
     size_t piece_bytes;     // the piece ends once it reaches this size
-    // The barrier before the first read.
+    // The barrier. A stream passes it before its first read, or once it has resumed and caught up.
+    bool confirmed;           // it has passed: the node's state is not older than the request
+    bool confirmation_due;    // the stream has resumed, and has not read on after the barrier
     pthread_mutex_t lock;     // guards `stream`
     struct stream *stream;    // NULL once closed
     struct read_wait barrier; // its deadline is 0 before the first one
