@@ -51,6 +51,16 @@ bool access_is_admin(const struct request *request)
 
 // ---- Refusals -----------------------------------------------------------------------------------
 
+// Returns how to send a token. Browsers send Origin, or Sec-Fetch-Site, or both.
+static const char *how_to_send(const struct request *request)
+{
+    const struct headers *headers = &request->headers;
+    bool browser = headers->count[HEADER_ORIGIN] > 0 || headers->count[HEADER_FETCH_SITE] > 0;
+
+    return browser ? "the header Authorization: Bearer TOKEN, with fetch or /curlew.js"
+                   : "curl -u NAME:TOKEN";
+}
+
 // Refuses a client on another machine when the port is published only for the node's own machine.
 static enum error refuse_other_machine(const struct request *request, struct problem *problem)
 {
@@ -60,9 +70,9 @@ static enum error refuse_other_machine(const struct request *request, struct pro
     return problem_set(
         problem, ERROR_UNAUTHENTICATED,
         "this node needs no token from clients on its own machine or its own networks, but %s is "
-        "not one of them; send a token (curl -u NAME:TOKEN), or start the node with --access open "
+        "not one of them; send a token (%s), or start the node with --access open "
         "if every client that reaches it may write",
-        address);
+        address, how_to_send(request));
 }
 
 static enum error refuse_unauthenticated(const struct request *request, struct problem *problem)
@@ -71,13 +81,15 @@ static enum error refuse_unauthenticated(const struct request *request, struct p
 
     if (!request->auth.closed)
         return problem_set(problem, ERROR_UNAUTHENTICATED,
-                           "managing users and tokens needs admin on /; send a token (curl -u "
-                           "NAME:TOKEN). `curlewd token` on this machine prints the root token");
+                           "managing users and tokens needs admin on /; send a token (%s). "
+                           "`curlewd token` on this machine prints the root token",
+                           how_to_send(request));
     if (!access_mode->closed)
         return refuse_other_machine(request, problem);
     return problem_set(problem, ERROR_UNAUTHENTICATED,
-                       "this node needs a token; send one (curl -u NAME:TOKEN). `curlewd token` on "
+                       "this node needs a token; send one (%s). `curlewd token` on "
                        "the node's machine prints the root token%s",
+                       how_to_send(request),
                        access_mode->by_default
                            ? ". If this is a container that is published only on 127.0.0.1, it "
                              "needs no tokens with -e CURLEW_PUBLISHED=127.0.0.1:2181"
@@ -216,12 +228,12 @@ static enum error refuse_another_site(const struct request *request, struct prob
 {
     const struct auth *auth = &request->auth;
 
-    if (!auth->silent || auth->anonymous || auth->subject == NULL ||
-        !headers_of_another_site(&request->headers))
+    if (!auth->silent || auth->anonymous || auth->subject == NULL || cookie_counts(request))
         return ERROR_OK;
-    return problem_set(problem, ERROR_CROSS_ORIGIN,
-                       "this request comes from a page of another site and has only a client "
-                       "certificate; such pages must send a token");
+    return problem_set(
+        problem, ERROR_CROSS_ORIGIN,
+        "this request comes from a page of another site, or of an origin in --cors-token-origin, "
+        "and has only a client certificate; such pages must send a token");
 }
 
 static enum error decide(const struct request *request, struct problem *problem)

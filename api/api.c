@@ -33,6 +33,7 @@ static void init_service(struct service *service, const struct api_options *opti
         .needs_tls = options->needs_tls,
         .allowed_hosts = options->allowed_hosts,
         .allowed_origins = options->allowed_origins,
+        .token_origins = options->token_origins,
         .header_bytes = options->limits.header_bytes,
         .header_memory = http_head_memory(&options->limits),
     };

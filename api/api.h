@@ -50,6 +50,8 @@ struct api_options {
     const char *const *allowed_hosts;
     // NULL-terminated: the origins whose pages may write. Empty by default.
     const char *const *allowed_origins;
+    // The same, for pages that get no rights from a cookie or a client certificate.
+    const char *const *token_origins;
     bool needs_tls; // other machines must use TLS, except for /livez and /readyz
     enum console_mode console;
     struct api_limits limits;

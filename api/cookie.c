@@ -38,6 +38,12 @@ static const char *find(const char *cookies, const char *name, size_t *length)
     return NULL;
 }
 
+bool cookie_counts(const struct request *request)
+{
+    return !headers_of_another_site(&request->headers) &&
+           guard_origin(&request->service->rules, &request->headers) != ORIGIN_TOKEN;
+}
+
 enum error cookie_read(struct request *request, struct problem *problem)
 {
     const struct headers *headers = &request->headers;
@@ -51,7 +57,7 @@ enum error cookie_read(struct request *request, struct problem *problem)
         return ERROR_OK;
     write_name(request, name);
     const char *token = find(cookies, name, &length);
-    if (token == NULL || length == 0 || headers_of_another_site(headers))
+    if (token == NULL || length == 0 || !cookie_counts(request))
         return ERROR_OK;
     // If there is an Origin, guard_request has checked that it is this node's or an allowed one.
     if (changes && headers->value[HEADER_ORIGIN] == NULL)

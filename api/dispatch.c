@@ -14,6 +14,9 @@
 #include "api/resources/handlers.h"
 #include "api/reply.h"
 #include "api/routes.h"
+#include "base/clock.h"
+
+static const uint64_t origin_warning_period_ns = 60000000000;
 
 static const request_step handlers[] = {
 #define HANDLER_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_, kind_)       \
@@ -115,6 +118,26 @@ static enum error check_body(const struct request *request, const char *method,
     return ERROR_OK;
 }
 
+// A browser shows a page that it has blocked only that the request failed, so the log says why.
+static void warn_of_origin(struct request *request)
+{
+    struct service *service = request->service;
+    char quoted[LOG_QUOTED_MAX];
+
+    if (!guard_is_foreign(&service->rules, &request->headers, &request->parts) ||
+        (request->route != NULL && strcmp(request->route->pattern, "/curlew.js") == 0))
+        return;
+    uint64_t now_ns = clock_monotonic_ns();
+    uint_fast64_t next_ns = atomic_load(&service->next_origin_warning_ns);
+    if (now_ns < next_ns ||
+        !atomic_compare_exchange_strong(&service->next_origin_warning_ns, &next_ns,
+                                        now_ns + origin_warning_period_ns))
+        return;
+    log_write(LOG_WARNING, "a web page cannot use this node, because its origin is not allowed",
+              "origin=%s action=\"if the page is yours, give its origin in --cors-token-origin\"",
+              log_quote(quoted, request->headers.value[HEADER_ORIGIN]));
+}
+
 // Checks the head for errors that leave the connection usable.
 static enum error check_head(struct request *request, const char *method, struct problem *problem)
 {
@@ -166,6 +189,7 @@ bool dispatch_head(struct request *request, const char *method, const char *http
     }
     if (check_head(request, method, &problem) != ERROR_OK)
         reply_problem(request, &problem);
+    warn_of_origin(request);
     return true;
 }
 

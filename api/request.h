@@ -50,8 +50,9 @@ struct service {
     struct api_metrics metrics;
     struct log_pace slow; // limits the log lines about slow requests
     atomic_bool warned_of_proxy;
-    struct turns semaphores; // the streams that wait for a slot
-    struct turns merges;     // the merges that have a value to write
+    atomic_uint_fast64_t next_origin_warning_ns; // no origin is logged before this time
+    struct turns semaphores;                     // the streams that wait for a slot
+    struct turns merges;                         // the merges that have a value to write
     // Provided by the HTTP server. `park` suspends the request, or returns false if the api is
     // stopping. After true, exactly one unpark must follow, from any thread. After that, only the
     // connection's own thread may touch the request. Use `unpark_later` when many requests resume
@@ -96,6 +97,7 @@ struct reply {
     bool no_store;         // Cache-Control: no-store
     bool endless;          // HEAD of a stream: send no Content-Length
     const char *policy;    // Content-Security-Policy of a page; static text; otherwise NULL
+    bool for_all_origins;  // a public script, which the pages of any origin may load
     bool gzip;             // the body is compressed with gzip
     bool hang_up;          // close the connection without a reply
     bool local;            // send X-Staleness-Ms

@@ -65,9 +65,10 @@ info:
     access first, so a refusal does not reveal what exists. Znodes that you may not read are marked `denied` in lists
     and are left out of streams.
 
-    **Browsers.** Pages from an origin listed in `--cors-origin` may read replies (CORS) and write. A write whose
-    `Origin` is neither listed there nor the node's own gets `403 cross-origin`. On an open node, `Host` must be an IP
-    address, `localhost`, one of the node's own names, or a name listed in `--allowed-host`. Any other name gets
+    **Browsers.** Pages from an origin listed in `--cors-token-origin` or `--cors-origin` may read replies (CORS), write,
+    and send any header. Only with `--cors-origin` do they get rights from the login cookie or a client certificate. A
+    write whose `Origin` is neither listed nor the node's own gets `403 cross-origin`. On an open node, `Host` must be
+    an IP address, `localhost`, one of the node's own names, or a name listed in `--allowed-host`. Any other name gets
     `421 misdirected`.
 
     **Compatibility.** Ignore JSON members of a reply that you do not know. The meaning of an existing member never
@@ -2637,7 +2638,11 @@ paths:
         not need the header, which EventSource cannot send. Scripts cannot read the cookie.
 
         For writes, the node accepts the cookie only if `Origin` is the node's own or is listed in `--cors-origin`. It
-        never accepts the cookie in a request from a page of another site. A 401 reply deletes the cookie.
+        never accepts the cookie in a request from a page of another site, or of an origin in `--cors-token-origin`. A
+        401 reply deletes the cookie.
+
+        Such pages get `403 cross-origin` here, and must send `Authorization` with each request. The node recognises
+        another site by `Sec-Fetch-Site`, which browsers send only over TLS and to their own machine.
       responses: &login_responses
         '204':
           description: The cookie was set (POST) or deleted (DELETE).
@@ -2668,7 +2673,9 @@ paths:
       x-needs: anybody
       tags: [access]
       summary: Delete the browser cookie
-      description: The token stays valid. To revoke it, use `DELETE /v1/tokens/{id}`.
+      description: |
+        The token stays valid. To revoke it, use `DELETE /v1/tokens/{id}`. A page of an origin in `--cors-token-origin`
+        gets `403 cross-origin`.
       responses: *login_responses
 
   /v1/users:

@@ -42,25 +42,40 @@ static bool is_origin(const char *text)
     return is_authority(behind + 3, strncasecmp(text, "https:", 6) == 0 ? "443" : "80");
 }
 
-static enum error check_origin(const char *origin, struct failure *failure)
+static enum error check_origin(const char *option, const char *origin, struct failure *failure)
 {
     if (is_origin(origin))
         return ERROR_OK;
     return failure_set(failure, ERROR_USAGE,
-                       "--cors-origin: \"%.300s\" is not a valid origin; give SCHEME://HOST or "
+                       "%s: \"%.300s\" is not a valid origin; give SCHEME://HOST or "
                        "SCHEME://HOST:PORT, such as http://localhost:8000, without a path, a "
                        "trailing slash, quotes, * or the default port",
-                       origin);
+                       option, origin);
+}
+
+static enum error check_token_origin(const char *origin, const char *const *origins,
+                                     struct failure *failure)
+{
+    for (; *origins != NULL; origins++) {
+        if (strcasecmp(*origins, origin) == 0)
+            return failure_set(failure, ERROR_USAGE,
+                               "\"%.300s\" is in both --cors-origin and --cors-token-origin; keep "
+                               "it in --cors-origin only if its pages need the login cookie",
+                               origin);
+    }
+    return check_origin("--cors-token-origin", origin, failure);
 }
 
 enum error names_check(const char *const *hosts, const char *const *origins,
-                       struct failure *failure)
+                       const char *const *token_origins, struct failure *failure)
 {
     enum error error = ERROR_OK;
 
     for (; *hosts != NULL && error == ERROR_OK; hosts++)
         error = check_host(*hosts, failure);
+    for (; *token_origins != NULL && error == ERROR_OK; token_origins++)
+        error = check_token_origin(*token_origins, origins, failure);
     for (; *origins != NULL && error == ERROR_OK; origins++)
-        error = check_origin(*origins, failure);
+        error = check_origin("--cors-origin", *origins, failure);
     return error;
 }

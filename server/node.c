@@ -350,6 +350,7 @@ static enum error start_api(struct node *node, struct failure *failure)
     struct api_options api_options = {.access_mode = &node->access_setup.access_mode,
                                       .allowed_hosts = node->access_setup.hosts,
                                       .allowed_origins = options->allowed_origins.values,
+                                      .token_origins = options->token_origins.values,
                                       .needs_tls = options->tls_certificate[0] != '\0',
                                       .console = options_console(options),
                                       .limits = options_api_limits(options)};

@@ -113,7 +113,11 @@ static const struct option_row rows[] = {
         "localhost, this host's name and the names in --listen, --published and --peers; a closed "
         "node accepts any name (repeatable)"),
     ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
-        "origin whose web pages may read and write (CORS; repeatable)"),
+        "origin whose web pages may read and write, even with the console's login (CORS; "
+        "repeatable)"),
+    ROW("cors-token-origin", OPTION_LIST, token_origins, NULL, 0, 0, "ORIGIN",
+        "origin whose web pages may read and write, but get no rights from a cookie or a client "
+        "certificate (CORS; repeatable)"),
     ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
         "web console at /console/: on, off, or read-only, which only shows data"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
@@ -483,8 +487,8 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
     if (error == ERROR_OK)
         error = check_access(options, failure);
     if (error == ERROR_OK)
-        error =
-            names_check(options->allowed_hosts.values, options->allowed_origins.values, failure);
+        error = names_check(options->allowed_hosts.values, options->allowed_origins.values,
+                            options->token_origins.values, failure);
     if (error == ERROR_OK)
         error = check_peer_address(options, failure);
     if (error == ERROR_OK)

@@ -53,6 +53,7 @@ struct options {
     uint64_t way_back_ms;
     struct option_list allowed_hosts;
     struct option_list allowed_origins;
+    struct option_list token_origins;
     uint64_t map_bytes;
     uint64_t disk_reserve_bytes;
     uint64_t checkpoint_journal_bytes;

@@ -82,7 +82,8 @@ static bool is_list(enum header_name name)
 {
     return name == HEADER_ACCEPT || name == HEADER_ACCEPT_ENCODING || name == HEADER_PREFER ||
            name == HEADER_CONTENT_TYPE || name == HEADER_FORWARDED ||
-           name == HEADER_FORWARDED_FOR || name == HEADER_VIA || name == HEADER_COOKIE;
+           name == HEADER_FORWARDED_FOR || name == HEADER_VIA || name == HEADER_COOKIE ||
+           name == HEADER_REQUEST_HEADERS;
 }
 
 static enum error check_single(const struct headers *headers, struct problem *problem)
@@ -132,9 +133,49 @@ static bool is_listed(const char *const *list, const char *text)
     return false;
 }
 
-bool guard_allows_origin(const struct guard_rules *rules, const char *origin)
+enum origin_kind guard_origin(const struct guard_rules *rules, const struct headers *headers)
 {
-    return is_listed(rules->allowed_origins, origin);
+    const char *origin = headers->value[HEADER_ORIGIN];
+
+    if (origin == NULL || headers->count[HEADER_ORIGIN] > 1)
+        return ORIGIN_UNNAMED;
+    if (is_listed(rules->token_origins, origin))
+        return ORIGIN_TOKEN;
+    return is_listed(rules->allowed_origins, origin) ? ORIGIN_ALLOWED : ORIGIN_UNNAMED;
+}
+
+bool guard_names_origins(const struct guard_rules *rules)
+{
+    return (rules->allowed_origins != NULL && rules->allowed_origins[0] != NULL) ||
+           (rules->token_origins != NULL && rules->token_origins[0] != NULL);
+}
+
+// Returns the host and port that the request names, or NULL.
+static const char *authority_of(const struct headers *headers, const struct target *target,
+                                size_t *length)
+{
+    const char *host = headers->value[HEADER_HOST];
+
+    if (target->authority != NULL) {
+        *length = target->authority_length;
+        return target->authority;
+    }
+    *length = host != NULL ? strlen(host) : 0;
+    return host;
+}
+
+bool guard_is_foreign(const struct guard_rules *rules, const struct headers *headers,
+                      const struct target *target)
+{
+    const char *origin = headers->value[HEADER_ORIGIN];
+    size_t length;
+
+    if (origin == NULL || guard_origin(rules, headers) != ORIGIN_UNNAMED)
+        return false;
+    const char *authority = authority_of(headers, target, &length);
+    const char *scheme_end = strstr(origin, "://");
+    return authority == NULL || scheme_end == NULL || strlen(scheme_end + 3) != length ||
+           strncasecmp(scheme_end + 3, authority, length) != 0;
 }
 
 static bool is_address(const char *host)
@@ -161,21 +202,15 @@ static enum error check_host(const struct guard_rules *rules, const char *author
                        host, host);
 }
 
-static enum error check_origin(const struct guard_rules *rules, const char *origin,
-                               const char *authority, size_t length, struct problem *problem)
+static enum error refuse_origin(const char *origin, const char *authority, size_t length,
+                                struct problem *problem)
 {
-    const char *scheme_end = strstr(origin, "://");
-
-    if (is_listed(rules->allowed_origins, origin))
-        return ERROR_OK;
-    if (scheme_end != NULL && strlen(scheme_end + 3) == length &&
-        strncasecmp(scheme_end + 3, authority, length) == 0)
-        return ERROR_OK;
-    return problem_set(problem, ERROR_CROSS_ORIGIN,
-                       "the page's origin is \"%.200s\" but the host is \"%.*s\"; a proxy must "
-                       "pass Host on unchanged, with the port (nginx: proxy_set_header Host "
-                       "$http_host), and pages of other origins need --cors-origin",
-                       origin, (int)(length > 200 ? 200 : length), authority);
+    return problem_set(
+        problem, ERROR_CROSS_ORIGIN,
+        "the page's origin is \"%.200s\" but the host is \"%.*s\"; a proxy must "
+        "pass Host on unchanged, with the port (nginx: proxy_set_header Host "
+        "$http_host), and pages of other origins need --cors-origin or --cors-token-origin",
+        origin, (int)(length > 200 ? 200 : length), authority);
 }
 
 enum error guard_request(const struct guard_rules *rules, const struct headers *headers,
@@ -183,20 +218,16 @@ enum error guard_request(const struct guard_rules *rules, const struct headers *
 {
     const char *origin = headers->value[HEADER_ORIGIN];
     const char *coding = headers->value[HEADER_CONTENT_ENCODING];
-    const char *authority = headers->value[HEADER_HOST];
-    size_t length = authority != NULL ? strlen(authority) : 0;
+    size_t length;
+    const char *authority = authority_of(headers, target, &length);
 
     enum error error = check_single(headers, problem);
     if (error != ERROR_OK)
         return error;
-    if (target->authority != NULL) {
-        authority = target->authority;
-        length = target->authority_length;
-    }
     if (authority != NULL)
         error = check_host(rules, authority, length, problem);
-    if (error == ERROR_OK && mutation && origin != NULL)
-        error = check_origin(rules, origin, authority != NULL ? authority : "", length, problem);
+    if (error == ERROR_OK && mutation && guard_is_foreign(rules, headers, target))
+        error = refuse_origin(origin, authority != NULL ? authority : "", length, problem);
     if (error == ERROR_OK && coding != NULL && strcasecmp(coding, "identity") != 0)
         error =
             problem_set(problem, ERROR_UNSUPPORTED_ENCODING,

@@ -16,13 +16,24 @@ struct guard_rules {
     bool needs_tls; // guard_transport applies
     const char *const *allowed_hosts;   // NULL-terminated
     const char *const *allowed_origins; // NULL-terminated
+    const char *const *token_origins;   // NULL-terminated
     size_t header_bytes;                // limit on `headers.bytes`
     size_t header_memory;               // limit on `headers.memory`; the reply needs the rest
 };
 
-// Returns whether `origin` is in `allowed_origins`, so that its pages may write and read the
-// replies (CORS).
-bool guard_allows_origin(const struct guard_rules *rules, const char *origin);
+// How the operator has named an origin. Pages of a named one may write, and read the replies (CORS).
+enum origin_kind {
+    ORIGIN_UNNAMED, // or the request has no Origin
+    ORIGIN_ALLOWED, // --cors-origin
+    ORIGIN_TOKEN,   // --cors-token-origin: cookies and client certificates do not count
+};
+
+enum origin_kind guard_origin(const struct guard_rules *rules, const struct headers *headers);
+// Returns whether any origin is named, so that replies depend on Origin.
+bool guard_names_origins(const struct guard_rules *rules);
+// Returns whether the request comes from a page whose origin is neither named nor the node's own.
+bool guard_is_foreign(const struct guard_rules *rules, const struct headers *headers,
+                      const struct target *target);
 // Checks what must be valid before the body can be read. After an error the connection must be
 // closed, because the start of the next request is unknown. Errors: BAD_REQUEST, HEADERS_TOO_LARGE.
 enum error guard_framing(const struct guard_rules *rules, const struct headers *headers,

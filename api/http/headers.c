@@ -35,6 +35,7 @@ static const struct known known[HEADER_COUNT] = {
     [HEADER_RANGE] = KNOWN("Range"),
     [HEADER_IF_RANGE] = KNOWN("If-Range"),
     [HEADER_REQUEST_METHOD] = KNOWN("Access-Control-Request-Method"),
+    [HEADER_REQUEST_HEADERS] = KNOWN("Access-Control-Request-Headers"),
     [HEADER_AUTHORIZATION] = KNOWN("Authorization"),
     [HEADER_COOKIE] = KNOWN("Cookie"),
     [HEADER_FETCH_SITE] = KNOWN("Sec-Fetch-Site"),

@@ -27,7 +27,8 @@ enum header_name {
     HEADER_LAST_EVENT_ID,
     HEADER_RANGE,
     HEADER_IF_RANGE,
-    HEADER_REQUEST_METHOD, // Access-Control-Request-Method
+    HEADER_REQUEST_METHOD,  // Access-Control-Request-Method
+    HEADER_REQUEST_HEADERS, // Access-Control-Request-Headers
     HEADER_AUTHORIZATION,
     HEADER_COOKIE,
     HEADER_FETCH_SITE, // Sec-Fetch-Site

@@ -3,9 +3,12 @@
 // and responses are cached with the headers that many replies share (kept_replies.h).
 #include "api/http/http_reply.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/decimal.h"
+
+enum { ASKED_HEADERS_MAX = 1024 }; // bytes of Access-Control-Request-Headers
 
 static void add(struct MHD_Response *response, const char *name, const char *value)
 {
@@ -102,8 +105,7 @@ static void add_common(struct MHD_Response *response, const struct reply_shape *
     }
     if (!shape->v1 && request->reply.no_store)
         add(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
-    if (!shape->v1 && request->service->rules.allowed_origins != NULL &&
-        request->service->rules.allowed_origins[0] != NULL)
+    if (!shape->v1 && guard_names_origins(&request->service->rules))
         add(response, MHD_HTTP_HEADER_VARY, "Origin");
     if (shape->raw) {
         add(response, "X-Content-Type-Options", "nosniff");
@@ -111,24 +113,35 @@ static void add_common(struct MHD_Response *response, const struct reply_shape *
     }
 }
 
-// Returns the request's Origin if it is in `allowed_origins`, otherwise NULL.
-static const char *named_origin(const struct request *request)
+static enum origin_kind origin_of(const struct request *request)
 {
-    const char *origin = request->headers.value[HEADER_ORIGIN];
+    return guard_origin(&request->service->rules, &request->headers);
+}
 
-    if (origin == NULL || request->headers.count[HEADER_ORIGIN] > 1)
-        return NULL;
-    return guard_allows_origin(&request->service->rules, origin) ? origin : NULL;
+// Allows the headers of the API, and those that the page asks for: libraries add their own, such as
+// Cache-Control. A longer list is ignored, because the head of the reply has a fixed size.
+static void allow_headers(struct MHD_Response *response, const struct request *request)
+{
+    static const char own[] =
+        "Accept, Content-Type, If-Match, If-None-Match, Idempotency-Key, "
+        "Prefer, Curlew-Session, Curlew-Lock, Last-Event-ID, Authorization";
+    const char *asked = request->headers.value[HEADER_REQUEST_HEADERS];
+    bool more = asked != NULL && asked[0] != '\0' && strlen(asked) <= ASKED_HEADERS_MAX;
+    char all[sizeof own + 2 + ASKED_HEADERS_MAX];
+
+    snprintf(all, sizeof all, "%s%s%s", own, more ? ", " : "", more ? asked : "");
+    add(response, "Access-Control-Allow-Headers", all);
 }
 
 // Adds the CORS headers that let the page read the reply (Fetch standard, section 3.2).
-static void add_cors(struct MHD_Response *response, const struct request *request,
-                     const char *origin)
+static void add_cors(struct MHD_Response *response, const struct request *request)
 {
     char methods[ALLOW_MAX];
 
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-    add(response, "Access-Control-Allow-Credentials", "true");
+    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_ORIGIN,
+        request->headers.value[HEADER_ORIGIN]);
+    if (origin_of(request) == ORIGIN_ALLOWED)
+        add(response, "Access-Control-Allow-Credentials", "true");
     add(response, "Access-Control-Expose-Headers",
         "ETag, X-Zxid, X-Node, X-Request-Id, X-Staleness-Ms, Location, Retry-After, Curlew-Stat, "
         "Idempotency-Replayed, Server-Timing");
@@ -137,10 +150,7 @@ static void add_cors(struct MHD_Response *response, const struct request *reques
         return;
     route_allow(request->reply.allow, methods);
     add(response, "Access-Control-Allow-Methods", methods);
-    add(response, "Access-Control-Allow-Headers",
-        "Accept, Content-Type, If-Match, If-None-Match, Idempotency-Key, Prefer, Curlew-Session, "
-        "Curlew-Lock, "
-        "Last-Event-ID, Authorization");
+    allow_headers(response, request);
     add(response, "Access-Control-Max-Age", "600");
 }
 
@@ -149,14 +159,27 @@ static bool is_draining(const struct request *request)
     return atomic_load_explicit(&request->service->frontend->draining, memory_order_relaxed);
 }
 
+// Adds the headers of a page or script. Browsers revalidate it, so that an upgrade shows.
+static void add_for_file(struct MHD_Response *response, const struct reply *reply)
+{
+    if (reply->policy != NULL)
+        add(response, "Content-Security-Policy", reply->policy);
+    add(response, "X-Content-Type-Options", "nosniff");
+    if (reply->no_store)
+        return;
+    add(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-cache");
+    add(response, MHD_HTTP_HEADER_VARY, "Accept-Encoding");
+}
+
 static void add_rare(struct MHD_Response *response, const struct request *request)
 {
     const struct reply *reply = &request->reply;
-    const char *origin = named_origin(request);
     char allow[ALLOW_MAX];
 
-    if (origin != NULL)
-        add_cors(response, request, origin);
+    if (reply->for_all_origins)
+        add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+    else if (origin_of(request) != ORIGIN_UNNAMED)
+        add_cors(response, request);
     // Not Basic, which browsers prompt for, store and resend automatically.
     if (reply->status == MHD_HTTP_UNAUTHORIZED)
         add(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
@@ -175,14 +198,8 @@ static void add_rare(struct MHD_Response *response, const struct request *reques
         route_allow(reply->allow, allow);
         add(response, MHD_HTTP_HEADER_ALLOW, allow);
     }
-    if (reply->policy != NULL) {
-        add(response, "Content-Security-Policy", reply->policy);
-        add(response, "X-Content-Type-Options", "nosniff");
-    }
-    if (reply->policy != NULL && !reply->no_store) {
-        add(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-cache");
-        add(response, MHD_HTTP_HEADER_VARY, "Accept-Encoding");
-    }
+    if (reply->policy != NULL || reply->for_all_origins)
+        add_for_file(response, reply);
     if (reply->gzip)
         add(response, MHD_HTTP_HEADER_CONTENT_ENCODING, "gzip");
     if (reply->replayed)
@@ -201,7 +218,7 @@ static bool can_be_kept(const struct reply_shape *shape, const struct request *r
            reply->status != MHD_HTTP_UNAUTHORIZED && reply->set_cookie.length == 0 &&
            request->cookie.length == 0 && reply->location.length == 0 &&
            reply->retry_after_s == 0 && reply->allow == 0 && !reply->replayed && !reply->no_store &&
-           !is_private(request) && named_origin(request) == NULL && !is_draining(request) &&
+           !is_private(request) && origin_of(request) == ORIGIN_UNNAMED && !is_draining(request) &&
            atomic_load(&request->service->node) != 0;
 }
 

@@ -5,11 +5,26 @@
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 
+static void refuse_page(struct request *request)
+{
+    struct problem problem = {0};
+
+    problem_set(&problem, ERROR_CROSS_ORIGIN,
+                "a page of another site, or of an origin in --cors-token-origin, cannot use the "
+                "login cookie; send the header Authorization: Bearer TOKEN with each request, "
+                "with fetch or /curlew.js");
+    reply_problem(request, &problem);
+}
+
 void login_post(struct request *request)
 {
     struct problem problem = {0};
     struct buffer token = {0};
 
+    if (!cookie_counts(request)) {
+        refuse_page(request);
+        return;
+    }
     if (request->auth.anonymous) {
         problem_set(&problem, ERROR_UNAUTHENTICATED,
                     "send the token to store as Authorization: Bearer TOKEN");
@@ -25,6 +40,10 @@ void login_post(struct request *request)
 
 void login_delete(struct request *request)
 {
+    if (guard_origin(&request->service->rules, &request->headers) == ORIGIN_TOKEN) {
+        refuse_page(request); // it would end the login of the console
+        return;
+    }
     cookie_write(request, "", 0);
     request->reply.status = 204;
     request->reply.no_store = true;
