@@ -4973,7 +4973,7 @@ components:
       properties:
         id: {type: integer, minimum: 1}
         role: {enum: [leader, follower, spare], description: 'The role as this node sees it, consistent with the cluster''s `leader`. A spare does not vote.'}
-        client: {type: [string, 'null'], description: 'The URL for clients, from the member''s `--listen`, with `https` if it has a certificate. Null if the member listens on all addresses, or if the URL is unknown.'}
+        client: {type: [string, 'null'], description: 'The URL for clients: the member''s `--client-url`, or else from its `--listen` or `--published`, with `https` if it has a certificate. Null if unknown.'}
         peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
         version: {type: [string, 'null'], description: The version of the member's `curlewd`. Null if unknown.}
         newest_format: {type: [integer, 'null'], minimum: 18, description: The newest format of the state that the member's `curlewd` knows. Null if unknown.}

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "server/client_url.h"
 
 // ---- Open or closed ----------------------------------------------------------------------------
 
@@ -153,6 +154,8 @@ static void collect_hosts(const struct options *options, const struct peer_list 
         add_host(access_setup, &count, access_setup->listen.host);
     if (listen_address_parse(options->published, &access_setup->published))
         add_host(access_setup, &count, access_setup->published.host);
+    if (client_url_parse(options->client_url, &access_setup->client_url))
+        add_host(access_setup, &count, access_setup->client_url.host);
 }
 
 // ---- Public functions --------------------------------------------------------------------------

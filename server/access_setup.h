@@ -13,8 +13,8 @@
 #include "server/options.h"
 
 // Room for the --allowed-host values, the peers' hosts, this machine's host name, the hosts of
-// --listen and --published, and the final NULL.
-enum { ACCESS_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 4 };
+// --listen, --published and --client-url, and the final NULL.
+enum { ACCESS_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 5 };
 
 struct access_setup {
     struct access_mode access_mode;
@@ -22,6 +22,7 @@ struct access_setup {
     char own_host[HOST_MAX];
     struct listen_address listen;
     struct listen_address published;
+    struct host_port client_url;
     bool differs; // the warning about a closed peer was logged
 };
 

@@ -11,6 +11,7 @@ server_libserver_a_SOURCES = \
 	server/database_space.c server/database_space.h \
 	server/no_space.c server/no_space.h \
 	server/node_room.c \
+	server/client_url.c server/client_url.h \
 	server/names.c server/names.h \
 	server/node.c server/node.h \
 	server/node_apply.c \

@@ -22,6 +22,7 @@
 #include "server/members/bootstrap_rules.h"
 #include "server/members/addresses.h"
 #include "server/no_space.h"
+#include "server/client_url.h"
 #include "server/node_parts.h"
 #include "server/prefault.h"
 #include "server/catchup/recovery.h"
@@ -281,29 +282,20 @@ static void log_address(const struct node *node, const char *message)
               door_port(node->door));
 }
 
-static bool is_every_address(const char *listen)
-{
-    struct listen_address endpoint;
-
-    return listen_address_parse(listen, &endpoint) &&
-           (endpoint.host[0] == '\0' || strcmp(endpoint.host, "0.0.0.0") == 0 ||
-            strcmp(endpoint.host, "::") == 0);
-}
-
-// Sets the URL for clients. It stays empty if the node listens on all addresses.
 static void note_client_url(struct node *node)
 {
-    const char *listen = node->options->listen;
-    int length = (int)(strrchr(listen, ':') - listen);
-    const char *scheme = node->options->tls_certificate[0] != '\0' ? "https" : "http";
+    const struct options *options = node->options;
+    const struct client_url_sources sources = {.given = options->client_url,
+                                               .listen = options->listen,
+                                               .port = door_port(node->door),
+                                               .published = options->published,
+                                               .peer = &node->self,
+                                               .tls = options->tls_certificate[0] != '\0'};
 
-    if (!is_every_address(listen))
-        snprintf(node->client, sizeof node->client, "%s://%.*s:%u", scheme, length, listen,
-                 door_port(node->door));
+    client_url_choose(&sources, node->client);
 }
 
-// Logs the console's URL and a first request to try. Uses 127.0.0.1 if the node listens on all
-// addresses.
+// Logs the console's URL and a first request to try. Uses 127.0.0.1 if the node's URL is unknown.
 static void log_console(const struct node *node)
 {
     char url[sizeof node->client] = "", example[sizeof url + 32], quoted[LOG_QUOTED_MAX];

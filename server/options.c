@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "edge/listen_address.h"
+#include "server/client_url.h"
 #include "server/names.h"
 #include "server/members/peer_list.h"
 #include "storage/state/session.h"
@@ -69,6 +70,9 @@ static const struct option_row rows[] = {
     ROW("published", OPTION_TEXT, published, "", 0, 0, "ADDR:PORT",
         "address at which clients reach this node, if it differs from --listen, such as a "
         "container's published port"),
+    ROW("client-url", OPTION_TEXT, client_url, "", 0, 0, "URL",
+        "URL of this node that /v1/cluster gives to clients; default: from --listen or, if that is "
+        "all addresses, from --published, which in a cluster must name this node's host"),
     ROW("root-token-file", OPTION_TEXT, root_token_file, "", 0, 0, "FILE",
         "file with a root token for all nodes, in addition to the one that 'curlewd token' prints; "
         "reloaded when it changes"),
@@ -110,7 +114,8 @@ static const struct option_row rows[] = {
         "after which older releases are refused; 0s: only on request"),
     ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
         "name that an open node accepts in the Host header, in addition to IP addresses, "
-        "localhost, this host's name and the names in --listen, --published and --peers; a closed "
+        "localhost, this host's name and the names in --listen, --published, --client-url and "
+        "--peers; a closed "
         "node accepts any name (repeatable)"),
     ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
         "origin whose web pages may read and write, even with the console's login (CORS; "
@@ -478,6 +483,8 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
                         options->log_format);
     if (error == ERROR_OK)
         error = check_client_address("--listen", options->listen, failure);
+    if (error == ERROR_OK)
+        error = client_url_check(options->client_url, failure);
     if (error == ERROR_OK)
         error = check_console(options, failure);
     if (error == ERROR_OK)

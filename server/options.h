@@ -45,6 +45,7 @@ struct options {
     const char *tls_key;
     const char *tls_authority;   // empty: clients are not asked for certificates
     const char *access;          // "open", "closed"; empty: see access_setup.h
+    const char *client_url;      // empty: derived from `listen` or `published`
     const char *published;       // address that clients use; empty: `listen`
     const char *root_token_file; // empty: only the token generated at each start
     const char *audit;           // empty: no file; "-": standard output
