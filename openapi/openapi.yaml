@@ -16,6 +16,8 @@ info:
         curl http://127.0.0.1:2181/v1/znodes/greeting
 
     **Paths.** The rest of the URL after `/v1/znodes` is the znode path. Each component is percent-decoded once.
+    A path that begins with `%2F` is decoded as a whole instead: `/v1/znodes/%2Fapp%2Fconfig` names `/app/config`. So
+    give a generated client the path with its leading `/`. This holds for every route with `{path}`.
     `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 8,192 bytes, or 500 with format 18.
     The limit on the length of a URL also applies (`--max-url-bytes`). A component must not contain an encoded
     `/` or NUL. ZooKeeper's rules also apply: no empty component, no `.` or `..`, no control characters, and no code
@@ -1071,9 +1073,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        description: The znode path, as in `/v1/znodes/{path}`.
         schema: {type: string}
-        example: app/config
+        example: /app/config
     get:
       operationId: watch_get
       x-needs: read
@@ -1174,9 +1176,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: 'The name of the lock: a znode path without the leading `/`.'
+        description: 'The name of the lock: a znode path, as in `/v1/znodes/{path}`.'
         schema: {type: string}
-        example: jobs/report
+        example: /jobs/report
     get:
       operationId: lock_get
       x-needs: read
@@ -1494,9 +1496,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: 'The name of the group: a znode path without the leading `/`.'
+        description: 'The name of the group: a znode path, as in `/v1/znodes/{path}`.'
         schema: {type: string}
-        example: web
+        example: /web
     get:
       operationId: group_get
       x-needs: read
@@ -1931,9 +1933,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        description: The znode path, as in `/v1/znodes/{path}`.
         schema: {type: string}
-        example: config
+        example: /config
     get:
       operationId: history_get
       x-needs: read
@@ -2060,9 +2062,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        description: The znode path, as in `/v1/znodes/{path}`.
         schema: {type: string}
-        example: config
+        example: /config
     delete:
       operationId: old_values_delete
       x-needs: operator
@@ -2601,9 +2603,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        description: The znode path, as in `/v1/znodes/{path}`.
         schema: {type: string}
-        example: web/a
+        example: /web/a
     get:
       operationId: acl_get
       x-needs: read
@@ -2755,9 +2757,9 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        description: The znode path, as in `/v1/znodes/{path}`.
         schema: {type: string}
-        example: web
+        example: /web
       - $ref: '#/components/parameters/CurlewSession'
       - $ref: '#/components/parameters/Prefer'
     get:
@@ -3539,10 +3541,10 @@ paths:
         in: path
         required: true
         description: |
-          The znode path without the leading `/`. It is the whole rest of the URL path, including slashes. Each
-          component is percent-decoded separately.
+          The znode path with its leading `/`, percent-encoded as a whole. If you write the URL yourself, you can instead
+          leave out the leading `/` and keep the other slashes: `/v1/znodes/app/config`.
         schema: {type: string}
-        example: app/config
+        example: /app/config
     get:
       operationId: znode_get
       x-needs: read
@@ -3982,7 +3984,8 @@ components:
       description: |
         The URL of the created resource, relative to the URL of the request (RFC 3986, section 5). For example, a POST
         to `/v1/znodes/queue/job-` can return `job-0000000007`. The header is absent if it would be longer than 1,507
-        bytes, which takes a name of more than 500 bytes. The body always has the path.
+        bytes, which takes a name, or a path that is encoded as a whole, of more than 500 bytes. The body always has
+        the path.
       schema: {type: string, pattern: '^(znodes/|sessions/)?[^/:]+$'}
     Curlew-Stat:
       description: |

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each escape is decoded exactly once, and decoding never changes where a segment ends.
+// Each escape is decoded exactly once. A decoded segment never contains a slash.
 #include "api/http/percent.h"
 
 #include <ctype.h>
@@ -31,7 +31,8 @@ static const char *decode_escape(const char *at, const char *end, enum percent_m
     if (byte == 0)
         return "has an encoded NUL (%00)";
     if (byte == '/' && mode == PERCENT_SEGMENT)
-        return "has an encoded slash (%2F) inside a component";
+        return "has an encoded slash (%2F) inside a component; to encode a whole path, begin it "
+               "with %2F";
     buffer_u8(into, (uint8_t)byte);
     return NULL;
 }

@@ -9,6 +9,7 @@
 
 enum percent_mode {
     PERCENT_SEGMENT, // one path segment: an encoded '/' is refused, '+' is itself
+    PERCENT_PATH,    // a whole path: '+' is itself
     PERCENT_QUERY,   // a name or value of the query: '+' is a space
 };
 

@@ -64,12 +64,27 @@ enum error target_split(const char *raw, size_t length, struct target *target,
     return ERROR_OK;
 }
 
+// Decodes a path that was encoded as one value, as generated clients do with a path parameter.
+static enum error decode_whole(const char *text, size_t length, struct buffer *path,
+                               bool *trailing_slash, struct problem *problem)
+{
+    const char *wrong = percent_decode(text, length, PERCENT_PATH, path);
+
+    if (wrong != NULL)
+        return problem_set(problem, ERROR_BAD_PATH, "the path \"%.*s\" %s",
+                           (int)(length > 200 ? 200 : length), text, wrong);
+    *trailing_slash = path->length > 1 && path->data[path->length - 1] == '/';
+    return ERROR_OK;
+}
+
 enum error target_decode_path(const char *rest, size_t length, struct buffer *path,
                               bool *trailing_slash, struct problem *problem)
 {
     const char *at = rest;
     const char *end = rest + length;
 
+    if (length >= 4 && strncasecmp(rest, "/%2F", 4) == 0)
+        return decode_whole(rest + 1, length - 1, path, trailing_slash, problem);
     *trailing_slash = length > 1 && end[-1] == '/';
     if (length == 0)
         buffer_text(path, "/");

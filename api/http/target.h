@@ -23,7 +23,7 @@ enum error target_split(const char *raw, size_t length, struct target *target,
                         struct problem *problem);
 
 // Decodes the text after the route's prefix ("" or "/a/b%20c") into a znode path ("/", "/a/b c"),
-// component by component. A trailing slash is kept, and reported in *trailing_slash. Errors:
-// BAD_PATH.
+// component by component, or as a whole if it begins with "/%2F". `path` must be empty. A trailing
+// slash is kept, and reported in *trailing_slash. Errors: BAD_PATH.
 enum error target_decode_path(const char *rest, size_t length, struct buffer *path,
                               bool *trailing_slash, struct problem *problem);

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 #include "api/access.h"
 #include "api/resources/handlers.h"
@@ -44,6 +45,18 @@ void znode_explain(struct request *request, struct problem *problem)
 // omitted.
 enum { LOCATION_MAX = sizeof "znodes/" + 3 * ZNODE_NAME_MAX };
 
+// Appends the last segment of the request's URL, up to and including its last encoded slash.
+static void append_encoded_parent(struct buffer *into, const struct target *parts)
+{
+    const char *end = parts->path + parts->path_length;
+    const char *segment = (const char *)memrchr(parts->path, '/', parts->path_length) + 1;
+
+    while (end - segment >= 3 && strncasecmp(end - 3, "%2F", 3) != 0)
+        end--;
+    if (end - segment >= 3)
+        buffer_append(into, segment, (size_t)(end - segment));
+}
+
 // The location is relative to the request's URL, so that it also works behind a proxy that adds a
 // path prefix.
 static void set_location(struct request *request, const char *path, size_t length)
@@ -53,6 +66,7 @@ static void set_location(struct request *request, const char *path, size_t lengt
     bool bare = request->parts.path_length == strlen("/v1/znodes");
 
     buffer_text(location, bare ? "znodes/" : "");
+    append_encoded_parent(location, &request->parts);
     percent_encode_path(name, (size_t)(path + length - name), location);
     buffer_u8(location, '\0');
     if (location->length > LOCATION_MAX)

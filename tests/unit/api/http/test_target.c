@@ -51,6 +51,9 @@ static void target_refuses_unsafe_or_invalid_encodings(void **state)
     (void)state;
     assert_bad_path("/a%2Fb", "encoded slash");
     assert_bad_path("/a%2fb", "encoded slash");
+    assert_bad_path("/a/%2Fb", "encoded slash");
+    assert_bad_path("/%2Fa%00", "encoded NUL");
+    assert_bad_path("/%2Fa%2", "% without two hexadecimal digits");
     assert_bad_path("/a%00", "encoded NUL");
     assert_bad_path("/a%", "% without two hexadecimal digits");
     assert_bad_path("/a%4", "% without two hexadecimal digits");
