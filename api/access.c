@@ -353,7 +353,7 @@ void access_explain(struct request *request, struct problem *problem)
     size_t length = problem->path_length;
     struct problem fresh = {0};
 
-    if (problem->error != ERROR_NO_AUTH && problem->error != ERROR_UNAUTHENTICATED)
+    if (!problem_is_refusal(problem->error))
         return;
     if (identify_in_new_view(request, &fresh) != ERROR_OK)
         *problem = fresh;
@@ -361,14 +361,44 @@ void access_explain(struct request *request, struct problem *problem)
         access_refuse(request, path, length, LEVEL_WRITE, problem);
 }
 
+static bool has_no_credential(const struct request *request)
+{
+    return request->auth.anonymous && request->auth.subject == NULL;
+}
+
+// Returns whether a newer state could admit the client. Without a credential, that takes a grant to
+// `anonymous` on a closed node. But such a client is refused immediately where it asks about the
+// service, because an operator must learn during an outage that /v1/cluster needs a token.
+static bool may_gain_rights(const struct request *request)
+{
+    return !has_no_credential(request) ||
+           (request->auth.closed && request->route->kind != KIND_SERVICE);
+}
+
 bool access_is_in_doubt(const struct request *request, enum error error)
 {
     const struct backend *backend = &request->service->backend;
-    bool refusal = error == ERROR_UNAUTHENTICATED || error == ERROR_NO_AUTH;
-    bool no_credential = request->auth.anonymous && request->auth.subject == NULL;
 
-    return refusal && !no_credential && !request->rights_asked &&
+    return problem_is_refusal(error) && may_gain_rights(request) && !request->rights_asked &&
            atomic_load(&request->service->open) && !backend->read_at_once(backend->context);
+}
+
+// Refuses a body that is too large to keep for a client that may have no rights. `problem` is the
+// doubtful refusal. It becomes final only on a node that is up to date.
+static enum error refuse_large_body(const struct request *request, struct problem *problem)
+{
+    const struct backend *backend = &request->service->backend;
+    enum error error = problem->error;
+
+    if (error != ERROR_STARTING)
+        error = backend->in_contact(backend->context) ? ERROR_UNAUTHENTICATED : ERROR_BEHIND;
+    if (error == ERROR_UNAUTHENTICATED && has_no_credential(request))
+        return error;
+    return problem_set(
+        problem, error,
+        "this node must first check the credential with other nodes; until then a body needs "
+        "Content-Length and at most %d bytes. Send a small request first",
+        ACCESS_BODY_MAX);
 }
 
 static enum error postpone(struct request *request, struct problem *problem)
@@ -376,11 +406,7 @@ static enum error postpone(struct request *request, struct problem *problem)
     const char *length = request->headers.value[HEADER_CONTENT_LENGTH];
 
     if (request->has_body && (length == NULL || strtoull(length, NULL, 10) > ACCESS_BODY_MAX))
-        return problem_set(
-            problem, ERROR_UNAUTHENTICATED,
-            "this node must first check the credential with other nodes; until then a body needs "
-            "Content-Length and at most %d bytes. Send a small request first",
-            ACCESS_BODY_MAX);
+        return refuse_large_body(request, problem);
     problem->error = ERROR_OK;
     request->postponed = true;
     return ERROR_OK;

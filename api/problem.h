@@ -40,3 +40,8 @@ void problem_write(struct json_writer *json, const struct problem *problem, uint
 // Writes type, title, status, code, outcome and retryable of a row of the error table, into an
 // object that the caller has opened.
 void problem_write_kind(struct json_writer *json, enum error error);
+// Returns whether the error refuses a client for its credential or its rights.
+static inline bool problem_is_refusal(enum error error)
+{
+    return error == ERROR_UNAUTHENTICATED || error == ERROR_NO_AUTH;
+}

@@ -127,7 +127,12 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
 
     reply_set_zxid(request, zxid > request->read.zxid ? zxid : request->read.zxid);
     if (access_renew(request, view, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
+        if (may_wait && access_is_in_doubt(request, problem.error)) {
+            request->rights_asked = true;
+            read_park(request, (struct read_wait){.barrier = true}, answer_after_wait);
+        } else {
+            reply_problem(request, &problem);
+        }
         return;
     }
     if (changes != request->auth.changes && request->may != NULL && !request->may(request))

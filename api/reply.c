@@ -257,6 +257,16 @@ static void explain_list(const struct request *request, struct problem *problem)
                 "who may read it");
 }
 
+// Returns whether a local read is refused by a state that may be old, as by an access list that has
+// been changed since.
+static bool is_refused_by_old_state(const struct request *request, const struct problem *problem)
+{
+    const struct backend *backend = &request->service->backend;
+
+    return problem_is_refusal(problem->error) && request->reply.local && !request->rights_asked &&
+           !backend->in_contact(backend->context);
+}
+
 void reply_problem(struct request *request, struct problem *problem)
 {
     bool znode = request->path_length > 0 && request_path(request)[0] == '/';
@@ -265,6 +275,12 @@ void reply_problem(struct request *request, struct problem *problem)
         problem_set(problem, ERROR_OUTCOME_UNKNOWN,
                     "the request was only partly done before the error %s; send it again",
                     error_entry(problem->error)->slug);
+    if (is_refused_by_old_state(request, problem)) {
+        *problem = (struct problem){0};
+        problem_set(problem, ERROR_BEHIND,
+                    "this node's state does not permit the read, but may be out of date; send the "
+                    "request to another node");
+    }
     if (problem->error == ERROR_NO_LEADER && problem->detail[0] == '\0')
         explain_no_leader(request, problem);
     if (problem->error == ERROR_BEHIND && problem->detail[0] == '\0')

@@ -67,6 +67,10 @@ info:
     access first, so a refusal does not reveal what exists. Znodes that you may not read are marked `denied` in lists
     and are left out of streams.
 
+    A node of a cluster asks the leader before it refuses a request, because it may not know the newest users and
+    grants. If it gets no answer, the reply is 503, and a stream is closed without a `problem`. Requests without a
+    credential for the cluster's status, metrics, backups, users and tokens get 401 immediately.
+
     **Browsers.** Pages from an origin listed in `--cors-token-origin` or `--cors-origin` may read replies (CORS), write,
     and send any header. Only with `--cors-origin` do they get rights from the login cookie or a client certificate. A
     write whose `Origin` is neither listed nor the node's own gets `403 cross-origin`. On an open node, `Host` must be

@@ -440,7 +440,7 @@ void lock_put(struct request *request)
         read_after_renewal(request, token, put_entry);
     else if (problem.error == ERROR_LOCK_LOST)
         read_after_renewal(request, 0, put_entry);
-    else
+    else if (!problem_is_refusal(problem.error) || !read_ask_rights(request, lock_put))
         reply_problem(request, &problem);
 }
 

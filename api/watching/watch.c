@@ -55,6 +55,7 @@ static void complete_barrier(struct read_wait *wait, enum error error)
     struct watch *watch = CONTAINER_OF(wait, struct watch, barrier);
 
     pthread_mutex_lock(&watch->lock);
+    watch->barrier_ended_ns = clock_monotonic_ns();
     atomic_store(&watch->barrier_state, error == ERROR_OK ? BARRIER_PASSED : BARRIER_NONE);
     if (watch->stream != NULL)
         stream_wake(watch->stream);
@@ -238,10 +239,7 @@ static enum stream_step advance(struct watch *watch, bool tick)
 // contact with a quorum. Otherwise a heartbeat keeps the stream alive.
 static void keep_alive(struct watch *watch)
 {
-    const struct backend *backend = &watch->service->backend;
-
-    if (watch->phase == WATCH_FOLLOW && !watch->confirmation_due &&
-        backend->in_contact(backend->context))
+    if (watch->phase == WATCH_FOLLOW && !watch->confirmation_due && watch_is_current(watch))
         watch_bookmark(watch);
     else if (clock_monotonic_ns() - watch->last_write_ns >= silence_ns)
         event_comment(&watch->writer);

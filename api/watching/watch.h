@@ -71,6 +71,7 @@ struct watch {
     struct stream *stream;    // NULL once closed
     struct read_wait barrier; // its deadline is 0 before the first one
     _Atomic enum barrier_state barrier_state;
+    uint64_t barrier_ended_ns; // written before `barrier_state`
 };
 
 // These read the state and write events: changes, or the next page of a snapshot. They return a
@@ -90,5 +91,7 @@ enum stream_step watch_fail(struct watch *watch, enum error error, const char *d
 // the stream's `fill`.
 typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
 enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
+// Returns whether the node's state is not older than the request, and was up to date just now.
+bool watch_is_current(const struct watch *watch);
 // Writes a bookmark at the current position.
 void watch_bookmark(struct watch *watch);

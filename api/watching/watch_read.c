@@ -118,6 +118,18 @@ static enum stream_step skip_to(struct watch *watch, const char *reason, uint64_
 
 // ---- Bookmarks, resets and failures -------------------------------------------------------------
 
+// A node that has just found its leader passes a barrier before it knows that it is in contact.
+bool watch_is_current(const struct watch *watch)
+{
+    const struct backend *backend = &watch->service->backend;
+
+    if (!watch->confirmed)
+        return backend->read_at_once(backend->context);
+    return backend->in_contact(backend->context) ||
+           (atomic_load(&watch->barrier_state) == BARRIER_PASSED &&
+            clock_monotonic_ns() - watch->barrier_ended_ns < 2 * second_ns);
+}
+
 void watch_bookmark(struct watch *watch)
 {
     report_skipped(watch, watch->position);
@@ -148,6 +160,15 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
     return STREAM_MORE;
 }
 
+// Ends a stream whose user has lost access. If the node's state may be old, the user may have
+// access again, so there is no `problem`: the client reconnects, and a barrier decides.
+static enum stream_step refuse(struct watch *watch, enum error error, const struct problem *problem)
+{
+    if (problem_is_refusal(error) && !watch_is_current(watch))
+        return STREAM_END;
+    return watch_fail(watch, error, problem->detail[0] != '\0' ? problem->detail : NULL);
+}
+
 // A stream that has started is reset when its user's rights change.
 enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
 {
@@ -163,7 +184,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
     struct view *view = live.view;
     error = access_renew(watch->request, view, &problem);
     if (error != ERROR_OK)
-        step = watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
+        step = refuse(watch, error, &problem);
     else if (watch->phase != WATCH_START && changes != auth->changes)
         step = watch_reset(watch, "access", view_position(view)->zxid);
     else if (read_step != NULL)
