@@ -10,6 +10,8 @@
 
 enum { GROUP_BYTES = 64, ESCAPE_BYTES = 6 };
 
+static const char hex_digits[] = "0123456789abcdef";
+
 static void put_byte(struct json_writer *json, char byte)
 {
     *buffer_reserve(json->into, 1) = (uint8_t)byte;
@@ -81,7 +83,6 @@ static const uint8_t *skip_plain(const uint8_t *at, const uint8_t *end)
 
 static uint8_t *escape(uint8_t *into, uint8_t byte)
 {
-    static const char digits[] = "0123456789abcdef";
     static const char letters[' '] = {
         ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
     uint8_t letter = byte < ' ' ? (uint8_t)letters[byte] : byte;
@@ -91,8 +92,8 @@ static uint8_t *escape(uint8_t *into, uint8_t byte)
     if (letter != '\0')
         return into + 2;
     memcpy(into, "\\u00", 4);
-    into[4] = (uint8_t)digits[byte >> 4];
-    into[5] = (uint8_t)digits[byte & 15];
+    into[4] = (uint8_t)hex_digits[byte >> 4];
+    into[5] = (uint8_t)hex_digits[byte & 15];
     return into + 6;
 }
 
@@ -113,6 +114,24 @@ static const uint8_t *put_escaped(struct json_writer *json, const uint8_t *at, c
     return at;
 }
 
+static bool is_escaped(const struct json_writer *json, uint32_t code_point)
+{
+    bool line_end = code_point == 0x85 || code_point == 0x2028 || code_point == 0x2029;
+
+    return json->escapes == JSON_ESCAPE_ALL || (json->escapes == JSON_ESCAPE_LINE_ENDS && line_end);
+}
+
+static void put_utf16_unit(struct json_writer *json, uint32_t unit)
+{
+    uint8_t *at = buffer_reserve(json->into, ESCAPE_BYTES);
+
+    at[0] = '\\';
+    at[1] = 'u';
+    for (int i = 0; i < 4; i++)
+        at[2 + i] = (uint8_t)hex_digits[unit >> (12 - 4 * i) & 15];
+    json->into->length += ESCAPE_BYTES;
+}
+
 // Writes the non-ASCII sequence at `at`, or U+FFFD if it is invalid. Returns a pointer to the
 // remaining text.
 static const uint8_t *put_sequence(struct json_writer *json, const uint8_t *at, const uint8_t *end)
@@ -120,12 +139,19 @@ static const uint8_t *put_sequence(struct json_writer *json, const uint8_t *at, 
     const uint8_t *next = at;
     uint32_t code_point;
 
-    if (utf8_next(&next, end, &code_point)) {
-        buffer_append(json->into, at, (size_t)(next - at));
-        return next;
+    if (!utf8_next(&next, end, &code_point)) {
+        buffer_text(json->into, json->escapes == JSON_ESCAPE_ALL ? "\\ufffd" : "\xef\xbf\xbd");
+        return at + 1;
     }
-    buffer_append(json->into, "\xef\xbf\xbd", 3);
-    return at + 1;
+    if (!is_escaped(json, code_point)) {
+        buffer_append(json->into, at, (size_t)(next - at));
+    } else if (code_point <= 0xffff) {
+        put_utf16_unit(json, code_point);
+    } else {
+        put_utf16_unit(json, 0xd800 + ((code_point - 0x10000) >> 10));
+        put_utf16_unit(json, 0xdc00 + (code_point & 0x3ff));
+    }
+    return next;
 }
 
 void json_text(struct json_writer *json, const void *text, size_t length)

@@ -9,11 +9,19 @@
 
 #include "base/bytes.h"
 
+// The characters beyond ASCII that are written as \u escapes.
+enum json_escapes {
+    JSON_ESCAPE_NONE,
+    JSON_ESCAPE_LINE_ENDS, // U+0085, U+2028 and U+2029, at which some libraries split lines
+    JSON_ESCAPE_ALL,
+};
+
 // A zeroed writer with `into` set is ready for use. The writer inserts the commas. The caller must
 // balance the brackets and write a key before each member.
 struct json_writer {
     struct buffer *into; // borrowed
     bool comma;          // the next item needs a comma before it
+    enum json_escapes escapes;
 };
 
 void json_open(struct json_writer *json, char bracket);  // '{' or '['

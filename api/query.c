@@ -91,6 +91,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_CONTAINS] = {.name = "contains", .kind = SEARCH},
     [QUERY_SUMMARY] = {.name = "summary", .kind = FLAG},
     [QUERY_PASSIVE] = {.name = "passive", .kind = FLAG},
+    [QUERY_LAST_EVENT_ID] = {.name = "lastEventId", .kind = TEXT},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,

@@ -55,6 +55,7 @@ enum query_name {
     QUERY_CONTAINS,
     QUERY_SUMMARY,
     QUERY_PASSIVE,
+    QUERY_LAST_EVENT_ID,
     QUERY_COUNT
 };
 
@@ -73,7 +74,7 @@ struct query {
     // or 0 if it is a position. For `path`: the number of paths.
     int64_t value[QUERY_COUNT];
     struct event_id since;  // value of `since`, if it is a position
-    struct buffer text;     // decoded value of `cursor` or `user`, owned
+    struct buffer text;     // decoded value of `cursor`, `user` or `lastEventId`, owned
     struct buffer match;    // decoded value of `match`, owned
     struct buffer contains; // decoded value of `contains`, owned
     struct buffer paths;    // decoded values of `path`, each NUL-terminated; owned

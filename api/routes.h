@@ -13,7 +13,7 @@
 #define QUERIES_POLL (QUERIES_READ | QUERY_BIT(AT) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE))
 #define QUERIES_WATCH                                                                              \
     (QUERY_BIT(RECURSIVE) | QUERY_BIT(INITIAL) | QUERY_BIT(DATA) | QUERY_BIT(SINCE) |              \
-     QUERY_BIT(SAMPLE))
+     QUERY_BIT(SAMPLE) | QUERY_BIT(LAST_EVENT_ID))
 #define QUERIES_PUT   (QUERY_BIT(PARENTS) | QUERY_BIT(VERSION))
 #define QUERIES_PATCH (QUERY_BIT(ADD) | QUERY_BIT(RAW) | QUERIES_PUT)
 #define QUERIES_POST                                                                               \

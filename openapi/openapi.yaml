@@ -1029,6 +1029,7 @@ paths:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Sample'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/LastEventIdInQuery'
         - $ref: '#/components/parameters/AcceptStream'
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/Prefer'
@@ -1128,6 +1129,7 @@ paths:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Sample'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/LastEventIdInQuery'
         - $ref: '#/components/parameters/AcceptStream'
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/Prefer'
@@ -3235,6 +3237,10 @@ paths:
                 description: |
                   The bytes of the value, if you send `raw` or `Accept: application/octet-stream`. The reply also has
                   the headers `X-Content-Type-Options: nosniff` and `Content-Security-Policy: sandbox`.
+            text/plain:
+              schema:
+                type: string
+                description: The same with `charset=utf-8`, if you send `raw` and `Accept` prefers this type, and the value is UTF-8.
         '204':
           description: |
             Only with `wait`: nothing has changed up to `X-Zxid`. If the node stops, it sends this reply early.
@@ -3788,10 +3794,21 @@ components:
       description: |
         The `id` of the last event received, which browsers send when they reconnect. Overrides `since` and `initial`.
       schema: {type: string}
+    LastEventIdInQuery:
+      name: lastEventId
+      in: query
+      description: |
+        Works like `Last-Event-ID`, for libraries that replace EventSource. The header takes precedence. An empty value
+        is ignored.
+      allowEmptyValue: true
+      schema: {type: string}
     AcceptStream:
       name: Accept
       in: header
-      description: '`application/x-ndjson` selects one JSON object per line.'
+      description: |
+        `application/x-ndjson` selects one JSON object per line. Events are UTF-8. The reply's type has `charset=utf-8`,
+        except for HEAD, and if this header names the type without a charset. `text/event-stream` without a charset has
+        only ASCII: the JSON has `\u` escapes. U+0085, U+2028 and U+2029 are always escaped.
       schema: {type: string}
     Parents:
       name: parents
@@ -3853,7 +3870,7 @@ components:
     Accept:
       name: Accept
       in: header
-      description: '`application/octet-stream` has the same effect as `raw`.'
+      description: '`application/octet-stream` has the same effect as `raw`. With `raw`, `text/plain` labels a UTF-8 value as text.'
       schema: {type: string}
     IfNoneMatchRead:
       name: If-None-Match

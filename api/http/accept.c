@@ -79,3 +79,18 @@ bool accept_prefers_gzip(const char *accept_encoding)
 {
     return prefers(accept_encoding, "gzip", "identity");
 }
+
+bool accept_prefers_text(const char *accept)
+{
+    return prefers(accept, "text/plain", "application/octet-stream");
+}
+
+bool accept_names_without_charset(const char *accept, const char *type)
+{
+    const char *range = accept != NULL ? strcasestr(accept, type) : NULL;
+
+    if (range == NULL)
+        return false;
+    const char *charset = strcasestr(range, "charset=");
+    return charset == NULL || charset > range + strcspn(range, ",");
+}

@@ -20,3 +20,7 @@ bool accept_prefers_json(const char *accept);
 // Returns whether an Accept-Encoding header (NULL allowed) gives gzip a greater weight than
 // identity.
 bool accept_prefers_gzip(const char *accept_encoding);
+// Returns whether Accept prefers text/plain to application/octet-stream.
+bool accept_prefers_text(const char *accept);
+// Returns whether an Accept header (NULL allowed) names this type, and gives it no charset.
+bool accept_names_without_charset(const char *accept, const char *type);

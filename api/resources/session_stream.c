@@ -170,7 +170,8 @@ static void describe(struct request *request, struct view *view)
     (void)view;
     request->reply.endless = true;
     request->reply.status = 200;
-    request->reply.content_type = tether_event_type(request);
+    request->reply.content_type =
+        event_choose_form(&(struct event_writer){0}, request->headers.value[HEADER_ACCEPT], true);
 }
 
 void session_stream_get(struct request *request)

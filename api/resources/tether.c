@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/http/accept.h"
 #include "api/reply.h"
 #include "base/clock.h"
 #include "base/fifo.h"
@@ -26,13 +25,6 @@ enum {
 };
 
 static const uint64_t ns_per_ms = 1000000;
-
-const char *tether_event_type(const struct request *request)
-{
-    bool lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
-
-    return lines ? "application/x-ndjson" : "text/event-stream";
-}
 
 bool tether_may_bind(struct request *request, uint64_t session)
 {
@@ -58,14 +50,14 @@ uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms)
 void tether_open(struct tether *tether, const struct stream_source *source)
 {
     struct request *request = tether->request;
+    const char *type =
+        event_choose_form(&tether->writer, request->headers.value[HEADER_ACCEPT], false);
 
-    tether->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
     tether->passive = request->query.value[QUERY_PASSIVE] != 0;
     tether->stream = stream_new(source, tether);
     request->service->set_ack_timeout(request, atomic_load(&tether->timeout_ms));
     request->reply.status = 200;
-    request->reply.content_type =
-        tether->text ? "text/plain; charset=utf-8" : tether_event_type(request);
+    request->reply.content_type = tether->text ? "text/plain; charset=utf-8" : type;
     request->reply.stream = tether->stream;
 }
 

@@ -41,8 +41,6 @@ struct tether {
     atomic_uint reasons; // why the hub woke the stream
 };
 
-// Returns the content type for events that the client prefers: JSON lines or Server-Sent Events.
-const char *tether_event_type(const struct request *request);
 // Returns whether the request may take the session over (edge/rebind.h). If not, the reply is a
 // problem. Call it after reading the generation for the command's `tenure`.
 bool tether_may_bind(struct request *request, uint64_t session);

@@ -11,6 +11,7 @@
 #include "api/resources/history.h"
 #include "api/resources/znode_export.h"
 #include "api/resources/znode_list.h"
+#include "base/utf8.h"
 
 static enum error check_fits(const struct request *request, enum view_kind view,
                              struct problem *problem)
@@ -76,9 +77,11 @@ static enum error check_poll(const struct request *request, enum view_kind view,
 static void write_raw(struct request *request, const struct znode *node)
 {
     struct reply *reply = &request->reply;
+    bool text = accept_prefers_text(request->headers.value[HEADER_ACCEPT]) &&
+                utf8_valid(node->data, node->stat.data_length);
 
     reply->status = 200;
-    reply->content_type = "application/octet-stream";
+    reply->content_type = text ? "text/plain; charset=utf-8" : "application/octet-stream";
     reply->raw = true;
     etag_raw(reply->etag, node->stat.mzxid);
     buffer_append(&reply->body, node->data, node->stat.data_length);

@@ -2,8 +2,24 @@
 // The JSON contains no line breaks, so each object fits on one `data:` line.
 #include "api/watching/event.h"
 
+#include "api/http/accept.h"
 #include "api/problem.h"
 #include "api/reply.h"
+
+// Some libraries take text without a charset for Latin-1. But a client that names a type may
+// compare the reply's type with it, and so may one that asks with HEAD. These get the bare type,
+// and its events are ASCII if it begins with text/.
+const char *event_choose_form(struct event_writer *writer, const char *accept, bool head)
+{
+    writer->lines = accept_prefers_lines(accept);
+    const char *type = writer->lines ? "application/x-ndjson" : "text/event-stream";
+    bool bare = head || accept_names_without_charset(accept, type);
+    writer->ascii = bare && !writer->lines;
+    if (bare)
+        return type;
+    return writer->lines ? "application/x-ndjson; charset=utf-8"
+                         : "text/event-stream; charset=utf-8";
+}
 
 const char *event_name(uint8_t kind)
 {
@@ -18,7 +34,8 @@ static void begin(struct event_writer *writer, const char *kind)
     event_close(writer, false);
     if (!writer->lines)
         buffer_printf(writer->into, "event: %s\ndata: ", kind);
-    writer->json = (struct json_writer){.into = writer->into};
+    writer->json = (struct json_writer){
+        .into = writer->into, .escapes = writer->ascii ? JSON_ESCAPE_ALL : JSON_ESCAPE_LINE_ENDS};
     json_open(&writer->json, '{');
     event_text(writer, "event", kind);
     writer->open = true;

@@ -12,6 +12,7 @@
 // A zeroed writer with `lines` and `tag` set is ready for use.
 struct event_writer {
     bool lines;          // JSON lines, else SSE
+    bool ascii;          // escape all characters beyond ASCII
     uint32_t tag;        // the cluster's tag, for event IDs
     struct buffer *into; // borrowed while something is written
     struct json_writer json;
@@ -19,6 +20,9 @@ struct event_writer {
     uint64_t zxid; // of the open event
 };
 
+// Chooses the form of the events by the request's Accept header, which may be NULL. Returns the
+// content type of the reply. `head`: the reply has no body.
+const char *event_choose_form(struct event_writer *writer, const char *accept, bool head);
 // Returns the event name for an `enum change_kind`.
 const char *event_name(uint8_t kind);
 // Opens an event, to which the caller may add members. `path` may be NULL. An event that is still

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/http/accept.h"
 #include "api/resources/handlers.h"
 #include "api/read.h"
 #include "api/reply.h"
@@ -359,12 +358,14 @@ static enum error hold_paths(struct watch *watch, struct problem *problem)
 }
 
 // Last-Event-ID overrides ?since, because a reconnecting browser repeats the original URL.
+// Replacements for EventSource add ?lastEventId instead, which needs no preflight.
 static void take_position(struct watch *watch, const struct request *request)
 {
     const char *last = request->headers.value[HEADER_LAST_EVENT_ID];
-
     uint64_t ago_ms = (uint64_t)request->query.value[QUERY_SINCE];
 
+    if ((last == NULL || last[0] == '\0') && query_has(&request->query, QUERY_LAST_EVENT_ID))
+        last = (const char *)request->query.text.data;
     watch->since = request->query.since;
     watch->since_ms = ago_ms != 0 ? clock_wall_ms() - ago_ms : 0;
     watch->has_since = query_has(&request->query, QUERY_SINCE) && ago_ms == 0;
@@ -387,7 +388,6 @@ static struct watch *watch_new(struct request *request)
     watch->initial = query->value[QUERY_INITIAL] != 0;
     watch->with_data = query->value[QUERY_DATA] != 0;
     watch->sample.most = (uint32_t)query->value[QUERY_SAMPLE];
-    watch->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
     watch->last_write_ns = clock_monotonic_ns();
     take_position(watch, request);
     return watch;
@@ -410,8 +410,8 @@ static void open_watch(struct request *request)
     }
     request->reply.status = 200;
     request->reply.no_store = true;
-    request->reply.content_type =
-        watch->writer.lines ? "application/x-ndjson" : "text/event-stream";
+    request->reply.content_type = event_choose_form(
+        &watch->writer, request->headers.value[HEADER_ACCEPT], request->method == METHOD_HEAD);
     if (request->method == METHOD_HEAD) {
         request->reply.endless = true;
         watch_unref(watch);
