@@ -90,7 +90,7 @@ static void multi_refuses_and_says_why(void **state)
         {"{\"ops\":[1]}", "ops[0] must be an object"},
         {"{\"ops\":[],\"x\":1}", "unknown member \"x\""},
         {"{\"ops\":[{\"path\":\"/a\"}]}", "\"op\" of ops[0]"},
-        {"{\"ops\":[{\"op\":\"put\",\"path\":\"/a\"}]}", "\"op\" of ops[0]"},
+        {"{\"ops\":[{\"op\":\"move\",\"path\":\"/a\"}]}", "\"op\" of ops[0]"},
         {"{\"ops\":[{\"op\":\"check\"}]}", "ops[0] has no \"path\""},
         {"{\"ops\":[{\"op\":\"check\",\"path\":7}]}", "\"path\" of ops[0] must be a string"},
         {"{\"ops\":[{\"op\":\"get\",\"path\":\"/a\",\"version\":1}]}",
