@@ -1,0 +1,1475 @@
+// SPDX-License-Identifier: Apache-2.0
+// Curlew's client for browsers and Node 18 or later. docs/browsers.md shows how to use it.
+// "Rule N" refers to the rules of a correct client in docs/clients.md.
+//
+// It is one file, so that a page loads it with one request and a program can copy it. Each part
+// uses only those above it: values, time, requests, writes, entries, watches, Client, CurlewValue.
+
+// ---- Values -------------------------------------------------------------------------------------
+
+/** @typedef {string | Uint8Array} Data */
+/** @typedef {'not_applied' | 'unknown'} Outcome */
+/** @typedef {Record<string, any>} Json */
+
+export class CurlewError extends Error {
+	/**
+	 * @param {string} type
+	 * @param {string} message
+	 * @param {{outcome?: Outcome, problem?: Json}} [details]
+	 */
+	constructor(type, message, details = {}) {
+		super(message);
+		const {outcome = 'not_applied', problem = {}} = details;
+		this.name = 'CurlewError';
+		/** The slug of the problem, such as `no-node`, or `unavailable` if the time ran out. */
+		this.type = type;
+		/** Whether any attempt may have changed something. */
+		this.outcome = outcome;
+		/** The last error that a node sent, or an empty object. */
+		this.problem = problem;
+	}
+}
+
+/** @type {(error: unknown, ...types: string[]) => error is CurlewError} */
+const hasType = (error, ...types) => error instanceof CurlewError && types.includes(error.type);
+
+/** @type {(error: unknown) => error is CurlewError} */
+const isLoss = error => hasType(error, 'lock-lost', 'session-expired');
+
+const closedError = () => new DOMException('the client is closed', 'AbortError');
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', {ignoreBOM: true});
+
+/**
+ * Copies bytes, because the caller may change them between two attempts.
+ * @param {Data} data
+ */
+function toBytes(data) {
+	if (typeof data === 'string') return encoder.encode(data);
+	if (data instanceof Uint8Array) return new Uint8Array(data);
+	throw new TypeError('data must be a string or a Uint8Array; use String() or JSON.stringify()');
+}
+
+/** @param {Uint8Array} bytes */
+function toBase64(bytes) {
+	let text = '';
+	for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
+	return btoa(text);
+}
+
+/**
+ * Returns the value in a reply, event or operation.
+ * @param {Json} holder @returns {Data}
+ */
+function dataOf({data, encoding}) {
+	if (encoding !== 'base64' || typeof data !== 'string') return data ?? '';
+	const text = atob(data), bytes = new Uint8Array(text.length);
+	for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+	return bytes;
+}
+
+class Znode {
+	/** @type {Uint8Array | null} */
+	#bytes;
+
+	/** @param {string} path @param {Data} data @param {Json} stat */
+	constructor(path, data, stat) {
+		this.#bytes = typeof data === 'string' ? null : data;
+		/** @readonly */
+		this.path = path;
+		/**
+		 * The value. U+FFFD replaces bytes that are not UTF-8.
+		 * @readonly
+		 */
+		this.text = typeof data === 'string' ? data : decoder.decode(data);
+		/**
+		 * The zxid of the last change of the value.
+		 * @type {number} @readonly
+		 */
+		this.mzxid = stat.mzxid;
+		/**
+		 * The time of that change, in milliseconds since 1970.
+		 * @type {number} @readonly
+		 */
+		this.mtime = stat.mtime;
+		Object.freeze(this);
+	}
+
+	/** The exact bytes of the value. */
+	get data() { return this.#bytes ??= encoder.encode(this.text); }
+
+	/**
+	 * Parses the value. A byte order mark is ignored.
+	 * @returns {any}
+	 */
+	json() { return JSON.parse(this.text.replace(/^\ufeff/, '')); }
+}
+
+/**
+ * Checks a path, and encodes it for a URL (rule 1).
+ * @param {string} path
+ */
+function encodePath(path) {
+	if (typeof path !== 'string') throw new TypeError('a path must be a string');
+	if (path === '/') return path;
+	const refuse = (/** @type {string} */ reason) => new CurlewError('bad-path', `${JSON.stringify(path)} ${reason}`);
+	if (!path.startsWith('/')) throw refuse('must begin with /');
+	if (/\/\.{0,2}(\/|$)/.test(path)) throw refuse('has a component that is empty, "." or ".."');
+	if (/[^ -~\u00a0-\ud7ff\uf900-\uffef]/.test(path)) throw refuse('has a character that paths cannot have');
+	return path.split('/').map(encodeURIComponent).join('/');
+}
+
+/**
+ * Refuses options that the caller has not taken: a misspelt `mzxid` must not drop a condition.
+ * @template {object} T @param {T} options @param {...keyof T} names @returns {T}
+ */
+function only(options, ...names) {
+	const unknown = typeof options === 'object' ? Object.keys(options).find(name => !names.some(n => n === name)) : options;
+	if (unknown !== undefined) throw new TypeError(`unknown option ${unknown}; use an object with ${names.join(', ')}`);
+	return options;
+}
+
+/** @param {string} name @param {unknown} value @param {number} least @param {number} most */
+function checkRange(name, value, least, most) {
+	if (typeof value !== 'number' || !(value >= least && value <= most))
+		throw new TypeError(`${name} must be a number from ${least} to ${most}`);
+}
+
+/** Returns a new Idempotency-Key. Node 18 has no global `crypto`, and a key is no secret. */
+function newKey() {
+	const random = globalThis.crypto?.getRandomValues(new Uint32Array(4)) ??
+		Uint32Array.from({length: 4}, () => Math.random() * 2 ** 32);
+	return [Date.now(), ...random].map(number => number.toString(36)).join('-');
+}
+
+// ---- Time ---------------------------------------------------------------------------------------
+
+const clock = {steady: performance.now(), wall: Date.now(), suspended: 0};
+
+/** Milliseconds that never go back. Only the wall clock shows that the machine was suspended. */
+function now() {
+	const steady = performance.now(), wall = Date.now();
+	const gap = (wall - clock.wall) - (steady - clock.steady);
+	if (gap > 200) clock.suspended += gap;
+	Object.assign(clock, {steady, wall});
+	return steady + clock.suspended;
+}
+
+/** Lets loops sleep until a time, or until something changes that they should look at. */
+class Bell {
+	/** @type {Set<() => void>} */
+	#sleepers = new Set();
+
+	/** @param {number} until @param {AbortSignal} [signal] @returns {Promise<void>} */
+	wait(until, signal) {
+		return new Promise(resolve => {
+			const wake = () => {
+				clearTimeout(timer);
+				this.#sleepers.delete(wake);
+				signal?.removeEventListener('abort', wake);
+				resolve();
+			};
+			const timer = setTimeout(wake, Math.min(Math.max(Math.ceil(until - now()), 0), 2 ** 30));
+			this.#sleepers.add(wake);
+			signal?.addEventListener('abort', wake);
+			if (signal?.aborted) wake();
+		});
+	}
+
+	ring() {
+		for (const wake of this.#sleepers) wake();
+	}
+}
+
+/** @param {number} ms @param {AbortSignal} [signal] */
+const sleep = (ms, signal) => new Bell().wait(now() + ms, signal);
+
+// ---- Requests -----------------------------------------------------------------------------------
+
+/** @typedef {string | null | undefined} Secret */
+/** @typedef {Secret | (() => Secret | Promise<Secret>)} Token */
+/**
+ * @typedef {object} Request
+ * @property {string} method
+ * @property {string} target
+ * @property {Uint8Array} [body]
+ * @property {Record<string, string>} [headers] with names in lower case
+ * @property {boolean} [once] whether a second application would do harm, because the route takes no key
+ */
+
+const REPLY_MAX = 64 << 20; // the most characters in a reply, or in one line of a stream
+const KEY_MS = 540000; // a little less than the ten minutes for which the cluster keeps a key
+const LEARN_MS = 60000;
+const JSON_LINES = 'application/x-ndjson';
+
+/** @type {Record<string, string | undefined>} */
+const environment = /** @type {any} */ (globalThis).process?.env ?? {};
+const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#]*([?#].*)?$/, '') : null;
+
+/**
+ * Expands "n1" to http://n1:2181, or to https if this module came by https.
+ * @param {string} address
+ */
+function toUrl(address) {
+	const scheme = home?.startsWith('https') ? 'https' : 'http';
+	const text = address.includes('://') ? address : `${scheme}://${address}${/:\d+(\/|$)/.test(address) ? '' : ':2181'}`;
+	if (!/^https?:\/\/[^/@?#]+[^?#]*$/i.test(text))
+		throw new TypeError('an address must be like n1, n1:2181 or https://n1:2181, without a user or query');
+	return new URL(text).href.replace(/\/+$/, '');
+}
+
+/** @returns {Promise<Secret>} */
+async function readTokenFile() {
+	const path = environment.CURLEW_TOKEN_FILE, library = 'node:fs/promises';
+	if (!path) return null;
+	const {readFile} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
+	const text = await readFile(path, 'utf8').catch((/** @type {Error} */ error) => {
+		throw new CurlewError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${error.message}`);
+	});
+	if (!text.trim()) throw new CurlewError('unauthenticated', `CURLEW_TOKEN_FILE is empty: ${path}`);
+	return text;
+}
+
+/**
+ * Whether another attempt may succeed (rule 2).
+ * @param {unknown} error
+ */
+function isPassing(error) {
+	if (!(error instanceof CurlewError)) return true;
+	const {status} = error.problem;
+	return status === 408 || status === 429 || (status >= 502 && status <= 504);
+}
+
+/**
+ * Whether `fetch` failed before it had a connection. Only Node reveals this.
+ * @param {any} cause @returns {boolean}
+ */
+function neverConnected(cause) {
+	return cause?.errors?.every(neverConnected) ?? (['connect', 'getaddrinfo'].includes(cause?.syscall) ||
+		/CERT|LEAF_SIGNATURE|SSL_WRONG_VERSION|CONNECT_TIMEOUT/.test(cause?.code));
+}
+
+/** One HTTP request to one address. It throws a CurlewError for a node's problem, and else an Error. */
+class Exchange {
+	#controller = new AbortController();
+	/** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
+	#reader;
+	/** @type {ReturnType<typeof setTimeout> | undefined} */
+	#timer;
+	/** Whether the request may have changed something. */
+	mayApply = false;
+	sentAt = now();
+
+	/** @param {string} url @param {Token} token */
+	constructor(url, token) {
+		this.url = url;
+		this.token = token;
+	}
+
+	/** @param {Request} request @param {number} patience @returns {Promise<Response>} */
+	async send({method, target, body, headers}, patience) {
+		const {signal} = this.#controller, secret = await this.#secret();
+		const wait = Math.min(Math.max(Math.floor(patience / 1000), 1), 60);
+		this.sentAt = now();
+		this.mayApply = true;
+		const response = await fetch(this.url + target, {
+			method, body, signal, redirect: 'manual', cache: 'no-store', credentials: secret ? 'omit' : 'same-origin',
+			headers: {accept: 'application/json', prefer: `wait=${wait}`, ...secret && {authorization: `Bearer ${secret}`}, ...headers},
+		}).catch(error => {
+			this.mayApply = !neverConnected(error.cause);
+			throw signal.reason ?? new Error(error.cause?.message || error.cause?.code || error.message);
+		});
+		this.#reader = response.body?.getReader();
+		if ((response.ok || response.status === 304) && response.headers.has('x-node')) return response;
+		throw await this.#failure(response);
+	}
+
+	async #secret() {
+		const {token} = this, {signal} = this.#controller;
+		const closed = new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+		const secret = await Promise.race([closed, (async () => typeof token === 'function' ? token() : token)()]) ?? '';
+		if (typeof secret === 'string' && /^[!-~]*$/.test(secret.trim())) return secret.trim();
+		throw new CurlewError('unauthenticated', 'a token must be one word of ASCII characters');
+	}
+
+	/** @param {Response} response */
+	async #failure({status, headers}) {
+		const problem = headers.get('content-type')?.includes('json') ? JSON.parse(await this.text() || '{}') : {};
+		const type = /^\/problems\/(.+)/.exec(problem?.type)?.[1];
+		if (!type) return new Error(`the reply is not from a node (${status ? `status ${status}` : 'a redirect'})`);
+		this.mayApply = problem.outcome !== 'not_applied';
+		return new CurlewError(type, problem.detail ?? problem.title, {problem, outcome: this.mayApply ? 'unknown' : 'not_applied'});
+	}
+
+	async *#pieces() {
+		const text = new TextDecoder('utf-8', {ignoreBOM: true});
+		for (let piece; (piece = await this.#reader?.read()) && !piece.done;) yield text.decode(piece.value, {stream: true});
+		this.#controller.signal.throwIfAborted();
+	}
+
+	/**
+	 * Reads the whole body.
+	 * @param {() => void} [onProgress]
+	 */
+	async text(onProgress) {
+		let text = '';
+		for await (const piece of this.#pieces()) {
+			if ((text += piece).length > REPLY_MAX) throw new Error('the reply is too long');
+			onProgress?.();
+		}
+		return text;
+	}
+
+	/**
+	 * Reads JSON lines until the reply ends.
+	 * @param {(event: Json) => void} onEvent
+	 */
+	async events(onEvent) {
+		let rest = '';
+		for await (const piece of this.#pieces()) {
+			const lines = piece.split('\n');
+			lines[0] = rest + lines[0];
+			rest = lines.pop() ?? '';
+			if (rest.length > REPLY_MAX) throw new Error('a line is too long');
+			for (const line of lines) if (line.trim() && !this.#controller.signal.aborted) onEvent(JSON.parse(line));
+		}
+	}
+
+	/**
+	 * Closes the exchange after this time, unless it is called again.
+	 * @param {number} ms
+	 */
+	expect(ms) {
+		clearTimeout(this.#timer);
+		if (!this.#controller.signal.aborted) this.#timer = setTimeout(this.close, ms);
+	}
+
+	close = () => {
+		clearTimeout(this.#timer);
+		this.#controller.abort(new Error('no answer in time'));
+		this.#reader?.cancel().catch(() => {});
+	};
+}
+
+/** The addresses of the nodes, and calls that try one after the other. */
+class Nodes {
+	/** @type {string | null} the only given address, as long as it may be a member's */
+	#seed;
+	#learnAt = 0;
+	#closed = new AbortController();
+
+	/** @param {string[]} urls @param {Token} token @param {number} timeoutMs */
+	constructor(urls, token, timeoutMs) {
+		this.urls = urls;
+		this.token = token;
+		this.timeoutMs = timeoutMs;
+		/** The address that answered last. */
+		this.current = urls[0];
+		this.#seed = urls.length === 1 ? urls[0] : null;
+	}
+
+	/** Learns the other nodes (rule 3), and later their changes. Never rejects. */
+	async learn() {
+		const seed = this.#seed;
+		if (seed === null || now() < this.#learnAt) return;
+		this.#learnAt = now() + LEARN_MS;
+		try {
+			const {value} = await this.call({method: 'GET', target: '/v1/cluster'}, this.#closed.signal);
+			const scheme = seed.slice(0, seed.indexOf('/'));
+			/** @type {string[]} */
+			const urls = value.members.flatMap((/** @type {Json} */ {client}) => client?.startsWith(scheme) ? toUrl(client) : []);
+			if (urls.includes(seed) || this.urls.length > 1) this.urls = [...new Set([seed, ...urls])];
+			else if (urls.length === value.members.length) this.#seed = null;
+		} catch (error) {
+			if (hasType(error, 'unavailable')) this.#learnAt = 0;
+		}
+	}
+
+	/**
+	 * Repeats a request until a node decides it, or the time runs out (rules 2 and 4).
+	 * @param {Request} request @param {AbortSignal} [signal]
+	 * @returns {Promise<{value: any, sentAt: number}>}
+	 */
+	async call(request, signal) {
+		const tour = new Tour(this), writes = !['GET', 'HEAD'].includes(request.method);
+		let deadline = now() + this.timeoutMs, unknown = false, problem = {}, reason = '';
+		do {
+			signal?.throwIfAborted();
+			const exchange = new Exchange(tour.url, this.token);
+			try {
+				const value = await attempt(exchange, request, request.once ? Infinity : tour.patience, deadline, signal);
+				tour.succeeded();
+				return {value, sentAt: exchange.sentAt};
+			} catch (error) {
+				unknown ||= writes && exchange.mayApply;
+				if (error instanceof CurlewError) problem = error.problem;
+				if (error instanceof CurlewError && !isPassing(error)) {
+					tour.succeeded();
+					throw Object.assign(error, {outcome: unknown && !isStored(request, error) ? 'unknown' : 'not_applied'});
+				}
+				reason = `${tour.url}: ${error instanceof Error ? error.message : error}`;
+			}
+			if (unknown) deadline = Math.min(deadline, request.once ? 0 : exchange.sentAt + KEY_MS);
+			await tour.next(signal, deadline);
+		} while (now() < deadline);
+		throw new CurlewError('unavailable', `no node answered in time; ${reason}`, {problem, outcome: unknown ? 'unknown' : 'not_applied'});
+	}
+
+	close() { this.#closed.abort(); }
+}
+
+/**
+ * Whether a refusal is the stored result of all attempts.
+ * @param {Request} request @param {CurlewError} error
+ */
+function isStored({target}, {problem}) {
+	return /^\/v1\/(znodes|multi)\b/.test(target) && [404, 409, 412].includes(problem.status);
+}
+
+/**
+ * Sends a request and returns its JSON. Uploads and long polls get more time.
+ * @param {Exchange} exchange @param {Request} request
+ * @param {number} patience @param {number} deadline @param {AbortSignal} [signal]
+ */
+async function attempt(exchange, request, patience, deadline, signal) {
+	const expect = (/** @type {number} */ ms) => exchange.expect(Math.min(ms, deadline - now()));
+	signal?.addEventListener('abort', exchange.close);
+	try {
+		expect(/[?&]wait=/.test(request.target) ? Infinity : patience + (request.body?.length ?? 0) / 500);
+		const {headers} = await exchange.send(request, Math.min(patience, deadline - now()));
+		const text = await exchange.text(() => expect(patience));
+		if (text === '') return null;
+		return /^application\/json\b/.test(headers.get('content-type') ?? '') ? JSON.parse(text) : text;
+	} finally {
+		signal?.removeEventListener('abort', exchange.close);
+		exchange.close();
+	}
+}
+
+/** The way of one call or stream through the addresses (rule 2). */
+class Tour {
+	#failures = 0;
+
+	/** @param {Nodes} nodes */
+	constructor(nodes) {
+		this.nodes = nodes;
+		this.url = nodes.current;
+		nodes.learn();
+	}
+
+	get #round() { return Math.floor(this.#failures / this.nodes.urls.length); }
+
+	/** For how long this address may be silent. */
+	get patience() { return this.nodes.timeoutMs / 6 * Math.min(2 ** this.#round, 6); }
+
+	succeeded() {
+		this.#failures = 0;
+		this.nodes.current = this.url;
+		this.nodes.learn();
+	}
+
+	/** @param {AbortSignal} [signal] @param {number} [deadline] */
+	async next(signal, deadline = Infinity) {
+		const {urls, timeoutMs} = this.nodes, failed = this.url;
+		this.url = urls[(urls.indexOf(failed) + 1) % urls.length];
+		if (this.nodes.current === failed) this.nodes.current = this.url;
+		if (++this.#failures % urls.length !== 0) return;
+		const longest = Math.min(25 * 2 ** this.#round, 1000, timeoutMs / 6);
+		await sleep(Math.min(longest * (1 + Math.random()) / 2, deadline - now()), signal);
+	}
+}
+
+// ---- Writes -------------------------------------------------------------------------------------
+
+const TAKES_NO_KEY = /^(POST \/v1\/(tokens|sessions)\/?(\?|$)|PUT \/v1\/users\/)/;
+
+/** @param {number | undefined} mzxid @returns {Record<string, string>} */
+function condition(mzxid) {
+	if (mzxid === undefined) return {};
+	checkRange('mzxid', mzxid, 0, Number.MAX_SAFE_INTEGER);
+	return {'if-match': `"${mzxid}"`};
+}
+
+/** The methods that a Client and a Lease have in common. */
+class Writer {
+	#send;
+
+	/** @param {(request: Request) => Promise<any>} send */
+	constructor(send) { this.#send = send; }
+
+	/**
+	 * Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed.
+	 * @param {string} path @param {Data} data @param {{mzxid?: number}} [options]
+	 */
+	async put(path, data, options = {}) {
+		const {mzxid} = only(options, 'mzxid'), bytes = toBytes(data);
+		const {stat} = await this.request('PUT', `/v1/znodes${encodePath(path)}?parents`, bytes, {headers: condition(mzxid)});
+		return new Znode(path, bytes, stat);
+	}
+
+	/**
+	 * Creates a znode and its parents. Only a session can create an ephemeral one.
+	 * @param {string} path @param {Data} [data] @param {{sequential?: boolean, ephemeral?: boolean}} [options]
+	 */
+	async create(path, data = '', options = {}) {
+		const {sequential, ephemeral} = only(options, 'sequential', 'ephemeral'), bytes = toBytes(data);
+		const query = `?parents${sequential ? '&sequential' : ''}${ephemeral ? '&ephemeral' : ''}`;
+		const reply = await this.request('POST', `/v1/znodes${encodePath(path)}${query}`, bytes);
+		return new Znode(reply.path, bytes, reply.stat);
+	}
+
+	/**
+	 * Deletes a znode. Returns false if it was absent.
+	 * @param {string} path @param {{mzxid?: number, recursive?: boolean}} [options]
+	 */
+	async delete(path, options = {}) {
+		const {mzxid, recursive} = only(options, 'mzxid', 'recursive');
+		const target = `/v1/znodes${encodePath(path)}${recursive ? '?recursive' : ''}`;
+		try {
+			await this.request('DELETE', target, null, {headers: condition(mzxid)});
+			return true;
+		} catch (error) {
+			if (hasType(error, 'no-node')) return false;
+			throw error;
+		}
+	}
+
+	/**
+	 * Applies all operations of /v1/multi or none. Returns the Znode of each one that has a value.
+	 * @param {Json[]} ops @returns {Promise<(Znode | null)[]>}
+	 */
+	async transaction(ops) {
+		if (!Array.isArray(ops)) throw new TypeError('a transaction takes an array of operations');
+		const values = ops.map(op => {
+			encodePath(op.path);
+			if (!['put', 'create', 'set'].includes(op.op)) return null;
+			return toBytes(op.op === 'create' || op.encoding ? dataOf(op) : op.data);
+		});
+		const {results} = await this.request('POST', '/v1/multi', {ops: ops.map((op, index) => {
+			const bytes = values[index];
+			return bytes ? {...op.op !== 'set' && {parents: true}, ...op, data: toBase64(bytes), encoding: 'base64'} : op;
+		})});
+		return results.map((/** @type {Json} */ result, /** @type {number} */ index) => {
+			const data = values[index] ?? (result.op === 'get' && result.stat ? dataOf(result) : null);
+			return data === null ? null : new Znode(result.path, data, result.stat);
+		});
+	}
+
+	/**
+	 * Sends any request of the API, with safe retries. An object as the body is sent as JSON.
+	 * Returns the reply's JSON, its text if it has another type, or null if it is empty.
+	 * @param {string} method @param {string} target @param {Data | Json | null} [body]
+	 * @param {{headers?: Record<string, string>}} [options] @returns {Promise<any>}
+	 */
+	async request(method, target, body = null, options = {}) {
+		/** @type {Record<string, string>} */
+		const headers = {};
+		new Headers(only(options, 'headers').headers).forEach((value, name) => { headers[name] = value; });
+		if (!/^(GET|HEAD|PUT|POST|PATCH|DELETE)$/.test(method)) throw new TypeError(`the API has no method ${method}`);
+		if (!target.startsWith('/') || /[#\t\n\r]|^[^?]*(\\|\/(\.|%2e){1,2}([/?]|$))/i.test(target))
+			throw new CurlewError('bad-path', `${JSON.stringify(target)} must begin with /, and have no "..", "." or "#"`);
+		if (method === 'GET' || method === 'HEAD') {
+			if (body !== null) throw new TypeError(`${method} takes no body`);
+			return this.#send({method, target, headers});
+		}
+		const once = TAKES_NO_KEY.test(`${method} ${target}`);
+		if (!once) headers['idempotency-key'] ??= newKey();
+		const isJson = Array.isArray(body) || body?.constructor === Object;
+		const bytes = body === null ? undefined : toBytes(isJson ? JSON.stringify(body) : /** @type {Data} */ (body));
+		return this.#send({method, target, headers, once, body: bytes});
+	}
+}
+
+// ---- Entries: locks, sessions and members -------------------------------------------------------
+
+const REFUSED_MS = 5000; // the pause before a watch or member asks again after a refusal
+const SILENCE_MS = 7000; // a watch or a waiting client hears from its node at least every 5 s
+const WAITING_TIMEOUT_MS = 10000; // the longest timeout of an entry that waits
+const STREAMS_PER_ADDRESS = 3;
+
+/**
+ * What an Entry holds.
+ * @typedef {object} Subject
+ * @property {Request} stream the request that holds it, without `passive`
+ * @property {(id: string) => string} target where PUT renews it and DELETE removes it
+ * @property {Record<string, string>} headers for these two requests
+ * @property {string | null} id null until the reply to the stream names it
+ * @property {string} loss the type of the error that reports its end
+ * @property {boolean} leased whether the program relies on it, so that it needs a deadline
+ */
+
+/** One entry of a lock or group, or one session, from its first request to its end (rules 5 to 8). */
+class Entry {
+	/** @type {Map<Exchange, number>} the open streams, and when each one counts as silent */
+	#streams = new Map();
+	#bell = new Bell();
+	#ended = new AbortController();
+	#passive = true;
+	#reconnects = true;
+	#mayExist = false;
+	#granted = false;
+	#renewAt = Infinity;
+	#deadline = Infinity;
+	/** Whether a node has said that other clients come first. */
+	waiting = false;
+	/** Whether a renewal has confirmed the grant. */
+	begun = false;
+	/** Why the last stream failed. */
+	trouble = 'no node answers';
+
+	/** @param {Nodes} nodes @param {Subject} subject */
+	constructor(nodes, subject) {
+		this.nodes = nodes;
+		this.subject = subject;
+		this.id = subject.id;
+		this.signal = this.#ended.signal;
+		/** Resolves when the entry has ended and is removed. */
+		this.gone = Promise.all([this.#keepStream(), this.#keepRenewing(), this.#guardDeadline()]).then(() => this.#remove());
+	}
+
+	/** Ends the entry first if its deadline has passed, because timers can be late. */
+	get alive() {
+		if (now() >= this.#deadline) this.lose('no node confirmed it in time');
+		return !this.signal.aborted;
+	}
+
+	/**
+	 * Waits for any change.
+	 * @param {number} until @param {AbortSignal} [signal]
+	 */
+	changed(until, signal) { return this.#bell.wait(until, signal); }
+
+	/** @param {unknown} reason */
+	end(reason) {
+		this.#ended.abort(reason);
+		this.#bell.ring();
+	}
+
+	/** @param {string} why */
+	lose(why) {
+		const {loss} = this.subject;
+		this.end(new CurlewError(loss, `the ${loss === 'lock-lost' ? 'lock' : 'session'} has ended: ${why}`));
+	}
+
+	async #guardDeadline() {
+		while (this.alive) await this.changed(this.#deadline);
+	}
+
+	/** Opens another stream whenever all are broken or silent. */
+	async #keepStream() {
+		const tour = new Tour(this.nodes);
+		const hasRoom = (/** @type {string} */ url) => [...this.#streams.keys()].filter(s => s.url === url).length < STREAMS_PER_ADDRESS;
+		const silentAt = () => Math.max(0, ...this.#streams.values());
+		while (this.alive && this.#reconnects) {
+			if (now() >= silentAt()) { // or else an older stream has woken up during the pause
+				if (hasRoom(tour.url)) this.#follow(tour);
+				else if (!this.#granted && !this.nodes.urls.some(hasRoom)) this.lose('no stream is answered');
+			}
+			while (this.alive && now() < silentAt()) await this.changed(silentAt());
+			await tour.next(this.signal);
+		}
+	}
+
+	/**
+	 * Reads one stream until the node ends it, even after it was silent (rule 6).
+	 * @param {Tour} tour
+	 */
+	async #follow(tour) {
+		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes.token), passive = this.#passive;
+		const heard = () => {
+			this.#streams.set(exchange, now() + (this.#granted ? this.nodes.timeoutMs / 2 : SILENCE_MS));
+			this.#bell.ring(); // this also wakes renewals in a hidden tab, where timers hardly run
+		};
+		this.#streams.set(exchange, now() + tour.patience);
+		try {
+			const response = await exchange.send({...stream, target: stream.target + (passive ? '&passive' : '')}, tour.patience);
+			if (!this.#accept(response)) return;
+			heard();
+			await exchange.events(event => {
+				if (tour.url === exchange.url && ['waiting', 'held', 'bound'].includes(event.event)) tour.succeeded();
+				this.#handle(event);
+				heard();
+			});
+		} catch (error) {
+			this.#mayExist ||= exchange.mayApply;
+			this.trouble = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
+			if (passive && hasType(error, 'bad-query')) this.#passive = false; // a node of release 0.3.0
+			else if (isLoss(error) || (!isPassing(error) && !this.begun)) this.end(error);
+		} finally {
+			exchange.close();
+			this.#streams.delete(exchange);
+			this.#bell.ring();
+		}
+	}
+
+	/**
+	 * Returns whether the reply is a stream of this entry.
+	 * @param {Response} response
+	 */
+	#accept({status, headers}) {
+		const id = status === 204 ? null : this.subject.id ?? headers.get('x-zxid');
+		if (id !== null && (this.id ??= id) === id) {
+			this.#renewAt = Math.min(this.#renewAt, now() + this.#interval);
+			return true;
+		}
+		// The entry has ended, or the cluster has forgotten the key and made a second one. In that case
+		// renewals alone keep the first.
+		if (id !== null) this.#delete(id);
+		if (!this.#granted) this.lose('its entry is gone');
+		this.#reconnects = false;
+		this.#renewAt = 0;
+		return false;
+	}
+
+	/** @param {Json} event */
+	#handle({event, reason}) {
+		if (event === 'waiting') this.waiting = true;
+		if ((event === 'held' || event === 'bound') && !this.#granted) {
+			this.#granted = true;
+			this.waiting = false;
+			this.#renewAt = 0;
+		}
+		if (event === 'expired' || (event === 'lost' && reason !== 'replaced'))
+			this.lose(reason === 'freed' ? 'it was deleted' : 'it was closed or has timed out');
+	}
+
+	get #interval() { return Math.min(this.nodes.timeoutMs, this.#granted ? Infinity : WAITING_TIMEOUT_MS) / 4; }
+
+	async #keepRenewing() {
+		while (this.alive) {
+			if (this.id === null || now() < this.#renewAt) await this.changed(this.#renewAt);
+			else await this.#renew(this.id);
+		}
+	}
+
+	/**
+	 * Rule 7.
+	 * @param {string} id
+	 */
+	async #renew(id) {
+		const {target, headers, leased} = this.subject, granted = this.#granted;
+		let next = now() + this.#interval / 2;
+		this.#renewAt = Infinity;
+		try {
+			const {value, sentAt} = await this.nodes.call({method: 'PUT', target: target(id), headers, body: new Uint8Array()}, this.signal);
+			const deadline = sentAt + 0.9 * Math.min(this.nodes.timeoutMs, value?.timeout_ms ?? Infinity);
+			next = sentAt + this.#interval;
+			if (granted && this.alive && now() < deadline) {
+				this.begun = true;
+				if (leased) this.#deadline = deadline;
+			}
+		} catch (error) {
+			if (isLoss(error)) this.end(error);
+		}
+		this.#renewAt = Math.min(this.#renewAt, next);
+		this.#bell.ring();
+	}
+
+	/** Closes the streams and deletes the entry. A request that is under way first reveals its id. */
+	async #remove() {
+		const tour = new Tour(this.nodes), until = now() + this.nodes.timeoutMs / 3;
+		if (this.id === null && this.#mayExist && this.#streams.size === 0) this.#follow(tour);
+		while (this.id === null && this.#streams.size > 0 && now() < until) await this.changed(until);
+		for (const exchange of this.#streams.keys()) exchange.close();
+		if (this.id !== null) await this.#delete(this.id);
+	}
+
+	/**
+	 * If this fails, the entry times out.
+	 * @param {string} id
+	 */
+	async #delete(id) {
+		const {target, headers} = this.subject;
+		await this.nodes.call({method: 'DELETE', target: target(id), headers}).catch(() => {});
+	}
+}
+
+/** A lock or session: held, then lost for good. The cluster refuses its writes after the loss. */
+class Lease extends Writer {
+	#entry;
+
+	/** @param {Entry} entry @param {Record<string, string>} proof @param {number | null} fence */
+	constructor(entry, proof, fence) {
+		super(async request => {
+			if (!entry.alive) throw entry.signal.reason;
+			try {
+				return (await entry.nodes.call({...request, headers: {...request.headers, ...proof}})).value;
+			} catch (error) {
+				// On these routes, the error can be about another entry.
+				if (hasType(error, entry.subject.loss) && !/^\/v1\/(locks|groups|sessions)/.test(request.target)) entry.lose(error.message);
+				throw error;
+			}
+		});
+		this.#entry = entry;
+		/**
+		 * The number of a lock, greater than that of all earlier holders; null for a session.
+		 * @readonly
+		 */
+		this.fence = fence;
+		/**
+		 * Aborts when the lease ends. Its `reason` is the error.
+		 * @readonly
+		 */
+		this.signal = entry.signal;
+	}
+
+	get held() { return this.#entry.alive; }
+
+	/** Frees the lock or ends the session. Never rejects. */
+	async close() {
+		this.#entry.lose('it was closed');
+		await this.#entry.gone;
+	}
+}
+
+/** A member of a group, which joins again whenever its entry ends. */
+class Member {
+	#closed = new AbortController();
+	#entry;
+
+	/** @param {Entry} entry @param {() => Entry} enter @param {Set<Member>} members those of the client */
+	constructor(entry, enter, members) {
+		this.#entry = entry;
+		members.add(this);
+		this.#stay(enter).then(() => members.delete(this));
+	}
+
+	/** @param {() => Entry} enter */
+	async #stay(enter) {
+		const {signal} = this.#closed;
+		for (; ; this.#entry = enter()) {
+			while (this.#entry.alive) await this.#entry.changed(Infinity);
+			await sleep(isLoss(this.#entry.signal.reason) ? Math.random() * 100 : REFUSED_MS, signal);
+			if (signal.aborted) return;
+		}
+	}
+
+	/** Leaves the group. Never rejects. */
+	async close() {
+		this.#closed.abort();
+		this.#entry.lose('it was closed');
+		await this.#entry.gone;
+	}
+}
+
+// ---- Watches ------------------------------------------------------------------------------------
+
+/**
+ * @typedef {object} Snapshot
+ * @property {'loading' | 'live' | 'stale' | 'refused'} state
+ * @property {ReadonlyMap<string, Znode>} znodes the subtree, by full path
+ * @property {readonly string[]} members the texts of the ephemeral children, oldest first
+ * @property {CurlewError | null} error why the watch is refused
+ */
+/**
+ * @typedef {object} Watch
+ * @property {(listener: (snapshot: Snapshot) => void) => () => void} subscribe
+ * @property {() => Snapshot} getSnapshot
+ */
+/** @typedef {{id: string, cluster: string, zxid: number}} Position */
+
+const LIVE_MS = 10000; // how long a confirmation lasts
+const BREAK_MS = 2000; // how long it lasts without a stream
+const QUERY_MAX = 7000; // nodes and proxies take URLs of 8 KiB
+const ENTRY_NAME = /(__r?lock__|^member-)\d{10}$/; // entries with a ttl are not ephemeral
+
+/** The copy of one subtree. It is complete at its position (rule 9). */
+class Copy {
+	/** @type {Map<string, Znode>} */
+	#znodes = new Map();
+	/** @type {Map<string, number>} the czxid of each member */
+	#ages = new Map();
+	#loaded = false;
+	/** @type {CurlewError | null} */
+	#error = null;
+	/** @type {Position | null} */
+	position = null;
+	liveUntil = 0;
+	/** `new`: has to catch up, `settled`: has caught up since it was subscribed, `resting`: was refused */
+	phase = 'new';
+	/** @type {Set<(snapshot: Snapshot) => void>} */
+	listeners = new Set();
+	/** @type {Snapshot} */
+	snapshot = Object.freeze({state: 'loading', znodes: this.#znodes, members: Object.freeze([]), error: null});
+
+	/** @param {string} path @param {(copy: Copy) => void} onListeners */
+	constructor(path, onListeners) {
+		this.path = path;
+		/**
+		 * The path in the URL of a stream, or null if it is not valid.
+		 * @type {string | null}
+		 */
+		this.query = null;
+		try {
+			this.query = `&path=${encodePath(path)}`;
+		} catch (error) {
+			if (!hasType(error, 'bad-path')) throw error;
+			this.refuse(error);
+			this.update();
+		}
+		/** @type {Watch} */
+		this.watch = Object.freeze({
+			getSnapshot: () => this.snapshot,
+			subscribe: listener => {
+				const own = (/** @type {Snapshot} */ snapshot) => listener(snapshot);
+				own(this.snapshot);
+				this.listeners.add(own);
+				onListeners(this);
+				return () => { if (this.listeners.delete(own)) onListeners(this); };
+			},
+		});
+	}
+
+	/**
+	 * Replaces the copy, but keeps each object that has not changed.
+	 * @param {Json[]} events
+	 */
+	load(events) {
+		const old = this.#znodes;
+		this.#znodes = new Map();
+		this.#ages.clear();
+		for (const event of events) this.apply(event);
+		let same = old.size === this.#znodes.size;
+		for (const [path, znode] of this.#znodes) {
+			const known = old.get(path);
+			if (known && known.mzxid === znode.mzxid && known.mtime === znode.mtime && known.text === znode.text) this.#znodes.set(path, known);
+			else same = false;
+		}
+		if (same) this.#znodes = old;
+		this.#loaded = true;
+		this.#error = null;
+	}
+
+	/** @param {Json} event */
+	apply(event) {
+		const {path, stat} = event, slash = path.lastIndexOf('/');
+		if (this.#znodes === this.snapshot.znodes) this.#znodes = new Map(this.#znodes);
+		if (event.event === 'deleted' || event.denied) {
+			this.#znodes.delete(path);
+			this.#ages.delete(path);
+			return;
+		}
+		this.#znodes.set(path, new Znode(path, dataOf(event), stat));
+		if ((path.slice(0, slash) || '/') === this.path && (stat.ephemeralOwner || ENTRY_NAME.test(path.slice(slash + 1))))
+			this.#ages.set(path, stat.czxid);
+	}
+
+	/** @param {CurlewError} error */
+	refuse(error) {
+		if (this.#error?.message !== error.message) this.#error = error;
+		if (this.#znodes.size > 0) this.#znodes = new Map();
+		this.#ages.clear();
+		Object.assign(this, {position: null, liveUntil: 0, phase: 'resting'});
+	}
+
+	/** Replaces the snapshot if something differs, and returns whether it did. */
+	update() {
+		const old = this.snapshot, error = this.#error, znodes = this.#znodes;
+		const state = error ? 'refused' : !this.#loaded ? 'loading' : now() < this.liveUntil ? 'live' : 'stale';
+		if (state === old.state && error === old.error && znodes === old.znodes) return false;
+		const texts = [...this.#ages].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1)).map(([path]) => znodes.get(path)?.text ?? '');
+		const same = texts.length === old.members.length && texts.every((text, index) => text === old.members[index]);
+		this.snapshot = Object.freeze({state, znodes, members: same ? old.members : Object.freeze(texts), error});
+		return true;
+	}
+
+	notify() {
+		for (const listener of [...this.listeners]) {
+			try {
+				if (this.listeners.has(listener)) listener(this.snapshot);
+			} catch (error) {
+				queueMicrotask(() => { throw error; }); // reports it, and does not stop the other listeners
+			}
+		}
+	}
+}
+
+/** One stream that keeps several copies current, at any node (rules 9 and 10). */
+class Feed {
+	#closed = new AbortController();
+	/** @type {Exchange | undefined} */
+	#exchange;
+	/** @type {Json[]} the events since the last id */
+	#pending = [];
+	/** `snapshot`: waits for its end, `resumed`: waits for the bookmark that confirms nothing */
+	#phase = '';
+
+	/** @param {Watches} watches @param {Copy[]} copies */
+	constructor(watches, copies) {
+		this.watches = watches;
+		this.copies = new Map(copies.map(copy => [copy.path, copy]));
+		this.#run(new Tour(watches.nodes));
+	}
+
+	/** @param {Tour} tour */
+	async #run(tour) {
+		const {signal} = this.#closed;
+		while (!signal.aborted) {
+			const exchange = this.#exchange = new Exchange(tour.url, tour.nodes.token);
+			try {
+				await this.#read(exchange, tour);
+			} catch (error) {
+				if (!signal.aborted && error instanceof CurlewError && !isPassing(error)) {
+					const copy = this.copies.get(error.problem.path);
+					this.watches.refuse(copy ? [copy] : [...this.copies.values()], error);
+					this.close();
+				}
+			}
+			exchange.close();
+			if (signal.aborted) return;
+			this.#doubt();
+			await tour.next(signal);
+		}
+	}
+
+	/** @param {Exchange} exchange @param {Tour} tour */
+	async #read(exchange, tour) {
+		const copies = [...this.copies.values()], patience = Math.min(tour.patience, SILENCE_MS);
+		const oldest = copies.map(copy => copy.position).reduce((a, b) => a && b && a.cluster === b.cluster ? (a.zxid < b.zxid ? a : b) : null);
+		const target = `/v1/watch?recursive&data&${oldest ? `since=${oldest.id}` : 'initial'}${copies.map(copy => copy.query).join('')}`;
+		this.#phase = oldest ? 'resumed' : 'snapshot';
+		this.#pending = [];
+		exchange.expect(patience);
+		await exchange.send({method: 'GET', target, headers: {accept: JSON_LINES}}, patience);
+		exchange.expect(SILENCE_MS);
+		await exchange.events(event => {
+			if (event.event === 'heartbeat') return;
+			exchange.expect(SILENCE_MS);
+			if (this.#handle(event)) tour.succeeded();
+		});
+	}
+
+	/**
+	 * Returns whether the event confirms the copies.
+	 * @param {Json} event
+	 */
+	#handle(event) {
+		const isBookmark = event.event === 'bookmark';
+		if (event.event === 'reset' || event.data_omitted || (event.event === 'problem' && event.status < 408)) {
+			for (const copy of this.copies.values()) copy.position = null;
+			throw new Error('the copies must be loaded again');
+		}
+		if (['snapshot', 'created', 'changed', 'deleted'].includes(event.event)) this.#pending.push(event);
+		if (!event.id || (this.#phase === 'snapshot' && !isBookmark)) return false;
+		this.#commit(event.id);
+		if (!isBookmark) return false;
+		const confirms = this.#phase !== 'resumed';
+		this.#phase = '';
+		if (confirms) this.watches.confirm([...this.copies.values()]);
+		return confirms;
+	}
+
+	/**
+	 * Applies the pending events. A copy that is ahead of the stream skips those that it has.
+	 * @param {string} id
+	 */
+	#commit(id) {
+		const dot = id.lastIndexOf('.'), position = {id, cluster: id.slice(0, dot), zxid: Number(id.slice(dot + 1))};
+		const shares = this.#share(this.#pending.splice(0));
+		for (const copy of this.copies.values()) {
+			const events = shares.get(copy) ?? [], known = copy.position?.zxid ?? -1;
+			if (this.#phase === 'snapshot') copy.load(events);
+			else if (known > position.zxid) continue;
+			else for (const event of events) if (event.zxid > known) copy.apply(event);
+			copy.position = position;
+		}
+		if (shares.size > 0) this.watches.changed();
+	}
+
+	/**
+	 * Finds the events of each copy. Subtrees can overlap.
+	 * @param {Json[]} events
+	 */
+	#share(events) {
+		/** @type {Map<Copy, Json[]>} */
+		const shares = new Map();
+		for (const event of events) {
+			for (let path = event.path; path; path = path === '/' ? '' : path.slice(0, path.lastIndexOf('/')) || '/') {
+				const copy = this.copies.get(path);
+				if (copy && !shares.get(copy)?.push(event)) shares.set(copy, [event]);
+			}
+		}
+		return shares;
+	}
+
+	#doubt() {
+		for (const copy of this.copies.values()) copy.liveUntil = Math.min(copy.liveUntil, now() + BREAK_MS);
+		this.watches.changed();
+	}
+
+	/**
+	 * Whether this feed can go on for exactly these copies.
+	 * @param {Copy[]} copies
+	 */
+	narrow(copies) {
+		if (this.#closed.signal.aborted || !copies.every(copy => this.copies.has(copy.path))) return false;
+		this.copies = new Map(copies.map(copy => [copy.path, copy]));
+		return true;
+	}
+
+	close() {
+		this.#closed.abort();
+		this.#exchange?.close();
+		this.#doubt();
+	}
+}
+
+/**
+ * Divides copies into groups whose paths fit into one URL.
+ * @param {Copy[]} copies
+ */
+function pack(copies) {
+	/** @type {Copy[][]} */
+	const groups = [];
+	let length = Infinity;
+	for (const copy of copies) {
+		const added = copy.query?.length ?? 0;
+		if (length + added > QUERY_MAX) {
+			groups.push([]);
+			length = 0;
+		}
+		groups[groups.length - 1].push(copy);
+		length += added;
+	}
+	return groups;
+}
+
+/**
+ * All watches of a client. They share a stream, because a browser has six connections to a host.
+ * New paths catch up on a second stream and then join the first, so that they reload no others.
+ */
+class Watches {
+	/** @type {Map<string, WeakRef<Copy>>} */
+	#known = new Map();
+	#forget = new FinalizationRegistry((/** @type {string} */ path) => this.#known.get(path)?.deref() || this.#known.delete(path));
+	/** @type {Set<Copy>} the copies with listeners, and those that have just lost the last one */
+	#active = new Set();
+	/** @type {Feed[]} */
+	#feeds = [];
+	#regroups = false;
+	#closed = false;
+	#retryAt = Infinity;
+	/** @type {ReturnType<typeof setTimeout> | undefined} */
+	#timer;
+	#soon = false;
+
+	/** @param {Nodes} nodes */
+	constructor(nodes) { this.nodes = nodes; }
+
+	/** @param {string} path */
+	watch(path) {
+		let copy = this.#known.get(path)?.deref();
+		if (!copy) {
+			copy = new Copy(path, changed => {
+				if (changed.query !== null) this.#active.add(changed);
+				this.#regroupSoon();
+			});
+			this.#known.set(path, new WeakRef(copy));
+			this.#forget.register(copy, path);
+		}
+		return copy.watch;
+	}
+
+	/** @param {Copy[]} copies */
+	confirm(copies) {
+		this.#regroups ||= copies.some(copy => copy.phase === 'new');
+		for (const copy of copies) Object.assign(copy, {liveUntil: now() + LIVE_MS, phase: 'settled'});
+		this.changed();
+	}
+
+	/** @param {Copy[]} copies @param {CurlewError} error */
+	refuse(copies, error) {
+		for (const copy of copies) copy.refuse(error);
+		this.#retryAt = Math.min(this.#retryAt, now() + REFUSED_MS);
+		this.#regroupSoon();
+	}
+
+	#regroupSoon = () => {
+		this.#regroups = true;
+		this.changed();
+	};
+
+	/** Collects changes for a moment, so that a burst costs the page one update. */
+	changed() {
+		if (this.#soon) return;
+		this.#soon = true;
+		clearTimeout(this.#timer);
+		this.#timer = setTimeout(() => this.#publish());
+	}
+
+	#publish() {
+		const copies = [...this.#active];
+		this.#soon = true; // this update also covers the changes that it causes
+		if (now() >= this.#retryAt) {
+			for (const copy of copies) if (copy.phase === 'resting') copy.phase = 'new';
+			this.#retryAt = Infinity;
+			this.#regroups = true;
+		}
+		if (this.#regroups) this.#regroup();
+		const updated = copies.filter(copy => copy.update()); // all first, so that listeners see one moment
+		const next = copies.reduce((first, copy) => copy.snapshot.state === 'live' ? Math.min(first, copy.liveUntil) : first, this.#retryAt);
+		this.#soon = false;
+		if (next < Infinity && this.#active.size > 0) this.#timer = setTimeout(() => this.#publish(), next - now() + 1);
+		for (const copy of updated) copy.notify();
+	}
+
+	/** Opens and closes feeds. A hidden tab has none, so that the visible ones get a connection. */
+	#regroup() {
+		const {document} = globalThis, hidden = document?.visibilityState === 'hidden';
+		for (const copy of this.#active) {
+			if (hidden) copy.liveUntil = 0;
+			if (copy.listeners.size > 0 && !this.#closed) continue;
+			Object.assign(copy, {liveUntil: 0, phase: 'new'});
+			this.#active.delete(copy);
+		}
+		const groups = hidden ? [] : ['settled', 'new'].flatMap(phase => pack([...this.#active].filter(copy => copy.phase === phase)));
+		const old = new Set(this.#feeds);
+		this.#feeds = groups.map(copies => {
+			const feed = [...old].find(candidate => candidate.narrow(copies)) ?? new Feed(this, copies);
+			old.delete(feed);
+			return feed;
+		});
+		for (const feed of old) feed.close();
+		if (this.#active.size > 0) document?.addEventListener('visibilitychange', this.#regroupSoon);
+		else document?.removeEventListener('visibilitychange', this.#regroupSoon);
+		this.#regroups = false;
+	}
+
+	close() {
+		this.#closed = true;
+		this.#regroupSoon();
+	}
+}
+
+// ---- The client ---------------------------------------------------------------------------------
+
+export class Client extends Writer {
+	#nodes;
+	#watches;
+	#grace;
+	#closed;
+	/** @type {Set<Entry>} */
+	#entries = new Set();
+	/** @type {Set<Member>} */
+	#members = new Set();
+
+	/**
+	 * Sends nothing yet.
+	 * @param {string | string[] | null} [urls] by default CURLEW_URL, or where this module came from
+	 * @param {object} [options]
+	 * @param {Token} [options.token] a function is called for each attempt; by default CURLEW_TOKEN_FILE is read
+	 * @param {number} [options.timeoutMs] limits a call with all its retries, and is the timeout of leases
+	 * @param {boolean} [options.linger] false frees a lease as soon as its connection closes
+	 */
+	constructor(urls = null, options = {}) {
+		const {token = readTokenFile, timeoutMs = 10000, linger = true} = only(options, 'token', 'timeoutMs', 'linger');
+		const given = urls ?? (environment.CURLEW_URL || home || '127.0.0.1');
+		if (typeof given !== 'string' && !Array.isArray(given)) throw new TypeError('give addresses first: new Client(null, options) uses the default');
+		const addresses = [given].flat().flatMap(text => text.split(/[,;\s]+/)).filter(Boolean).map(toUrl);
+		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
+		checkRange('timeoutMs', timeoutMs, 500, 86400000);
+		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs)), closed = new AbortController();
+		super(async request => {
+			closed.signal.throwIfAborted();
+			return (await nodes.call(request)).value;
+		});
+		this.#nodes = nodes;
+		this.#closed = closed;
+		this.#watches = new Watches(nodes);
+		this.#grace = linger ? `grace=${nodes.timeoutMs}ms` : 'grace=0s';
+	}
+
+	/**
+	 * Reads a znode, or returns null if it is absent.
+	 * @param {string} path
+	 */
+	async get(path) {
+		try {
+			const reply = await this.request('GET', `/v1/znodes${encodePath(path)}`);
+			return new Znode(path, dataOf(reply), reply.stat);
+		} catch (error) {
+			if (hasType(error, 'no-node')) return null;
+			throw error;
+		}
+	}
+
+	/**
+	 * Lists the names of all children.
+	 * @param {string} path
+	 */
+	async children(path) {
+		const target = `/v1/znodes${encodePath(path)}?view=children&limit=10000`;
+		/** @type {string[]} */
+		const names = [];
+		for (let cursor = ''; ;) {
+			const {children, next} = await this.request('GET', target + cursor);
+			names.push(...children);
+			if (!next) return names;
+			cursor = `&cursor=${encodeURIComponent(next)}`;
+		}
+	}
+
+	/**
+	 * Returns the live copy of a subtree. It loads while it has a subscriber.
+	 * @param {string} path @returns {Watch}
+	 */
+	watch(path) { return this.#watches.watch(path); }
+
+	/**
+	 * Waits for a lock, also through outages. After `waitMs` it rejects with `lock-held`.
+	 * @param {string} path @param {{label?: string, waitMs?: number, signal?: AbortSignal}} [options]
+	 */
+	async lock(path, options = {}) {
+		const {label = '', waitMs = Infinity, signal} = only(options, 'label', 'waitMs', 'signal');
+		checkRange('waitMs', waitMs, 0, Infinity);
+		const entry = await this.#acquire(() => this.#queueSubject('locks', path, label), waitMs, signal);
+		return new Lease(entry, {'curlew-lock': String(entry.id)}, Number(entry.id));
+	}
+
+	/** Opens a session, which can create ephemeral znodes. */
+	async session() {
+		/** @type {() => Promise<Subject>} */
+		const subject = async () => {
+			// If a reply is lost, the session that it names times out.
+			const body = toBytes(JSON.stringify({timeout_ms: this.#nodes.timeoutMs}));
+			const {id, credential} = (await this.#nodes.call({method: 'POST', target: '/v1/sessions', body})).value;
+			const headers = {'curlew-session': credential}, target = () => `/v1/sessions/${id}`;
+			const stream = {method: 'GET', target: `${target()}/stream?${this.#grace}`, headers: {...headers, accept: JSON_LINES}};
+			return {stream, target, headers, id, loss: 'session-expired', leased: true};
+		};
+		const entry = await this.#acquire(subject, 0);
+		return new Lease(entry, entry.subject.headers, null);
+	}
+
+	/**
+	 * Joins a group, and stays in it until `close`.
+	 * @param {string} path @param {string} address
+	 */
+	async join(path, address) {
+		const subject = () => this.#queueSubject('groups', path, address);
+		return new Member(await this.#acquire(subject, 0), () => this.#enter(subject()), this.#members);
+	}
+
+	/** Ends all watches, leases and members. Calls that have begun go on. Never rejects. */
+	async close() {
+		this.#closed.abort(closedError());
+		this.#watches.close();
+		this.#nodes.close();
+		for (const member of this.#members) member.close();
+		for (const entry of this.#entries) entry.lose('the client was closed');
+		await Promise.all([...this.#entries].map(entry => entry.gone));
+	}
+
+	/** @param {'locks' | 'groups'} kind @param {string} path @param {string} label @returns {Subject} */
+	#queueSubject(kind, path, label) {
+		const base = `/v1/${kind}${encodePath(path)}`;
+		const stream = {
+			method: 'POST', target: `${base}?timeout=${this.#nodes.timeoutMs}ms&${this.#grace}`, body: toBytes(label),
+			headers: {accept: JSON_LINES, 'idempotency-key': newKey()},
+		};
+		return {stream, target: id => `${base}?token=${id}`, headers: {}, id: null, loss: 'lock-lost', leased: kind === 'locks'};
+	}
+
+	/** @param {Subject} subject */
+	#enter(subject) {
+		const entry = new Entry(this.#nodes, subject);
+		this.#entries.add(entry);
+		entry.gone.then(() => this.#entries.delete(entry));
+		return entry;
+	}
+
+	/**
+	 * Makes entries until one has begun (rule 8). However short the wait is, a node gets the whole
+	 * timeout to say whether others come first.
+	 * @param {() => Subject | Promise<Subject>} subject @param {number} waitMs @param {AbortSignal} [signal]
+	 */
+	async #acquire(subject, waitMs, signal) {
+		const waitUntil = now() + waitMs, deadline = now() + Math.max(waitMs, this.#nodes.timeoutMs);
+		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
+		for (;;) {
+			stopped()?.throwIfAborted();
+			const entry = this.#enter(await subject()), limit = () => entry.waiting ? waitUntil : deadline;
+			while (!stopped() && entry.alive && !entry.begun && now() < limit()) await entry.changed(limit(), signal);
+			if (!stopped() && entry.alive && entry.begun) return entry;
+			if (stopped()) entry.end(stopped()?.reason);
+			else if (entry.waiting) entry.end(new CurlewError('lock-held', 'other clients hold the lock or wait for it'));
+			else entry.end(new CurlewError('unavailable', `no node answered in time; ${entry.trouble}`));
+			const failure = stopped()?.reason ?? entry.signal.reason;
+			if (!stopped() && isLoss(failure) && now() < deadline) {
+				await sleep(Math.random() * 100, signal);
+				continue;
+			}
+			const removed = new AbortController();
+			entry.gone.then(() => removed.abort());
+			await sleep(1000, removed.signal); // in an outage, the removal goes on in the background
+			throw isLoss(failure) && !stopped() ? new CurlewError('unavailable', failure.message) : failure;
+		}
+	}
+}
+
+// ---- <curlew-value> -----------------------------------------------------------------------------
+
+/** Shows the text of a znode, and its state in the attribute `state`. */
+class ValueElement extends (globalThis.HTMLElement ?? /** @type {never} */ (class {})) {
+	static observedAttributes = ['path'];
+	/** @type {Client | undefined} */
+	static #client;
+	/** @type {Set<ValueElement>} */
+	static #connected = new Set();
+
+	/** The client of all elements. By default it has no token, and uses the node that served this module. */
+	static get client() { return ValueElement.#client ??= new Client(); }
+
+	static set client(client) {
+		if (typeof client?.watch !== 'function') throw new TypeError('CurlewValue.client must be a Client');
+		ValueElement.#client = client;
+		for (const element of ValueElement.#connected) element.#subscribe();
+	}
+
+	/** @type {Node[] | null} the first content, while a value takes its place */
+	#fallback = null;
+	/** @type {(() => void) | undefined} */
+	#unsubscribe;
+
+	connectedCallback() {
+		ValueElement.#connected.add(this);
+		this.#subscribe();
+	}
+
+	disconnectedCallback() {
+		ValueElement.#connected.delete(this);
+		this.#unsubscribe?.();
+	}
+
+	attributeChangedCallback() {
+		if (ValueElement.#connected.has(this)) this.#subscribe();
+	}
+
+	#subscribe() {
+		const path = this.getAttribute('path') ?? '';
+		this.#unsubscribe?.();
+		this.#unsubscribe = ValueElement.client.watch(path).subscribe(({state, znodes, error}) => {
+			this.#show(znodes.get(path)?.text);
+			if (this.getAttribute('state') === state) return;
+			this.setAttribute('state', state);
+			if (error) console.warn('<curlew-value path="%s">: %s', path, error.message);
+		});
+	}
+
+	/** @param {string | undefined} text */
+	#show(text) {
+		if (text !== undefined) {
+			if (this.#fallback !== null && this.firstChild?.nodeValue === text) return;
+			this.#fallback ??= [...this.childNodes];
+			this.replaceChildren(text); // a string becomes a text node
+		} else if (this.#fallback !== null) {
+			this.replaceChildren(...this.#fallback);
+			this.#fallback = null;
+		}
+	}
+}
+
+// A page can load this module from two nodes. Both must then export the class that is in use.
+if (globalThis.customElements && !customElements.get('curlew-value')) customElements.define('curlew-value', ValueElement);
+export const CurlewValue = /** @type {typeof ValueElement} */ (globalThis.customElements?.get('curlew-value') ?? ValueElement);
