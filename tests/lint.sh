@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 [ $# -eq 0 ] || { echo 'Usage: tests/lint.sh' >&2; exit 64; }
 
-linters=(clang-tidy shellcheck flake8 mypy tsc)
+linters=(clang-tidy shellcheck flake8 mypy tsc eslint)
 python=/usr/bin/python3
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -23,7 +23,8 @@ files_for() {
     shellcheck) xargs -d '\n' awk 'FNR == 1 && (/^#!.*[\/ ](ba|da)?sh( |$)/ || FILENAME ~ /\.sh$/) {print FILENAME} {nextfile}' ;;
     flake8) sed -n '/\.py$/p' ;;
     mypy) sed -n '/^tests\//d; /\.py$/p' ;;
-    tsc) sed -n '/^console\/.*\.js$/p' ;;
+    tsc) sed -n '/^tests\//d; /\.m\?js$/p' ;;
+    eslint) sed -n '/^console\//d; /\.m\?js$/p' ;;
     esac <"$scratch/files"
 }
 
@@ -41,7 +42,9 @@ run_linter() {
     shellcheck) xargs -d '\n' shellcheck --external-sources --format=gcc --exclude=SC2016 ;; # awk and sed have a $ of their own
     flake8) xargs -d '\n' -P "$(nproc)" -n 64 "$python" -m flake8 --jobs=1 --config=tests/lint/python.ini ;;
     mypy) xargs -d '\n' "$python" -m mypy --config-file=tests/lint/python.ini --cache-dir=build/mypy --no-error-summary ;;
-    tsc) tsc --project tests/lint/tsconfig.json --pretty false | sed -E 's/^([^ (]+)\(([0-9]+),([0-9]+)\)/\1:\2:\3/' ;;
+    tsc) printf 'tests/lint/%s.json\n' tsconfig strict | xargs -n 1 tsc --pretty false --project |
+        sed -E 's/^([^ (]+)\(([0-9]+),([0-9]+)\)/\1:\2:\3/' ;;
+    eslint) NODE_PATH=/usr/share/nodejs xargs -d '\n' eslint --no-eslintrc --config tests/lint/eslint.json --format unix ;;
     esac
 }
 
