@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of console/, which the build compiles into the program.
+// The files of console/ and the JavaScript client, which the build compiles into the program.
 #pragma once
 
 #include <stddef.h>
@@ -7,7 +7,7 @@
 struct console_text {
     const unsigned char *bytes;
     size_t length;
-    const char *etag; // covers all files together; includes the quotes
+    const char *etag; // the same for all files of the console; includes the quotes
 };
 
 struct console_file {
@@ -18,3 +18,4 @@ struct console_file {
 
 extern const struct console_file console_files[]; // the HTML page comes first
 extern const size_t console_file_count;
+extern const struct console_file client_script; // clients/js/curlew.js

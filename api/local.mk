@@ -115,36 +115,41 @@ api/openapi_text.c: $(srcdir)/openapi/openapi.yaml $(srcdir)/api/local.mk $(top_
 	  echo 'const size_t openapi_length = sizeof openapi_text;'; \
 	} > $@.tmp && mv $@.tmp $@
 
-# Compiles each file of the console into two C arrays, plain and gzipped, and adds a table of all files.
+# Compiles each file of the console, and the JavaScript client, into two C arrays: plain and gzipped.
 CONSOLE_FILES = console/index.html console/app.js console/around.js console/base.js console/check.js console/cluster.js \
 	console/compare.js console/draft.js console/edit.js console/events.js console/history.js console/home.js \
 	console/icon.svg console/list.js console/locks.js console/node.js console/search.js \
 	console/sessions.js console/share.js console/style.css console/text.js console/tree.js console/value.js \
 	console/worker.js
-EXTRA_DIST += $(CONSOLE_FILES)
+CLIENT_SCRIPT = clients/js/curlew.js
+EXTRA_DIST += $(CONSOLE_FILES) $(CLIENT_SCRIPT)
 CLEANFILES += api/console_files.c
-api/console_files.c: $(CONSOLE_FILES) $(srcdir)/api/local.mk
+api/console_files.c: $(CONSOLE_FILES) $(CLIENT_SCRIPT) $(srcdir)/api/local.mk
 	@$(MKDIR_P) api
 	$(AM_V_GEN)(cd $(srcdir) && { \
 	  echo '#include "api/console_files.h"'; \
 	  tag() { echo "static const char $$1[] = \"\\\"`cksum | cut -d' ' -f1`\\\"\";"; }; \
-	  cat $(CONSOLE_FILES) | tag plain_etag; \
-	  gzip -9nc $(CONSOLE_FILES) | tag gzip_etag; \
+	  tags() { group=$$1; shift; cat "$$@" | tag plain_$$group; gzip -9nc "$$@" | tag gzip_$$group; }; \
 	  put() { echo "static const unsigned char $$1[] = {"; od -An -v -tu1 | sed 's/\([0-9][0-9]*\)/\1,/g'; echo '};'; }; \
-	  number=0; table=; \
-	  for file in $(CONSOLE_FILES); do \
-	    case $$file in \
+	  number=0; \
+	  add() { \
+	    case $$1 in \
 	      *.html) type='text/html; charset=utf-8';; \
 	      *.css) type='text/css; charset=utf-8';; \
 	      *.js) type='text/javascript; charset=utf-8';; \
 	      *.svg) type='image/svg+xml';; \
 	    esac; \
-	    put plain_$$number <$$file; \
-	    gzip -9n <$$file | put gzip_$$number; \
-	    table="$$table{\"$${file#console/}\", \"$$type\", {plain_$$number, sizeof plain_$$number, plain_etag},"; \
-	    table="$$table {gzip_$$number, sizeof gzip_$$number, gzip_etag}},"; \
+	    put plain_$$number <$$1; \
+	    gzip -9n <$$1 | put gzip_$$number; \
+	    row="{\"$${1##*/}\", \"$$type\", {plain_$$number, sizeof plain_$$number, plain_$$group},"; \
+	    row="$$row {gzip_$$number, sizeof gzip_$$number, gzip_$$group}}"; \
 	    number=`expr $$number + 1`; \
-	  done; \
+	  }; \
+	  tags console_etag $(CONSOLE_FILES); \
+	  table=; for file in $(CONSOLE_FILES); do add $$file; table="$$table$$row,"; done; \
 	  echo "const struct console_file console_files[] = {$$table};"; \
 	  echo 'const size_t console_file_count = sizeof console_files / sizeof console_files[0];'; \
+	  tags script_etag $(CLIENT_SCRIPT); \
+	  add $(CLIENT_SCRIPT); \
+	  echo "const struct console_file client_script = $$row;"; \
 	}) > $@.tmp && mv $@.tmp $@

@@ -102,7 +102,7 @@ tags:
   - name: cluster
     description: Cluster status, members, leadership and backups.
   - name: service
-    description: Health checks, metrics, the console, this document and explanations of errors.
+    description: Health checks, metrics, the console, the JavaScript client, this document and explanations of errors.
 
 paths:
   /:
@@ -249,6 +249,40 @@ paths:
               schema: {type: string}
             text/plain:
               schema: {type: string}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /curlew.js:
+    get:
+      operationId: client_script_get
+      x-needs: nothing
+      tags: [service]
+      summary: Get the JavaScript client
+      description: |
+        Returns the client for browsers and Node, as one module. The pages of any origin may load it. The node serves it
+        even with `--console off`, and without a leader.
+      responses:
+        '200':
+          description: The module, compressed if `Accept-Encoding` allows gzip.
+          headers: &script_headers
+            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
+            X-Node: {$ref: '#/components/headers/X-Node'}
+            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
+            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Access-Control-Allow-Origin: {description: Lets the pages of any origin load the module., schema: {type: string, const: '*'}}
+          content:
+            text/javascript:
+              schema: {type: string}
+        '304':
+          description: 'The module has not changed: its entity tag matches `If-None-Match`.'
+          headers: *script_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/RequestTimeout'}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /console/: the files of the web console. They are static: the console reads and writes
-// through the same API as any other client.
+// through the same API as any other client. GET /curlew.js: the JavaScript client.
 #include <string.h>
 
 #include "api/console_files.h"
@@ -35,18 +35,27 @@ static void reply_file(struct request *request, const struct console_file *file)
 
     reply->status = 200;
     reply->content_type = file->content_type;
-    reply->policy = policy;
-    if (file == console_files && request->service->console == CONSOLE_READ_ONLY) {
-        buffer_append(&reply->body, file->plain.bytes, file->plain.length);
-        buffer_text(&reply->body, read_only_mark);
-        reply->no_store = true;
-        return;
-    }
     reply->gzip = gzip;
     reply->fixed = text->bytes;
     reply->fixed_length = text->length;
     memcpy(reply->etag, text->etag, strlen(text->etag) + 1);
     reply_check_unchanged(request);
+}
+
+static void reply_console_file(struct request *request, const struct console_file *file)
+{
+    struct reply *reply = &request->reply;
+
+    reply->policy = policy;
+    if (file != console_files || request->service->console != CONSOLE_READ_ONLY) {
+        reply_file(request, file);
+        return;
+    }
+    reply->status = 200;
+    reply->content_type = file->content_type;
+    buffer_append(&reply->body, file->plain.bytes, file->plain.length);
+    buffer_text(&reply->body, read_only_mark);
+    reply->no_store = true;
 }
 
 // The URL is relative, so that it also works behind a proxy that adds a path prefix.
@@ -81,7 +90,7 @@ void console_page_get(struct request *request)
     if (request->service->console == CONSOLE_OFF)
         refuse(request);
     else
-        reply_file(request, console_files);
+        reply_console_file(request, console_files);
 }
 
 void console_file_get(struct request *request)
@@ -91,5 +100,13 @@ void console_file_get(struct request *request)
     if (file == NULL || request->service->console == CONSOLE_OFF)
         refuse(request);
     else
-        reply_file(request, file);
+        reply_console_file(request, file);
+}
+
+// A browser loads a module of another origin only with CORS. The script is the same for all clients
+// and contains no data, so any page may have it.
+void client_script_get(struct request *request)
+{
+    request->reply.for_all_origins = true;
+    reply_file(request, &client_script);
 }

@@ -128,7 +128,7 @@ def test_other_machines_need_tls_except_for_probes(files, start):
     clear, secure = Client(node.port, host=address), Client(node.port, host=address, tls=unchecked)
     for url in '/livez', '/readyz?verbose':
         expect(clear.request('GET', url), 200)
-    for url in '/', '/metrics', '/v1/cluster', '/v1/znodes', '/openapi.yaml', '/livez/x':
+    for url in '/', '/metrics', '/v1/cluster', '/v1/znodes', '/openapi.yaml', '/curlew.js', '/livez/x':
         assert 'https://' in expect(clear.request('GET', url), 403, 'tls-required').json['detail']
     expect(clear.put('/a', 'blue'), 403, 'tls-required')
     expect(secure.put('/a', 'blue'), 201)
