@@ -214,7 +214,7 @@ const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#
 function toUrl(address) {
 	const scheme = home?.startsWith('https') ? 'https' : 'http';
 	const text = address.includes('://') ? address : `${scheme}://${address}${/:\d+(\/|$)/.test(address) ? '' : ':2181'}`;
-	if (!/^https?:\/\/[^/@?#]+[^?#]*$/i.test(text))
+	if (!/^https?:\/\/[^/@?#]+(\/[^?#]*)?$/i.test(text))
 		throw new TypeError('an address must be like n1, n1:2181 or https://n1:2181, without a user or query');
 	return new URL(text).href.replace(/\/+$/, '');
 }

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+// What only the JavaScript client has. test_js.py runs each case: node js_cases.mjs NAME URL
+// The process must then exit by itself.
+import assert from 'node:assert/strict';
+import * as curlew from '../../clients/js/curlew.js';
+
+const [name, url] = process.argv.slice(2);
+const {Client} = curlew, root = `/${name}`, realFetch = fetch;
+const client = new Client(url, {timeoutMs: 30000});
+const pause = ms => new Promise(resolve => setTimeout(resolve, ms));
+const values = ({znodes}) => Object.fromEntries([...znodes].map(([path, znode]) => [path, znode.text]));
+
+async function until(condition) {
+	while (!await condition()) await pause(5);
+}
+
+// Records the client's requests. `change` may return another reply.
+function spy(change = () => {}) {
+	const requests = [];
+	globalThis.fetch = async (target, init) => {
+		const cut = new AbortController(), request = {target, init, cut, open: true};
+		init.signal.addEventListener('abort', () => cut.abort());
+		cut.signal.addEventListener('abort', () => { request.open = false; });
+		requests.push(request);
+		return await change(request) ?? realFetch(target, {...init, signal: cut.signal});
+	};
+	return text => requests.filter(request => request.target.includes(text));
+}
+
+async function live(path) {
+	const watch = client.watch(path), stop = watch.subscribe(() => {});
+	await until(() => watch.getSnapshot().state === 'live');
+	return {...watch, stop};
+}
+
+function namesOf(object) {
+	const names = [];
+	for (let at = object; at !== Object.prototype; at = Object.getPrototypeOf(at)) names.push(...Object.getOwnPropertyNames(at));
+	return names.filter(each => each !== 'constructor').sort().join(' ');
+}
+
+const cases = {
+	async the_public_names_are_exactly_the_promised_ones() {
+		assert.deepEqual(Object.keys(curlew), ['Client', 'CurlewError', 'CurlewValue']);
+		assert.equal(namesOf(client), 'children close create delete get join lock put request session transaction watch');
+		assert.equal(namesOf(await client.session()), 'close create delete fence held put request signal transaction');
+		assert.equal(namesOf(await client.join(root, 'a:1')), 'close');
+		assert.equal(namesOf(await client.put(root, '')), 'data json mtime mzxid path text');
+		assert.equal(namesOf(client.watch(root)), 'getSnapshot subscribe');
+		assert.equal(namesOf(client.watch(root).getSnapshot()), 'error members state znodes');
+	},
+
+	async slips_are_refused_before_anything_is_sent() {
+		const sent = spy();
+		for (const slip of [
+			() => client.put(root, 5), () => client.put(root), () => client.put(root, {}), () => client.put(root, '', {version: 3}),
+			() => client.put(root, '', 3), () => client.put(root, '', {mzxid: null}), () => client.get(), () => client.lock(root, {wait: 1}),
+			() => client.lock(root, {waitMs: '1s'}), () => client.join(root), () => client.transaction([{op: 'put', path: root, data: 1}]),
+			() => client.request('GET', '/v1/cluster', 'body'), () => client.request('PUT', '/v1/znodes/a', '', {headers: {a: 'b\nc'}}),
+			async () => new Client({token: 'a'}), async () => new Client('ftp://a'), async () => new Client(' '),
+			async () => new Client('http://user:secret@a'), async () => new Client(url, {timeout: 10}), async () => new Client(url, {timeoutMs: 10}),
+		]) await assert.rejects(slip, TypeError, String(slip));
+		for (const target of ['/v1/znodes/a/../b', '/v1/znodes/a/%2E%2e', '/v1/znodes/a\\b', '/v1/znodes/a#b', 'v1/znodes/a'])
+			await assert.rejects(client.request('DELETE', target), {type: 'bad-path'}, target);
+		assert.equal(client.watch('a').getSnapshot().error.type, 'bad-path');
+		assert.deepEqual(sent(''), []);
+	},
+
+	async addresses_are_read_like_those_of_the_command() {
+		const sent = spy(() => new Response('', {status: 502}));
+		const other = new Client('n1, n2:7;[::1] https://N3/curlew/', {timeoutMs: 3000});
+		await assert.rejects(other.get('/a'), {type: 'unavailable', outcome: 'not_applied', message: /status 502/});
+		assert.deepEqual(sent('').slice(0, 4).map(({target}) => target.replace('/v1/znodes/a', '')),
+			['http://n1:2181', 'http://n2:7', 'http://[::1]:2181', 'https://n3/curlew']);
+	},
+
+	async a_retry_sends_the_same_bytes_and_a_fresh_token() {
+		const bytes = Uint8Array.of(1), tokens = [];
+		const sent = spy(({init}) => {
+			tokens.push(init.headers.authorization);
+			delete init.headers.authorization;
+			bytes[0] = 2;
+			return sent(root).length === 1 ? new Response('<h1>Maintenance</h1>') : undefined;
+		});
+		let calls = 0;
+		const token = async () => ++calls === 1 ? Promise.reject(new Error('no token yet')) : `token-${calls}\n`;
+		await new Client([url, url + '/'], {token, timeoutMs: 30000}).put(root, bytes);
+		assert.equal(sent(root).length, 2);
+		assert.equal(new Set(tokens).size, tokens.length);
+		assert.deepEqual((await client.get(root)).data, Uint8Array.of(1));
+	},
+
+	async a_route_without_keys_is_not_repeated() {
+		const sent = spy(({target}) => target.endsWith('/tokens') ? new Response('', {status: 504}) : undefined);
+		await assert.rejects(client.request('POST', '/v1/tokens', {user: 'a'}), {type: 'unavailable', outcome: 'unknown'});
+		assert.equal(sent('/tokens').length, 1);
+	},
+
+	async a_byte_order_mark_stays_in_the_value() {
+		await client.put(root, '\ufeff{"a":1}');
+		for (const znode of [await client.get(root), (await live(root)).getSnapshot().znodes.get(root)])
+			assert.deepEqual([znode.text, znode.data.length, znode.json()], ['\ufeff{"a":1}', 10, {a: 1}]);
+	},
+
+	async a_signal_or_close_ends_a_wait() {
+		const holder = new Client(url, {timeoutMs: 30000}), stop = new AbortController();
+		await holder.lock(root);
+		const first = assert.rejects(client.lock(root, {signal: stop.signal}), /enough/);
+		const second = assert.rejects(client.lock(root), {name: 'AbortError'});
+		await until(async () => (await holder.children(root)).length === 3);
+		stop.abort(new Error('enough'));
+		await first;
+		await client.close();
+		await second;
+		await until(async () => (await holder.children(root)).length === 1);
+		await assert.rejects(client.get(root), {name: 'AbortError'});
+		await holder.close();
+	},
+
+	async a_lock_outlives_its_key() {
+		// The cluster forgets a key after ten minutes. Another key has the same effect.
+		const sent = spy(({init}) => {
+			if (init.method === 'POST' && sent('timeout=').length > 1) init.headers['idempotency-key'] = 'forgotten';
+		});
+		const lease = await client.lock(root), entries = await client.children(root);
+		sent('timeout=')[0].cut.abort();
+		await until(() => sent('token=').some(({init, open}) => init.method === 'DELETE' && !open));
+		assert.deepEqual(await client.children(root), entries);
+		await lease.put(`${root}-result`, 'still held');
+	},
+
+	async a_suspended_machine_loses_its_lease_at_once() {
+		const lease = await client.lock(root), wall = Date.now;
+		Date.now = () => wall() + 60000;
+		assert.equal(lease.held, false);
+		assert.equal(lease.signal.reason.type, 'lock-lost');
+	},
+
+	async a_new_watch_joins_the_stream_and_reloads_no_other() {
+		await client.put(`${root}/a`, 'a');
+		const sent = spy(), first = await live(`${root}/a`), before = first.getSnapshot();
+		assert.equal(client.watch(`${root}/a`).subscribe, first.subscribe);
+		const second = await live(`${root}/b`);
+		await client.put(`${root}/b`, 'b');
+		await until(() => second.getSnapshot().znodes.size === 1 && sent('/watch').filter(({open}) => open).length === 1);
+		assert.equal(sent('initial').filter(({target}) => target.includes(`${root}/a`)).length, 1);
+		assert.equal(first.getSnapshot().znodes, before.znodes);
+		first.stop();
+		second.stop();
+		await until(() => sent('/watch').every(({open}) => !open));
+		assert.equal(first.getSnapshot().state, 'stale');
+	},
+
+	async paths_beyond_one_url_get_more_streams() {
+		const paths = Array.from({length: 100}, (_, index) => `${root}/${'é'.repeat(20)}${index}`);
+		await client.transaction(paths.map(path => ({op: 'put', path, data: path})));
+		const watches = await Promise.all(paths.map(live));
+		assert.deepEqual(watches.map(watch => values(watch.getSnapshot())), paths.map(path => ({[path]: path})));
+	},
+
+	async a_listener_that_throws_does_not_stop_the_others() {
+		const errors = [], watch = client.watch(root);
+		process.once('uncaughtException', error => errors.push(error.message));
+		const stop = watch.subscribe(({state}) => { if (state === 'live') throw new Error('mine'); });
+		await new Promise(resolve => watch.subscribe(({state}) => state === 'live' && resolve()));
+		stop();
+		await until(() => errors.length > 0);
+		assert.deepEqual(errors, ['mine']);
+	},
+
+	// Overlapping watches come and go while streams are cut. Each snapshot must be a state that the
+	// subtree has had, and never an earlier one than the last.
+	async copies_follow_a_model() {
+		let seed = Number(process.env.CURLEW_SEED ?? 1) % 2147483646 + 1, step = 0;
+		const choose = list => list[(seed = seed * 48271 % 2147483647) % list.length];
+		const leaves = ['a/1', 'a/2', 'b/1', 'b/2'].map(leaf => `${root}/${leaf}`), paths = [root, `${root}/a`, `${root}/b`, ...leaves];
+		const below = (tree, top) => JSON.stringify(leaves.filter(leaf => leaf.startsWith(top)).map(leaf => tree[leaf]));
+		const states = [{}], seen = new Map(), stops = new Map(), sent = spy();
+		const follow = path => stops.set(path, client.watch(path).subscribe(snapshot => {
+			if (snapshot.state === 'loading') return;
+			const index = states.findIndex((tree, at) => at >= (seen.get(path) ?? 0) && below(tree, path) === below(values(snapshot), path));
+			assert.notEqual(index, -1, `${path} at step ${step}`);
+			seen.set(path, index);
+		}));
+		for (; step < 300; step++) {
+			const tree = {...states.at(-1)}, path = choose(paths);
+			const ops = [...new Set([choose(leaves), choose(leaves)])].map(leaf => tree[leaf] && choose([true, false, false]) ?
+				(delete tree[leaf], {op: 'delete', path: leaf}) : {op: 'put', path: leaf, data: tree[leaf] = String(step)});
+			states.push(tree);
+			await client.transaction(ops);
+			if (!stops.has(path)) follow(path);
+			else if (choose([true, false, false])) (stops.get(path)(), stops.delete(path));
+			if (choose([true, ...Array(20).fill(false)])) sent('/watch').at(-1)?.cut.abort();
+		}
+		for (const path of paths) {
+			const watch = await live(path);
+			await until(() => below(values(watch.getSnapshot()), path) === below(states.at(-1), path));
+		}
+	},
+};
+
+await cases[name]();
+await client.close();
+console.log('passed');

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The JavaScript client apart from faults: the cases of js_cases.mjs, its package, and the example of the manual."""
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from daemon import SOURCE, Daemon, environment
+from examples import Shell, examples, execute, page
+from pace import patience
+
+CASES = SOURCE / 'tests/clients/js_cases.mjs'
+
+pytestmark = pytest.mark.skipif(shutil.which('node') is None, reason='NODE IS NOT INSTALLED')
+
+
+@pytest.fixture(scope='module')
+def url(module_path):
+    node = Daemon(module_path / 'data').start()
+    yield f'http://127.0.0.1:{node.port}'
+    node.stop()
+
+
+def run(*command, cwd=None, **variables):
+    done = subprocess.run(command, cwd=cwd, env=environment(**variables), capture_output=True, text=True, timeout=patience(40))
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+@pytest.mark.parametrize('name', re.findall(r'^\tasync (\w+)\(\) \{$', CASES.read_text(), re.M))
+def test_case(url, name):
+    assert run('node', CASES, name, url) == 'passed\n'
+
+
+def test_the_package_is_found_by_its_name_and_reads_the_variables(url, tmp_path):
+    (tmp_path / 'node_modules').mkdir()
+    (tmp_path / 'node_modules/curlew-client').symlink_to(SOURCE / 'clients/js')  # as `npm install FOLDER` does
+    (tmp_path / 'put.mjs').write_text("import {Client} from 'curlew-client';\n"
+                                      "console.log(await new Client().put('/a', 'b').then(({text}) => text, ({message}) => message));")
+    assert run('node', 'put.mjs', cwd=tmp_path, CURLEW_URL=url) == 'b\n'
+    assert 'cannot read CURLEW_TOKEN_FILE' in run('node', 'put.mjs', cwd=tmp_path, CURLEW_URL=url, CURLEW_TOKEN_FILE='missing')
+
+
+def test_the_example_of_the_manual_works(url, tmp_path):
+    found = examples(page('docs/clients.md'))
+    assert found
+    shell = Shell(tmp_path, environment())
+    try:
+        execute(shell, found, lambda text: text.replace('127.0.0.1:2181', url.removeprefix('http://')))
+    finally:
+        shell.close()
