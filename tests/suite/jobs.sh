@@ -3,9 +3,9 @@
 # What `./dev test`, `./dev check`, `./dev coverage` and the jobs of `./dev ci` run.
 source tests/suite/stages.sh
 
-usual_jobs=(build sim sanitize cluster system upgrades timed containers rotate)
+usual_jobs=(build sim sanitize cluster system clients upgrades timed containers rotate)
 # Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
-declare -A budgets=([build]=2 [sim]=2 [sanitize]=8 [cluster]=2 [system]=2 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=2 [release]=45)
+declare -A budgets=([build]=2 [sim]=2 [sanitize]=8 [cluster]=2 [system]=2 [clients]=3 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=2 [release]=45)
 
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
@@ -175,6 +175,11 @@ job_cluster() { stage 'clusters with faults' cluster_tests -m "$([ $long = yes ]
 job_system() {
     stage 'console' pytest_with build '' -n 3 tests/console
     stage 'crashes, and the suite itself' pytest_with build '' tests/crash tests/suite
+}
+
+job_clients() {
+    stage 'the JavaScript client' pytest_with build '' -n 6 --dist load tests/clients
+    stage 'browsers, examples' pytest_with build '' tests/browsers tests/examples
 }
 
 job_upgrades() {
