@@ -132,6 +132,18 @@ enum error access_refuse(const struct request *request, const char *path, size_t
 
 // ---- What a route needs -------------------------------------------------------------------------
 
+// A client with several paths can go on without the one that is named. An anonymous client without
+// a user can read none of them, so none is named.
+static enum error refuse_read(const struct request *request, const char *path,
+                              struct problem *problem)
+{
+    enum error error = access_refuse(request, path, strlen(path), LEVEL_READ, problem);
+
+    if (query_has(&request->query, QUERY_PATH) && request->auth.found)
+        problem_name_path(problem, path);
+    return error;
+}
+
 static enum error check_read(const struct request *request, struct problem *problem)
 {
     const struct query *query = &request->query;
@@ -143,7 +155,7 @@ static enum error check_read(const struct request *request, struct problem *prob
         at = "/";
     for (; count > 0; count--) {
         if (access_level(request, at, strlen(at)) < LEVEL_READ)
-            return access_refuse(request, at, strlen(at), LEVEL_READ, problem);
+            return refuse_read(request, at, problem);
         at += strlen(at) + 1;
     }
     return ERROR_OK;

@@ -4,6 +4,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "edge/credential.h"
 #include "api/etag.h"
@@ -17,6 +18,12 @@ enum error problem_set(struct problem *problem, enum error error, const char *fo
     vsnprintf(problem->detail, sizeof problem->detail, format, arguments);
     va_end(arguments);
     return error;
+}
+
+void problem_name_path(struct problem *problem, const char *path)
+{
+    problem->path = path[0] == '/' ? path : NULL;
+    problem->path_length = strlen(path);
 }
 
 static void write_type(struct json_writer *json, const struct error_entry *entry)

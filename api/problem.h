@@ -33,6 +33,9 @@ struct problem {
 enum error problem_set(struct problem *problem, enum error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+// Names one of the paths that the query lists. A relative path is left out, because it is no znode.
+void problem_name_path(struct problem *problem, const char *path);
+
 // Writes the members that all problems share into an object that the caller has opened. The caller
 // may add members of its own.
 void problem_write(struct json_writer *json, const struct problem *problem, uint64_t zxid,

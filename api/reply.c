@@ -267,10 +267,15 @@ static bool is_refused_by_old_state(const struct request *request, const struct 
            !backend->in_contact(backend->context);
 }
 
+// A watch with ?path has the URL of the root, but is not about it.
+static bool is_about_one_znode(const struct request *request)
+{
+    return request->path_length > 0 && request_path(request)[0] == '/' &&
+           !query_has(&request->query, QUERY_PATH);
+}
+
 void reply_problem(struct request *request, struct problem *problem)
 {
-    bool znode = request->path_length > 0 && request_path(request)[0] == '/';
-
     if (request->partly_done > 0 && error_entry(problem->error)->outcome == OUTCOME_NOT_APPLIED)
         problem_set(problem, ERROR_OUTCOME_UNKNOWN,
                     "the request was only partly done before the error %s; send it again",
@@ -289,7 +294,7 @@ void reply_problem(struct request *request, struct problem *problem)
                     "is too slow, or the disk is full; send the request to another node");
     if (problem->error == ERROR_NO_AUTH && problem->detail[0] == '\0')
         explain_list(request, problem);
-    if (problem->path == NULL && znode) {
+    if (problem->path == NULL && is_about_one_znode(request)) {
         problem->path = request_path(request);
         problem->path_length = request->path_length;
     }

@@ -1050,7 +1050,13 @@ paths:
       x-needs: read
       tags: [watching]
       summary: Stream the changes of several znodes
-      description: Works like `watch_get`, for every `path` that you give. Without `path`, it watches the root.
+      description: |
+        Works like `watch_get`, for every `path` that you give. Without `path`, it watches the root.
+
+        If a path is invalid or you may not read it, the whole request is refused with 400, 401 or 403. `path` in the
+        problem names one such path, so you can leave it out and ask again. If you lose access to a path later, the
+        stream ends with a `problem` event that names it. A problem has no `path` if it concerns the credential, or a
+        path that does not begin with `/`, contains NUL or is not UTF-8.
       parameters:
         - name: path
           in: query

@@ -46,7 +46,7 @@ static enum stream_step check_session(struct tether *tether)
         live_release(live, &view);
     }
     if (error != ERROR_OK) {
-        event_problem(&tether->writer, error, problem.detail, tether->zxid, tether->request->id);
+        event_problem(&tether->writer, error, &problem, tether->zxid, tether->request->id);
         return STREAM_END;
     }
     if (tether->ended == NULL)

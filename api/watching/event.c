@@ -3,7 +3,6 @@
 #include "api/watching/event.h"
 
 #include "api/http/accept.h"
-#include "api/problem.h"
 #include "api/reply.h"
 
 // Some libraries take text without a charset for Latin-1. But a client that names a type may
@@ -109,12 +108,12 @@ void event_comment(struct event_writer *writer)
     buffer_text(writer->into, writer->lines ? "{\"event\":\"heartbeat\"}\n" : ": heartbeat\n\n");
 }
 
-void event_problem(struct event_writer *writer, enum error error, const char *detail, uint64_t zxid,
-                   const char *request_id)
+void event_problem(struct event_writer *writer, enum error error, const struct problem *cause,
+                   uint64_t zxid, const char *request_id)
 {
-    struct problem problem = {0};
+    struct problem problem = {.path = cause->path, .path_length = cause->path_length};
 
-    problem_set(&problem, error, "%s", detail);
+    problem_set(&problem, error, "%s", cause->detail);
     begin(writer, "problem");
     problem_write(&writer->json, &problem, zxid, request_id);
     event_close(writer, false);

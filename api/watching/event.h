@@ -6,6 +6,7 @@
 
 #include "api/watching/event_id.h"
 #include "api/json_writer.h"
+#include "api/problem.h"
 #include "base/errors.h"
 #include "storage/state/history.h"
 
@@ -42,6 +43,6 @@ void event_close(struct event_writer *writer, bool with_id);
 void event_retry(struct event_writer *writer, unsigned milliseconds);
 // Writes a heartbeat: a comment in SSE, a "heartbeat" object in JSON lines.
 void event_comment(struct event_writer *writer);
-// Writes the event `problem`.
-void event_problem(struct event_writer *writer, enum error error, const char *detail, uint64_t zxid,
-                   const char *request_id);
+// Writes the event `problem`, with the detail and the path of `cause`.
+void event_problem(struct event_writer *writer, enum error error, const struct problem *cause,
+                   uint64_t zxid, const char *request_id);

@@ -130,7 +130,7 @@ static enum stream_step begin_at_time(struct watch *watch, struct view *view)
 
     enum error error = view_history_since(view, watch->since_ms, &watch->position, &complete);
     if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
+        return watch_fail(watch, error);
     if (watch->position < start) {
         watch->position = start;
         complete = false;
@@ -303,9 +303,11 @@ static enum error make_filter(struct watch *watch, struct problem *problem)
                            PATHS_MAX);
     for (size_t i = 0; i < count; i++) {
         enum error error = path_validate(path, strlen(path), format, &reason);
-        if (error != ERROR_OK)
+        if (error != ERROR_OK) {
+            problem_name_path(problem, path);
             return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path,
                                reason);
+        }
         buffer_append(&watch->names, path, strlen(path) + 1);
         path += strlen(path) + 1;
     }

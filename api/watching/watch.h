@@ -84,8 +84,8 @@ void watch_begin_piece(struct watch *watch);
 // discard its copy, and starts a snapshot. A stream with ?sample gets only a `skipped` event and a
 // bookmark.
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid);
-// Ends the stream with a `problem` event, for a permanent error. `detail` may be NULL.
-enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail);
+// Ends the stream with a `problem` event, for a permanent error.
+enum stream_step watch_fail(struct watch *watch, enum error error);
 // watch_with_view opens a view and calls `read_step` (may be NULL). Instead, it ends the stream if
 // the user has lost access, and resets it if the user's rights have changed. It returns a step for
 // the stream's `fill`.

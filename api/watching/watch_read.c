@@ -137,10 +137,9 @@ void watch_bookmark(struct watch *watch)
     event_close(&watch->writer, true);
 }
 
-enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail)
+enum stream_step watch_fail(struct watch *watch, enum error error)
 {
-    event_problem(&watch->writer, error, detail != NULL ? detail : error_entry(error)->title,
-                  watch->position, watch->request->id);
+    event_problem(&watch->writer, error, &(struct problem){0}, watch->position, watch->request->id);
     return STREAM_END;
 }
 
@@ -164,9 +163,9 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 // access again, so there is no `problem`: the client reconnects, and a barrier decides.
 static enum stream_step refuse(struct watch *watch, enum error error, const struct problem *problem)
 {
-    if (problem_is_refusal(error) && !watch_is_current(watch))
-        return STREAM_END;
-    return watch_fail(watch, error, problem->detail[0] != '\0' ? problem->detail : NULL);
+    if (!problem_is_refusal(error) || watch_is_current(watch))
+        event_problem(&watch->writer, error, problem, watch->position, watch->request->id);
+    return STREAM_END;
 }
 
 // A stream that has started is reset when its user's rights change.
@@ -180,7 +179,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
 
     enum error error = live_acquire(watch->service->live, &live);
     if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
+        return watch_fail(watch, error);
     struct view *view = live.view;
     error = access_renew(watch->request, view, &problem);
     if (error != ERROR_OK)
@@ -400,7 +399,7 @@ static enum stream_step read_on(struct watch *watch, struct view *view)
     if (error == ERROR_OK && !full && listing)
         error = list_page(watch, view, &full);
     if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
+        return watch_fail(watch, error);
     watch->behind = full || listing;
     if (full && watch->writer.into->length == 0)
         event_comment(&watch->writer); // an empty piece would not let the worker yield

@@ -173,7 +173,7 @@ static void problem_event_has_the_members_of_a_problem(void **state)
     struct event_writer writer = {.into = &text};
 
     (void)state;
-    event_problem(&writer, ERROR_CORRUPT, "why", 9, "r-1");
+    event_problem(&writer, ERROR_CORRUPT, &(struct problem){.detail = "why"}, 9, "r-1");
     buffer_u8(&text, '\0');
     assert_contains((const char *)text.data,
                     "event: problem\ndata: {\"event\":\"problem\",\"type\":"
