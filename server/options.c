@@ -115,8 +115,7 @@ static const struct option_row rows[] = {
     ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
         "name that an open node accepts in the Host header, in addition to IP addresses, "
         "localhost, this host's name and the names in --listen, --published, --client-url and "
-        "--peers; a closed "
-        "node accepts any name (repeatable)"),
+        "--peers; a closed node accepts any name (repeatable)"),
     ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
         "origin whose web pages may read and write, even with the console's login (CORS; "
         "repeatable)"),
@@ -129,7 +128,8 @@ static const struct option_row rows[] = {
         "size of the database at which writes are refused; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
         "space to keep free, in addition to what the journal and the next checkpoint need; with "
-        "less, the node serves only reads and deletes. Also applies to the database"),
+        "less, the node serves only reads and deletes. Also applies to the database, whose file "
+        "system keeps at least the room for the largest delete"),
     ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
         1024 * GIB, "BYTES",
         "write a checkpoint when the journal has grown by this much. After a larger checkpoint, "
