@@ -21,7 +21,8 @@ struct guard_rules {
     size_t header_memory;               // limit on `headers.memory`; the reply needs the rest
 };
 
-// How the operator has named an origin. Pages of a named one may write, and read the replies (CORS).
+// How the operator has named an origin. The pages of a named origin may write, and read the
+// replies (CORS).
 enum origin_kind {
     ORIGIN_UNNAMED, // or the request has no Origin
     ORIGIN_ALLOWED, // --cors-origin

@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Popular HTTP libraries work with their defaults: text that is not ASCII arrives intact, and streams resume."""
 import json
+import os
+import shutil
+import subprocess
 
 import pytest
 
-from client import TIMEOUT_S, Client, expect
+from client import TIMEOUT_S, Client, expect, wait_until
+from daemon import Daemon
+from examples import loopback_address
 from pace import patience
 from sessions import Session
 from streams import Stream
@@ -93,6 +98,40 @@ def test_a_replacement_for_event_source_resumes_after_a_restart(start):
     with Stream(node.port, url=url + stream.last_id, headers=headers) as resumed:
         event = resumed.change()
     assert (event.kind, event.data['data']) == ('changed', TEXT)
+
+
+NODE_MODULE = '/usr/share/nodejs/eventsource'
+FOLLOWER = """
+const source = new (require(process.argv[1]))(process.argv[2]);
+for (const kind of ['snapshot', 'changed', 'reset', 'bookmark'])
+    source.addEventListener(kind, event => console.log(event.data));
+"""
+
+
+@pytest.mark.skipif(not shutil.which('node') or not os.path.isdir(NODE_MODULE), reason='needs nodejs and node-eventsource')
+def test_the_event_source_of_node_resumes_after_a_restart(tmp_path):
+    host, output = loopback_address(), tmp_path / 'events'
+    node = Daemon(tmp_path / 'data', listen=f'{host}:2181', host=host).start()
+
+    def seen():
+        return [json.loads(line) for line in output.read_bytes().split(b'\n')[:-1]]
+
+    def values():
+        return [(event['event'], event.get('data')) for event in seen() if event['event'] != 'bookmark']
+
+    expect(Client(node.port, host=host).put('/a', 'before'), 201)
+    with output.open('wb') as file:
+        follower = subprocess.Popen(['node', '-e', FOLLOWER, NODE_MODULE, f'http://{host}:2181/v1/watch/a?initial&data'], stdout=file)
+    try:
+        wait_until(lambda: len(seen()) >= 2, what='the first bookmark')
+        node.stop()
+        expect(Client(node.start().port, host=host).put('/a', TEXT), 200)
+        wait_until(lambda: len(values()) >= 2, what='the change')
+        assert values() == [('snapshot', 'before'), ('changed', TEXT)]
+    finally:
+        follower.kill()
+        follower.wait()
+        node.stop()
 
 
 def test_the_header_wins_then_last_event_id_then_since(api, top):
