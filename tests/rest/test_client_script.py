@@ -35,6 +35,15 @@ def test_any_page_gets_the_script_without_a_token_or_the_console(node, headers):
     assert 'its origin is not allowed' not in node.log()
 
 
+@pytest.mark.parametrize('origin, allowed', [(NAMED, [NAMED]), ('http://foreign.example', [])])
+def test_later_replies_on_the_connection_are_not_for_all_origins(start, origin, allowed):
+    page = Client(start('--cors-origin', NAMED).port)
+    expect(page.request('GET', '/curlew.js', headers={'Origin': origin}), 200)
+    preflight = {'Origin': origin, 'Access-Control-Request-Method': 'GET'}
+    for reply in (page.request('OPTIONS', '/v1/znodes', headers=preflight), page.request('HEAD', '/v1/watch', headers={'Origin': origin})):
+        assert reply.headers.all('Access-Control-Allow-Origin') == allowed
+
+
 def test_the_login_cookie_does_not_keep_a_page_from_loading_it(node):
     root = Client(node.port, token=root_token(node))
     cookie = expect(root.request('POST', '/v1/login'), 204).headers['Set-Cookie'].partition(';')[0]
