@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fixtures for the tests that every client library must pass. Each test runs once for each language of driver.py."""
+import contextlib
+import itertools
+import pathlib
+import shutil
+import sys
+
+import pytest
+
+HERE = pathlib.Path(__file__).parent
+sys.path[:0] = [str(HERE), str(HERE.parent / 'rest')]
+
+from driver import LANGUAGES, Driver  # noqa: E402
+from network import Network  # noqa: E402
+from pace import patience  # noqa: E402
+from trio import ROOT_TOKEN, Trio  # noqa: E402
+
+numbers = itertools.count(1)
+
+
+@pytest.fixture(scope='module')
+def trio(module_path):
+    """Three nodes that the tests of a file share. A file whose tests harm nodes replaces this fixture."""
+    with Trio(module_path) as nodes:
+        yield nodes
+
+
+@pytest.fixture
+def api(trio):
+    """The test's own view of the cluster, through the last node and without a relay."""
+    with contextlib.closing(trio.client(2)) as client:
+        yield client
+
+
+@pytest.fixture
+def top():
+    """A path that does not exist yet and that no other test uses."""
+    return f'/test-{next(numbers)}'
+
+
+@pytest.fixture
+def network(trio):
+    with Network(trio.nodes) as relays:
+        yield relays
+
+
+@pytest.fixture(params=LANGUAGES)
+def program(request, tmp_path):
+    """Returns a function that starts a driver."""
+    interpreter = LANGUAGES[request.param][0][0]
+    if shutil.which(interpreter) is None:
+        pytest.skip(f'{interpreter.upper()} IS NOT INSTALLED')
+    with contextlib.ExitStack() as stack:
+        yield lambda **more: stack.enter_context(Driver(request.param, tmp_path / f'driver-{next(numbers)}', **more))
+
+
+@pytest.fixture
+def connect(network, program):
+    """Returns a function that makes a client in a new process. By default, it is root and uses all relays."""
+    def make(urls=network.urls, token=ROOT_TOKEN, timeout=patience(20), authority=None, **options):
+        return program(authority=authority).client(urls, token=token, timeout=timeout, **options)
+    return make
+
+
+@pytest.fixture
+def rival(trio, connect):
+    """A client that the faults of the relays do not reach."""
+    return connect([f'http://127.0.0.1:{node.port}' for node in trio.nodes])

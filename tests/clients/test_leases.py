@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Locks, sessions and members while the holder or its network fails (F4, F7 to F11)."""
+import math
+import time
+
+import pytest
+
+from client import expect, wait_until
+from entries import LEASE_S, NEVER_S, Holder, entries, last_renewal, outlast, queue_up
+from network import holding, locking, page, problem, renewal, write
+from pace import leisure
+
+both_ways = pytest.mark.parametrize('linger', [True, False])
+
+
+def test_f4_a_killed_holder_blocks_for_its_timeout(connect, rival, network, api, top):
+    holder = Holder(connect(timeout=LEASE_S), api, top)
+    waiter = queue_up(rival, api, top + '/lock')
+    holder.assert_kept()
+    holder.client.driver.kill()
+    successor = waiter.result()
+    assert successor.began >= last_renewal(network) + LEASE_S
+    assert [successor.fence()] > holder.tokens['lock']
+    holder.wait_gone()
+
+
+def test_f4_without_linger_a_killed_holder_blocks_nobody(connect, rival, api, top):
+    holder = Holder(connect(timeout=NEVER_S, linger=False), api, top)
+    waiter = queue_up(rival, api, top + '/lock')
+    assert not waiter.done()
+    holder.client.driver.kill()
+    assert waiter.result().held()
+    holder.wait_gone()
+
+
+@both_ways
+def test_f7_the_lock_stays_if_the_first_request_arrives_after_the_second(connect, network, api, top, linger):
+    late = network.inject(locking, delay=True)
+    lock = connect(timeout=LEASE_S, linger=linger).lock(top)
+    first = late.wait_hit()
+    assert first.open
+    late.release()
+    wait_until(lambda: first.status, what='the late reply')
+    outlast(LEASE_S)
+    assert lock.held() and entries(api, top) == [lock.fence()]
+    assert {request.key for request in network.seen(locking)} == {first.key}
+
+
+def test_f7_a_late_request_leaves_no_entry_after_close(connect, network, api, top):
+    late = network.inject(locking, delay=True)
+    connect(timeout=LEASE_S).lock(top).close()
+    wait_until(lambda: not any(request.open and request.status != 204 for request in network.seen(locking)), what='the end of the requests')
+    late.release()
+    assert wait_until(lambda: late.hit[0].status, what='the late reply') == 204
+    assert entries(api, top) == []
+
+
+def test_f7_at_most_three_unanswered_requests_stay_open(connect, network, api, top):
+    late = network.inject(locking, times=math.inf, delay=True)
+    waiter = connect(network.urls[:1], timeout=LEASE_S).start('lock', top)
+    late.wait_hit(3)
+    outlast(LEASE_S)
+    wait_until(lambda: sum(request.open for request in late.hit) <= 3, 2, what='the limit')
+    late.release()
+    assert waiter.result().fence() == entries(api, top)[0]
+
+
+@both_ways
+def test_f8_a_suspended_holder_knows_of_its_loss_when_it_wakes(connect, rival, network, api, top, linger):
+    holder = Holder(connect(timeout=LEASE_S, linger=linger), api, top)
+    waiter = queue_up(rival, api, top + '/lock')
+    holder.client.driver.suspend()
+    with network.silent():  # so that only its clock can tell the holder
+        successor = waiter.result()
+        assert successor.began >= last_renewal(network) + LEASE_S
+        holder.wait_gone()
+        held = [lease.start('held') for lease in (holder.lock, holder.session)]
+        holder.client.driver.resume()
+        assert [call.result() for call in held] == [False, False]
+        assert holder.lock.loss()['held_until'] < successor.began
+        assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
+    assert holder.lock.fails('put', top + '/result', 'late').type == 'lock-lost'
+    assert holder.session.fails('put', top + '/result', 'late').type == 'session-expired'
+    wait_until(lambda: entries(api, top + '/group') > holder.tokens['group'], what='the return of the member')
+    assert api.data(top + '/result') is None and entries(api, top + '/lock') == [successor.fence()]
+
+
+@both_ways
+def test_f9_a_holder_in_a_silent_network_knows_before_its_successor_begins(connect, rival, network, api, top, linger):
+    lock = connect(timeout=LEASE_S, linger=linger).lock(top + '/lock')
+    waiter = queue_up(rival, api, top + '/lock')
+    late = network.inject(write, times=math.inf, delay=True)
+    with network.silent():
+        call = lock.start('put', top + '/result', 'late')
+        successor = waiter.result()
+        assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S < successor.began
+        successor.put(top + '/result', 'successor')
+        assert call.failure().outcome == 'unknown'
+    late.release()
+    wait_until(lambda: all(attempt.status for attempt in late.hit), what='the late replies')
+    assert {attempt.status for attempt in late.hit} == {412}
+    assert api.data(top + '/result') == b'successor' and not lock.held()
+
+
+def test_f9_the_deadline_counts_from_the_sending_of_a_renewal(connect, network, top):
+    """The stream stays in order, and its heartbeats must not count either."""
+    lock = connect(timeout=LEASE_S).lock(top)
+    slow = network.inject(renewal, pause=0)
+    network.inject(renewal, times=math.inf, delay=True)
+    slow.wait_hit()
+    time.sleep(LEASE_S / 10)
+    slow.release()
+    assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S
+
+
+def test_f9_a_foreign_page_renews_nothing(connect, network, top):
+    lock = connect(timeout=LEASE_S).lock(top)
+    network.inject(renewal, times=math.inf, answer=page(200))
+    assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S
+
+
+def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
+    """The event `held` can be old when it arrives."""
+    client = connect(timeout=NEVER_S)
+    unconfirmed = network.inject(renewal, times=math.inf, delay=True)
+    waiter = client.start('lock', top)
+    unconfirmed.wait_hit()
+    old, = entries(api, top)
+    expect(api.request('DELETE', f'/v1/locks{top}?token={old}'), 204)
+    unconfirmed.release()
+    assert waiter.result().fence() > old
+
+
+def test_f10_the_entries_stay_while_a_proxy_restarts(connect, network, api, top):
+    timeout_s = leisure(5)
+    holder = Holder(connect(network.urls[:1], timeout=timeout_s), api, top)
+    with network.down():
+        errors = network.inject(holding, times=3, answer=page(502))
+    errors.wait_hit(3)
+    outlast(timeout_s)
+    holder.assert_kept()
+    assert len({request.key for request in network.seen(locking)}) == 1
+
+
+def test_f10_without_linger_the_holder_is_told_of_the_loss(connect, network, api, top):
+    holder = Holder(connect(network.urls[:1], timeout=NEVER_S, linger=False), api, top)
+    with network.down():
+        holder.wait_gone()
+    assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
+    wait_until(lambda: entries(api, top + '/group'), what='the return of the member')
+    assert entries(api, top + '/lock') == []
+
+
+@both_ways
+def test_f11_a_wait_that_ends_leaves_no_entry(connect, api, top, linger):
+    client = connect(timeout=NEVER_S, linger=linger)
+    lock = client.lock(top)
+    for wait_s in (0, leisure(1)):
+        began = time.monotonic()
+        call = client.start('lock', top, wait=wait_s)
+        assert call.failure().type == 'lock-held' and call.reply()['at'] > began + 0.9 * wait_s
+        wait_until(lambda: entries(api, top) == [lock.fence()], 5, what='the end of the entry')  # a waiter would expire after 10 s
+    lock.close()
+    assert not lock.held() and entries(api, top) == []
+    assert client.lock(top, wait=0).held()
+
+
+def test_f11_an_operator_deletes_the_entries(connect, rival, api, top):
+    holder = Holder(connect(timeout=NEVER_S), api, top)
+    waiter = queue_up(rival, api, top + '/lock')
+    held, waiting = entries(api, top + '/lock')
+    expect(api.request('DELETE', f'/v1/locks{top}/lock?token={waiting}'), 204)
+    again, = wait_until(lambda: entries(api, top + '/lock')[1:], what='the return of the waiter')
+    assert again > waiting and not waiter.done()
+    expect(api.request('DELETE', f'/v1/locks{top}/lock?token={held}'), 204)
+    assert holder.lock.loss()['lost']['type'] == 'lock-lost' and waiter.result().fence() == again
+    expect(api.request('DELETE', f'/v1/sessions/{api.stat(top + "/session/a")["ephemeralOwner"]}'), 204)
+    assert holder.session.loss()['lost']['type'] == 'session-expired'
+    expect(api.request('DELETE', f'/v1/groups{top}/group?token={holder.tokens["group"][0]}'), 204)
+    wait_until(lambda: entries(api, top + '/group'), what='the return of the member')
+    holder.member.close()
+    assert entries(api, top + '/group') == [] and entries(api, top + '/lock') == [again]
+
+
+def test_f11_a_refused_write_ends_the_lease(connect, network, api, top):
+    network.inject(locking, times=math.inf, pause=rb'"held".*?\}\n+')  # the stream does not tell
+    lock = connect(timeout=NEVER_S).lock(top + '/lock')
+    expect(api.request('DELETE', f'/v1/locks{top}/lock?token={lock.fence()}'), 204)
+    failure = lock.fails('transaction', [{'op': 'put', 'path': top + '/result', 'data': 'late'}])
+    assert (failure.type, failure.outcome, lock.held()) == ('lock-lost', 'not_applied', False)
+    assert api.data(top + '/result') is None
+
+
+def test_a_waiter_keeps_its_place_for_longer_than_its_timeout(connect, rival, api, top):
+    lock = rival.lock(top)
+    waiter = queue_up(connect(timeout=LEASE_S), api, top)
+    before = entries(api, top)
+    outlast(LEASE_S)
+    lock.close()
+    assert waiter.result().fence() == before[1]
+
+
+@pytest.mark.takes_turns
+def test_a_waiter_with_a_long_timeout_keeps_its_place(connect, rival, network, api, top):
+    """A node gives an entry at most 10 s while it waits."""
+    lock = rival.lock(top)
+    waiter = queue_up(connect(timeout=NEVER_S), api, top)
+    before = entries(api, top)
+    outlast(10)
+    lock.close()
+    assert waiter.result().fence() == before[1]
+
+
+def test_a_lock_waits_through_an_outage(connect, network, top):
+    client = connect(timeout=LEASE_S)
+    with network.down():
+        waiter = client.start('lock', top)
+        limited = client.start('lock', top, wait=0.1)
+        assert client.fails('get', top).type == 'unavailable'
+        assert limited.failure().type in ('unavailable', 'lock-held')
+    assert waiter.result().held()
+
+
+def test_a_client_goes_on_without_passive_if_a_node_refuses_it(connect, network, api, top):
+    """The relays reply like a node of an earlier release."""
+    refusal = problem(400, 'bad-query', 'there is no query parameter "passive" here; the valid ones are: grace')
+    old = network.inject(lambda request: 'passive' in request.query, times=math.inf, answer=refusal)
+    holder = Holder(connect(timeout=LEASE_S), api, top)
+    outlast(LEASE_S)
+    holder.assert_kept()
+    assert old.hit and {request.path.split('/')[2] for request in network.seen(holding) if request.status == 200} == {'locks', 'groups', 'sessions'}
