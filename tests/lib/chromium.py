@@ -22,18 +22,32 @@ OPTIONS = ('--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', 
            # These start processes for the browser's own pages, which no test shows.
            '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton,'
            'PreloadTopChromeWebUI,SpareRendererForSitePerProcess')
+ONLY_LOOPBACK = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*'
 DEADLINE_S = 10
 KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp': (38, ''), 'Tab': (9, ''),
         'End': (35, ''), 'ArrowRight': (39, '')}
 
 
+def trust(directory, authority):
+    """Creates a browser's database of certificates, with the authority in this file."""
+    if shutil.which('certutil') is None:
+        pytest.skip('CERTUTIL IS NOT INSTALLED: nothing was proven with TLS in a browser (apt-get install libnss3-tools)')
+    directory.mkdir(parents=True, exist_ok=True)
+    for arguments in (['-N', '--empty-password'], ['-A', '-n', 'tests', '-t', 'C,,', '-i', authority]):
+        subprocess.run(['certutil', '-d', f'sql:{directory}', *arguments], check=True)
+
+
 @contextlib.contextmanager
-def process(profile, *arguments, **more):
-    """Runs a browser without the CURLEW environment variables. On exit, kills it and all its child processes."""
+def process(profile, *arguments, authority=None, **more):
+    """Runs a browser without the CURLEW environment variables. It trusts the certificate in the file `authority`. On
+    exit, kills it and all its child processes."""
     program = next(filter(None, map(shutil.which, PROGRAMS)), None)
     if program is None:
         pytest.skip('CHROMIUM IS NOT INSTALLED: nothing was proven with a real browser (apt-get install chromium)')
     environ = {name: value for name, value in os.environ.items() if not name.startswith('CURLEW')}
+    if authority:
+        trust(profile / '.pki' / 'nssdb', authority)
+        environ['HOME'] = str(profile)
     running = subprocess.Popen([program, *OPTIONS, f'--user-data-dir={profile}', *arguments], stdout=subprocess.DEVNULL,
                                stderr=subprocess.DEVNULL, env=environ, start_new_session=True, **more)
     try:
@@ -44,7 +58,7 @@ def process(profile, *arguments, **more):
 
 
 @contextlib.contextmanager
-def driven(profile, *arguments):
+def driven(profile, *arguments, authority=None):
     """Runs a browser and yields a Browser object that controls it."""
     theirs_in, ours_out = os.pipe()
     ours_in, theirs_out = os.pipe()
@@ -54,7 +68,7 @@ def driven(profile, *arguments):
         os.dup2(theirs[0], 3)
         os.dup2(theirs[1], 4)
 
-    with process(profile, *arguments, '--remote-debugging-pipe', 'about:blank', preexec_fn=lay_pipes, close_fds=False):
+    with process(profile, *arguments, '--remote-debugging-pipe', 'about:blank', authority=authority, preexec_fn=lay_pipes, close_fds=False):
         for end in (theirs_in, theirs_out, *theirs):
             os.close(end)
         try:
