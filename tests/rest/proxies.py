@@ -18,24 +18,22 @@ PATH = f'{os.environ["PATH"]}:/usr/sbin:{SOURCE}/build'  # ./dev unpacks the pro
 NAMES = ('a.example', 'b.example', 'c.example')
 
 
-def settings(language):
-    """Returns the only code block with this language in docs/proxies.md."""
+def settings(language, index=0):
+    """Returns a code block with this language in docs/proxies.md."""
     text = (SOURCE / 'docs' / 'proxies.md').read_text(encoding='utf-8')
-    blocks = re.findall(rf'^```{language}\n(.*?)^```$', text, re.M | re.S)
-    assert len(blocks) == 1, f'{len(blocks)} blocks of {language}'
-    return blocks[0]
+    return re.findall(rf'^```{language}\n(.*?)^```$', text, re.M | re.S)[index]
 
 
 class Proxy:
     """A proxy that runs in the foreground, listens on its own loopback address and forwards to `nodes`."""
 
-    def __init__(self, directory, program, arguments, text, nodes):
+    def __init__(self, directory, program, arguments, text, nodes, host=None):
         if shutil.which(program, path=PATH) is None:
             pytest.skip(f'there is no {program} here')
-        self.host, self.port = loopback_address(), 8080
+        self.host, self.port = host or loopback_address(), 8080
         for name, node in zip(NAMES, nodes):
             text = text.replace(name, node.host)
-        text = text.replace('*:8080', f'{self.host}:8080').replace('bind @', f'bind {self.host}')
+        text = text.replace('*:', f'{self.host}:').replace('bind @', f'bind {self.host}')
         self.file = directory / f'{program}.conf'
         self.file.write_text(text, encoding='utf-8')
         self.process = subprocess.Popen(
@@ -58,17 +56,23 @@ class Proxy:
         self.process.wait(DEADLINE_S)
 
 
-def nginx(directory, nodes):
-    """Starts nginx with the document's settings, embedded in those of a fresh installation."""
+def nginx(directory, nodes, certificate=None):
+    """Starts nginx with the document's settings, embedded in those of a fresh installation. With `certificate`, it
+    also has the settings for browsers. That function returns the files of a certificate and its key for an address."""
+    host, shown = loopback_address(), settings('nginx')
+    if certificate:
+        public, key = certificate(host)
+        lines = settings('nginx', 1).replace('/etc/nginx/curlew.pem', str(public)).replace('/etc/nginx/curlew.key', str(key))
+        shown = shown.replace('server {\n', f'server {{\n{lines}')
     user = 'user root;' if os.geteuid() == 0 else ''  # workers write large bodies to files in the test's private directory
     text = f'''{user} daemon off; pid {directory}/pid; error_log {directory}/errors; worker_processes 1;
 events {{ worker_connections 768; }}
 http {{ access_log {directory}/access; client_body_temp_path {directory}/body;
 proxy_temp_path {directory}/proxied; fastcgi_temp_path {directory}/f; uwsgi_temp_path {directory}/u;
 scgi_temp_path {directory}/s;
-{settings('nginx')} }}
+{shown} }}
 '''
-    return Proxy(directory, 'nginx', ['-e', f'{directory}/errors', '-c'], text, nodes)
+    return Proxy(directory, 'nginx', ['-e', f'{directory}/errors', '-c'], text, nodes, host)
 
 
 def haproxy(directory, nodes):
