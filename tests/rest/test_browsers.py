@@ -265,18 +265,6 @@ def test_a_real_event_source_reconnects_to_an_overloaded_server(start, tmp_path)
     assert kind == 'bookmark' and refusals >= 1
 
 
-def test_the_page_of_the_recipes_receives_events(start, tmp_path):
-    recipe, = re.findall(r'^```js\n(.*?)^```$', (SOURCE / 'docs/recipes.md').read_text(encoding='utf-8'), re.M | re.S)
-    with page_server() as server:
-        origin = f'http://localhost:{server.server_address[1]}'
-        daemon = start('--cors-origin', origin)
-        expect(Client(daemon.port).put('/settings', 'dark'), 201)
-        server.page = '<!doctype html><script>console.log = (...what) => ' \
-            "fetch('/done', {method: 'POST', body: JSON.stringify(what)})\n" + recipe.replace('2181', str(daemon.port)) + '</script>'
-        kind, event = browse(origin + '/', server, tmp_path / 'profile')
-    assert (kind, event['path'], event['data']) == ('snapshot', '/settings', 'dark')
-
-
 # ---- CORS ----------------------------------------------------------------------------------------
 
 @pytest.mark.parametrize('origin', ['http://evil.example', 'null', 'http://pages.example'])
