@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fixtures for pages in Chromium and Firefox. The tests of one process share the browsers and the nodes."""
+import itertools
+import pathlib
+import sys
+
+import pytest
+
+sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / name) for name in ('browsers', 'rest')]
+
+import certificates  # noqa: E402
+import chromium  # noqa: E402
+import firefox  # noqa: E402
+import pages  # noqa: E402
+from installation import Installation  # noqa: E402
+
+numbers = itertools.count(1)
+
+
+@pytest.fixture(scope='session')
+def authority(tmp_path_factory):
+    directory = tmp_path_factory.mktemp('tls') / 'authority'
+    certificates.make_authority(directory)
+    return directory
+
+
+@pytest.fixture(scope='session', name='chromium')
+def running_chromium(authority, tmp_path_factory):
+    with chromium.driven(tmp_path_factory.mktemp('chromium') / 'profile', chromium.ONLY_LOOPBACK, authority=authority / 'authority.pem') as driven:
+        yield driven
+
+
+@pytest.fixture(scope='session', name='firefox')
+def running_firefox(authority, tmp_path_factory):
+    with firefox.driven(tmp_path_factory.mktemp('firefox') / 'profile', authority=authority / 'authority.pem') as driven:
+        yield driven
+
+
+@pytest.fixture(params=['chromium', 'firefox'])
+def browser(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture(scope='session')
+def installation(authority, tmp_path_factory):
+    with Installation(tmp_path_factory.mktemp('nodes'), authority) as installed:
+        yield installed
+
+
+@pytest.fixture
+def cluster(browser, installation):
+    """The nodes, all running. A test may leave them killed."""
+    installation.start_nodes()
+    return installation
+
+
+@pytest.fixture
+def way():
+    """How pages reach the nodes. A test can replace it with a parameter."""
+    return 'direct'
+
+
+@pytest.fixture
+def top():
+    """A path that no other test uses."""
+    return f'/t{next(numbers)}'
+
+
+@pytest.fixture
+def visit(browser):
+    """Returns a function that shows a URL in a new tab."""
+    opened = []
+
+    def open_tab(url):
+        opened.append(browser.open(url))
+        opened[-1].show()
+        return opened[-1]
+
+    yield open_tab
+    for tab in opened:
+        tab.close()
+
+
+@pytest.fixture
+def dashboard(cluster, visit, way, top):
+    """Returns a function that shows a page with this body. Its token is that of a user with the name of `top`, who
+    may read there."""
+    token = cluster.grant(top[1:], {top: 'read'})
+
+    def open_dashboard(body='', site=cluster.site):
+        tab = visit(site.publish(pages.dashboard(cluster.addresses(way), token, body)))
+        tab.wait('self.client', 30)
+        return tab
+
+    return open_dashboard
