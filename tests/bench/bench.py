@@ -21,6 +21,7 @@ import access
 import adopt
 import against
 import beside_zookeeper
+import browser
 import growth
 import locks
 import nodes
@@ -291,7 +292,7 @@ def table(directory, memory, arguments, most_files):
 def parts_of(arguments):
     tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
-              (arguments.growth, growth.PARTS), (arguments.nodes > 1, nodes.PARTS))
+              (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
     return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "long", "checkpoints", "million"])
 
 
@@ -307,6 +308,7 @@ def main():
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
     parser.add_argument("--growth", action="store_true", help="the processor time of jobs at two sizes")
+    parser.add_argument("--browser", action="store_true", help="the time from a write to the changed element of a web page")
     parser.add_argument("--against", metavar="CURLEWD", help="compare reads, writes and connections with another daemon")
     parser.add_argument("--only", metavar="PART", help="one part of the chosen table")
     arguments = parser.parse_args()
@@ -336,6 +338,8 @@ def main():
             locks.table(directory, arguments.only)
         elif arguments.growth:
             growth.table(memory, arguments.only)
+        elif arguments.browser:
+            browser.table(directory, arguments.only)
         elif arguments.nodes > 1:
             nodes.table(directory, arguments.nodes, arguments.only)
         else:
