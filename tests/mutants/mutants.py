@@ -329,7 +329,7 @@ BUDGETS = {
     'held_without_a_renewal': (1100, 'safety'),
     'holder_without_renewals_is_not_cut': (4200, 'safety'),
     'snapshot_misses_concurrent_changes': (300, 'safety'),
-    'hub_reports_only_the_start_of_a_gap': (150, 'safety'),
+    'hub_reports_only_the_start_of_a_gap': (300, 'safety'),
     'only_voter_tries_to_hand_over': (900, 'safety', '--nodes', '1'),
 }
 
