@@ -145,6 +145,7 @@ function newKey() {
 
 // ---- Time ---------------------------------------------------------------------------------------
 
+const TIMER_MAX_MS = 1000; // for timers of deadlines, because they stop while the machine is suspended
 const clock = {steady: performance.now(), wall: Date.now(), suspended: 0};
 
 /** Milliseconds that never go back. Only the wall clock shows that the machine was suspended. */
@@ -200,6 +201,7 @@ const sleep = (ms, signal) => new Bell().wait(now() + ms, signal);
 
 const REPLY_MAX = 64 << 20; // the most characters in a reply, or in one line of a stream
 const KEY_MS = 540000; // a little less than the ten minutes for which the cluster keeps a key
+const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unknown
 const LEARN_MS = 60000;
 const JSON_LINES = 'application/x-ndjson';
 
@@ -388,12 +390,12 @@ class Nodes {
 
 	/**
 	 * Repeats a request until a node decides it, or the time runs out (rules 2 and 4).
-	 * @param {Request} request @param {AbortSignal} [signal]
+	 * @param {Request} request @param {AbortSignal} [signal] @param {number} [timeoutMs]
 	 * @returns {Promise<{value: any, sentAt: number}>}
 	 */
-	async call(request, signal) {
-		const tour = new Tour(this), writes = !['GET', 'HEAD'].includes(request.method);
-		let deadline = now() + this.timeoutMs, unknown = false, problem = {}, reason = '';
+	async call(request, signal, timeoutMs = this.timeoutMs) {
+		const tour = new Tour(this, timeoutMs), writes = !['GET', 'HEAD'].includes(request.method);
+		let deadline = now() + timeoutMs, unknown = false, problem = {}, reason = '';
 		do {
 			signal?.throwIfAborted();
 			const exchange = new Exchange(tour.url, this.token);
@@ -412,7 +414,7 @@ class Nodes {
 			}
 			if (unknown) deadline = Math.min(deadline, request.once ? 0 : exchange.sentAt + KEY_MS);
 			await tour.next(signal, deadline);
-		} while (now() < deadline);
+		} while (deadline - now() > ATTEMPT_MIN_MS);
 		throw new CurlewError('unavailable', `no node answered in time; ${reason}`, {problem, outcome: unknown ? 'unknown' : 'not_applied'});
 	}
 
@@ -423,8 +425,9 @@ class Nodes {
  * Whether a refusal is the stored result of all attempts.
  * @param {Request} request @param {CurlewError} error
  */
-function isStored({target}, {problem}) {
-	return /^\/v1\/(znodes|multi)\b/.test(target) && [404, 409, 412].includes(problem.status);
+function isStored({method, target}, {problem}) {
+	const merges = method === 'PATCH' && !/[?&]add=/.test(target);
+	return /^\/v1\/(znodes|multi)\b/.test(target) && !merges && [404, 409, 412].includes(problem.status);
 }
 
 /**
@@ -450,10 +453,12 @@ async function attempt(exchange, request, patience, deadline, signal) {
 /** The way of one call or stream through the addresses (rule 2). */
 class Tour {
 	#failures = 0;
+	#movedAt = -Infinity;
 
-	/** @param {Nodes} nodes */
-	constructor(nodes) {
+	/** @param {Nodes} nodes @param {number} timeoutMs */
+	constructor(nodes, timeoutMs) {
 		this.nodes = nodes;
+		this.timeoutMs = timeoutMs;
 		this.url = nodes.current;
 		nodes.learn();
 	}
@@ -461,7 +466,7 @@ class Tour {
 	get #round() { return Math.floor(this.#failures / this.nodes.urls.length); }
 
 	/** For how long this address may be silent. */
-	get patience() { return this.nodes.timeoutMs / 6 * Math.min(2 ** this.#round, 6); }
+	get patience() { return this.timeoutMs / 6 * Math.min(2 ** this.#round, 6); }
 
 	succeeded() {
 		this.#failures = 0;
@@ -471,11 +476,13 @@ class Tour {
 
 	/** @param {AbortSignal} [signal] @param {number} [deadline] */
 	async next(signal, deadline = Infinity) {
-		const {urls, timeoutMs} = this.nodes, failed = this.url;
+		const {urls} = this.nodes, failed = this.url;
+		const flaps = this.#failures === 0 && now() - this.#movedAt < 1000; // streams begin, and are cut again
+		this.#movedAt = now();
 		this.url = urls[(urls.indexOf(failed) + 1) % urls.length];
 		if (this.nodes.current === failed) this.nodes.current = this.url;
-		if (++this.#failures % urls.length !== 0) return;
-		const longest = Math.min(25 * 2 ** this.#round, 1000, timeoutMs / 6);
+		if (++this.#failures % urls.length !== 0 && !flaps) return;
+		const longest = Math.min(flaps ? 250 : 25 * 2 ** this.#round, 1000, this.timeoutMs / 6);
 		await sleep(Math.min(longest * (1 + Math.random()) / 2, deadline - now()), signal);
 	}
 }
@@ -612,7 +619,7 @@ class Entry {
 	#renewAt = Infinity;
 	#deadline = Infinity;
 	/** Whether a node has said that other clients come first. */
-	waiting = false;
+	hasWaited = false;
 	/** Whether a renewal has confirmed the grant. */
 	begun = false;
 	/** Why the last stream failed. */
@@ -653,12 +660,12 @@ class Entry {
 	}
 
 	async #guardDeadline() {
-		while (this.alive) await this.changed(this.#deadline);
+		while (this.alive) await this.changed(Math.min(this.#deadline, now() + TIMER_MAX_MS));
 	}
 
 	/** Opens another stream whenever all are broken or silent. */
 	async #keepStream() {
-		const tour = new Tour(this.nodes);
+		const tour = new Tour(this.nodes, this.#timeoutMs);
 		const hasRoom = (/** @type {string} */ url) => [...this.#streams.keys()].filter(s => s.url === url).length < STREAMS_PER_ADDRESS;
 		const silentAt = () => Math.max(0, ...this.#streams.values());
 		while (this.alive && this.#reconnects) {
@@ -724,17 +731,19 @@ class Entry {
 
 	/** @param {Json} event */
 	#handle({event, reason}) {
-		if (event === 'waiting') this.waiting = true;
+		if (event === 'waiting') this.hasWaited = true;
 		if ((event === 'held' || event === 'bound') && !this.#granted) {
 			this.#granted = true;
-			this.waiting = false;
 			this.#renewAt = 0;
 		}
 		if (event === 'expired' || (event === 'lost' && reason !== 'replaced'))
 			this.lose(reason === 'freed' ? 'it was deleted' : 'it was closed or has timed out');
 	}
 
-	get #interval() { return Math.min(this.nodes.timeoutMs, this.#granted ? Infinity : WAITING_TIMEOUT_MS) / 4; }
+	/** For how long the cluster keeps the entry after a renewal. */
+	get #timeoutMs() { return Math.min(this.nodes.timeoutMs, this.#granted ? Infinity : WAITING_TIMEOUT_MS); }
+
+	get #interval() { return this.#timeoutMs / 4; }
 
 	async #keepRenewing() {
 		while (this.alive) {
@@ -752,8 +761,11 @@ class Entry {
 		let next = now() + this.#interval / 2;
 		this.#renewAt = Infinity;
 		try {
-			const {value, sentAt} = await this.nodes.call({method: 'PUT', target: target(id), headers, body: new Uint8Array()}, this.signal);
-			const deadline = sentAt + 0.9 * Math.min(this.nodes.timeoutMs, value?.timeout_ms ?? Infinity);
+			const renewal = {method: 'PUT', target: target(id), headers, body: new Uint8Array()};
+			// Until a renewal has confirmed the grant, the short timeout of a waiting entry may still apply.
+			const timeoutMs = Math.min(this.nodes.timeoutMs, this.begun ? Infinity : WAITING_TIMEOUT_MS);
+			const {sentAt} = await this.nodes.call(renewal, this.signal, timeoutMs);
+			const deadline = sentAt + 0.9 * this.nodes.timeoutMs;
 			next = sentAt + this.#interval;
 			if (granted && this.alive && now() < deadline) {
 				this.begun = true;
@@ -768,7 +780,7 @@ class Entry {
 
 	/** Closes the streams and deletes the entry. A request that is under way first reveals its id. */
 	async #remove() {
-		const tour = new Tour(this.nodes), until = now() + this.nodes.timeoutMs / 3;
+		const tour = new Tour(this.nodes, this.#timeoutMs), until = now() + this.#timeoutMs / 3;
 		if (this.id === null && this.#mayExist && this.#streams.size === 0) this.#follow(tour);
 		while (this.id === null && this.#streams.size > 0 && now() < until) await this.changed(until);
 		for (const exchange of this.#streams.keys()) exchange.close();
@@ -793,11 +805,13 @@ class Lease extends Writer {
 	constructor(entry, proof, fence) {
 		super(async request => {
 			if (!entry.alive) throw entry.signal.reason;
+			const headers = {...request.headers, ...proof}, otherFence = fence !== null && request.headers?.['curlew-lock'];
+			if (otherFence) headers['curlew-lock'] += `,${otherFence}`;
 			try {
-				return (await entry.nodes.call({...request, headers: {...request.headers, ...proof}})).value;
+				return (await entry.nodes.call({...request, headers})).value;
 			} catch (error) {
-				// On these routes, the error can be about another entry.
-				if (hasType(error, entry.subject.loss) && !/^\/v1\/(locks|groups|sessions)/.test(request.target)) entry.lose(error.message);
+				const namesOther = otherFence || /^\/v1\/(locks|groups|sessions)/.test(request.target);
+				if (hasType(error, entry.subject.loss) && !namesOther) entry.lose(error.message);
 				throw error;
 			}
 		});
@@ -999,7 +1013,7 @@ class Feed {
 	constructor(watches, copies) {
 		this.watches = watches;
 		this.copies = new Map(copies.map(copy => [copy.path, copy]));
-		this.#run(new Tour(watches.nodes));
+		this.#run(new Tour(watches.nodes, Math.min(watches.nodes.timeoutMs, LIVE_MS)));
 	}
 
 	/** @param {Tour} tour */
@@ -1210,7 +1224,7 @@ class Watches {
 		const updated = copies.filter(copy => copy.update()); // all first, so that listeners see one moment
 		const next = copies.reduce((first, copy) => copy.snapshot.state === 'live' ? Math.min(first, copy.liveUntil) : first, this.#retryAt);
 		this.#soon = false;
-		if (next < Infinity && this.#active.size > 0) this.#timer = setTimeout(() => this.#publish(), next - now() + 1);
+		if (next < Infinity && this.#active.size > 0) this.#timer = setTimeout(() => this.#publish(), Math.min(next - now() + 1, TIMER_MAX_MS));
 		for (const copy of updated) copy.notify();
 	}
 
@@ -1387,13 +1401,13 @@ export class Client extends Writer {
 	async #acquire(subject, waitMs, signal) {
 		const waitUntil = now() + waitMs, deadline = now() + Math.max(waitMs, this.#nodes.timeoutMs);
 		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
-		for (;;) {
+		for (let waited = false; ;) {
 			stopped()?.throwIfAborted();
-			const entry = this.#enter(await subject()), limit = () => entry.waiting ? waitUntil : deadline;
+			const entry = this.#enter(await subject()), limit = () => (waited ||= entry.hasWaited) ? waitUntil : deadline;
 			while (!stopped() && entry.alive && !entry.begun && now() < limit()) await entry.changed(limit(), signal);
 			if (!stopped() && entry.alive && entry.begun) return entry;
 			if (stopped()) entry.end(stopped()?.reason);
-			else if (entry.waiting) entry.end(new CurlewError('lock-held', 'other clients hold the lock or wait for it'));
+			else if (waited) entry.end(new CurlewError('lock-held', 'other clients hold the lock or wait for it'));
 			else entry.end(new CurlewError('unavailable', `no node answered in time; ${entry.trouble}`));
 			const failure = stopped()?.reason ?? entry.signal.reason;
 			if (!stopped() && isLoss(failure) && now() < deadline) {

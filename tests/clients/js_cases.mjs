@@ -117,6 +117,21 @@ const cases = {
 		await holder.close();
 	},
 
+	async a_write_can_carry_the_fence_of_a_second_lock() {
+		const first = await client.lock(`${root}/1`), second = await client.lock(`${root}/2`);
+		const write = () => first.request('PUT', `/v1/znodes${root}`, '', {headers: {'Curlew-Lock': String(second.fence)}});
+		await write();
+		await second.close();
+		await assert.rejects(write(), {type: 'lock-lost'});
+		assert.equal(first.held, true);
+	},
+
+	async a_refused_merge_does_not_decide_an_earlier_attempt() {
+		await client.put(root, '{}');
+		const sent = spy(() => sent(root).length === 1 ? new Response('', {status: 504}) : undefined);
+		await assert.rejects(client.request('PATCH', `/v1/znodes${root}?version=7`, {a: 1}), {type: 'bad-version', outcome: 'unknown'});
+	},
+
 	async a_lock_outlives_its_key() {
 		// The cluster forgets a key after ten minutes. Another key has the same effect.
 		const sent = spy(({init}) => {
