@@ -261,10 +261,10 @@ static void explain_list(const struct request *request, struct problem *problem)
 // been changed since.
 static bool is_refused_by_old_state(const struct request *request, const struct problem *problem)
 {
+    if (!problem_is_refusal(problem->error) || !request->reply.local || request->rights_asked)
+        return false;
     const struct backend *backend = &request->service->backend;
-
-    return problem_is_refusal(problem->error) && request->reply.local && !request->rights_asked &&
-           !backend->in_contact(backend->context);
+    return !backend->in_contact(backend->context);
 }
 
 // A watch with ?path has the URL of the root, but is not about it.

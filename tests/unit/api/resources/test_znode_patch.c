@@ -60,6 +60,7 @@ static struct client *send_merge(const char *path, const char *body, uint64_t wa
     *request = (struct request){.service = &fixture.service,
                                 .client = &fixture.address,
                                 .route = &route,
+                                .parts = {.path = "/v1/znodes/v", .path_length = 12},
                                 .path_length = strlen(path),
                                 .auth.principal.requester.kind = REQUESTER_OPEN};
     request->deadline_ns = wait_ms > 0 ? clock_monotonic_ns() + wait_ms * 1000000 : UINT64_MAX / 2;
