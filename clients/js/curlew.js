@@ -1403,7 +1403,11 @@ export class Client extends Writer {
 		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
 		for (let waited = false; ;) {
 			stopped()?.throwIfAborted();
-			const entry = this.#enter(await subject()), limit = () => (waited ||= entry.hasWaited) ? waitUntil : deadline;
+			const entry = this.#enter(await subject());
+			const limit = () => {
+				waited ||= entry.hasWaited;
+				return waited ? waitUntil : deadline;
+			};
 			while (!stopped() && entry.alive && !entry.begun && now() < limit()) await entry.changed(limit(), signal);
 			if (!stopped() && entry.alive && entry.begun) return entry;
 			if (stopped()) entry.end(stopped()?.reason);
