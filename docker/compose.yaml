@@ -2,16 +2,19 @@
 # Three nodes on one machine: docker compose -f docker/compose.yaml up --build --wait
 # (with the older docker-compose: docker-compose -f docker/compose.yaml up --build -d).
 #
-# All nodes have the same settings: each finds itself in CURLEW_PEERS by its host name. The client ports are published
+# The nodes differ only in their URL: each finds itself in CURLEW_PEERS by its host name. The client ports are published
 # only to this machine, so clients need no token. CURLEW_ADDRESS=0.0.0.0 publishes them to other machines too. Then
 # every client needs a token. To print the first one, run:
 #   docker compose -f docker/compose.yaml exec -T n1 curlewd token
 # Port 2190, for connections between nodes, is not published.
+x-settings: &settings
+  CURLEW_PEERS: n1,n2,n3
+  CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
+  # The page of the profile `dashboard`.
+  CURLEW_CORS_TOKEN_ORIGIN: http://${CURLEW_ADDRESS:-127.0.0.1}:2180,http://localhost:2180
+
 x-node: &node
   image: ${CURLEW_IMAGE:-curlew}
-  environment:
-    CURLEW_PEERS: n1,n2,n3
-    CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
   healthcheck:
     test: ["CMD", "/usr/bin/curlewd", "health"]
     interval: 1s
@@ -24,6 +27,17 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
+x-example: &example
+  profiles: [dashboard]
+  image: ${CURLEW_EXAMPLE_IMAGE:-node:22-slim}
+  working_dir: /src/examples/dashboard
+  volumes: ["../examples:/src/examples:ro", "../clients:/src/clients:ro"]
+  environment: {CURLEW_URL: "n1,n2,n3"}
+  user: nobody
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
 services:
   n1:
     <<: *node
@@ -32,31 +46,50 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     hostname: n1
+    environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2181"}
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2181:2181"]
     volumes: ["n1:/data"]
   n2:
     <<: *node
     hostname: n2
+    environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2182"}
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2182:2181"]
     volumes: ["n2:/data"]
   n3:
     <<: *node
     hostname: n3
+    environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2183"}
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2183:2181"]
     volumes: ["n3:/data"]
   # Two more nodes, which must be invited to join: see "Five containers" in docs/deployment.md.
   n4:
     <<: *node
     hostname: n4
+    environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2184"}
     profiles: [five]
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2184:2181"]
     volumes: ["n4:/data"]
   n5:
     <<: *node
     hostname: n5
+    environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2185"}
     profiles: [five]
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2185:2181"]
     volumes: ["n5:/data"]
+  # A dashboard at http://127.0.0.1:2180, and workers that it shows: see examples/README.md.
+  dashboard:
+    <<: *example
+    command: [node, serve.mjs, 0.0.0.0]
+    ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2180:2180"]
+  worker-1:
+    <<: *example
+    command: [node, worker.mjs, worker-1]
+  worker-2:
+    <<: *example
+    command: [node, worker.mjs, worker-2]
+  worker-3:
+    <<: *example
+    command: [node, worker.mjs, worker-3]
 
 volumes:
   n1:

@@ -45,9 +45,11 @@ def test_one_build_gives_all_nodes_their_image(image, tmp_path):
         engine.docker('image', 'rm', project.image, check=False)
 
 
-def test_all_nodes_have_the_same_settings(cluster):
+def test_the_nodes_differ_only_in_their_url(cluster):
     containers = [engine.inspect(cluster.container(node)) for node in NODES]
-    environments = [sorted(container['Config']['Env']) for container in containers]
+    environments = [sorted(line for line in container['Config']['Env'] if not line.startswith('CURLEW_CLIENT_URL=')) for container in containers]
+    urls = [f'http://{cluster.address}:{cluster.port(node)}' for node in NODES]
+    wait_until(lambda: [member['client'] for member in cluster.ask(1, '/v1/cluster').json['members']] == urls, DEADLINE_S, 'n1 knows all URLs')
     assert environments[0] == environments[1] == environments[2]
     assert 'CURLEW_PEERS=n1,n2,n3' in environments[0]
     for node, container in zip(NODES, containers):

@@ -22,7 +22,7 @@ from pace import patience
 BLOCK = r'^```%s\n(.*?)^```$(?:\n```\n(.*?)^```$)?'
 DEADLINE_S = patience(60)
 END = 'end-of-command'
-PAGES = sorted(str(path.relative_to(SOURCE)) for path in (*SOURCE.glob('*.md'), *SOURCE.glob('docs/**/*.md')))
+PAGES = sorted(str(path.relative_to(SOURCE)) for path in (*SOURCE.glob('*.md'), *SOURCE.glob('docs/**/*.md'), *SOURCE.glob('examples/*.md')))
 
 
 def examples(text, language='sh'):
