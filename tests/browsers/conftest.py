@@ -17,6 +17,14 @@ from installation import Installation  # noqa: E402
 numbers = itertools.count(1)
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """Runs the tests of each browser in one process, because starting a browser costs more than most tests."""
+    for item in items:
+        if pathlib.Path(__file__).parent in item.path.parents and 'browser' in item.fixturenames:
+            item.add_marker(pytest.mark.xdist_group(item.callspec.params['browser']))
+
+
 @pytest.fixture(scope='session')
 def authority(tmp_path_factory):
     directory = tmp_path_factory.mktemp('tls') / 'authority'
@@ -36,7 +44,7 @@ def running_firefox(authority, tmp_path_factory):
         yield driven
 
 
-@pytest.fixture(params=['chromium', 'firefox'])
+@pytest.fixture(params=['chromium', pytest.param('firefox', marks=pytest.mark.takes_turns)])
 def browser(request):
     return request.getfixturevalue(request.param)
 

@@ -206,6 +206,7 @@ def test_a_waiter_with_a_long_timeout_keeps_its_place(connect, rival, network, a
     lock = rival.lock(top)
     waiter = queue_up(connect(timeout=NEVER_S), api, top)
     before = entries(api, top)
+    network.inject(lambda request: request.node == 0, times=math.inf, delay=True)
     outlast(10)
     lock.close()
     assert waiter.result().fence() == before[1]
