@@ -55,6 +55,12 @@ def test_dev_suggests_a_second_node_if_the_port_is_taken(start, shell):
     assert '--data-dir' in re.search(r"'\./dev run (--listen .*?)'", told)[1], 'the first node has the usual directory'
 
 
+@pytest.mark.parametrize('entries, chosen', [('', ''), ('cluster', 'data/node'), ('demo node', 'data/node'), ('cluster identity', ''), ('demo journal', '')])
+def test_dev_run_finds_a_directory_beside_the_cluster_and_the_demo(shell, entries, chosen):
+    choose = re.search(r'^choose_data_dir\(\) \{.*?^\}', (SOURCE / 'dev').read_text(encoding='utf-8'), re.M | re.S)[0]
+    assert shell.run(f'{choose}\nfor name in {entries}; do mkdir -p data/$name; done; choose_data_dir; printf %s "$CURLEW_DATA_DIR"') == chosen
+
+
 def test_the_cluster_example_of_the_readme_works(shell, tmp_path):
     found = examples(section(readme(), CLUSTER))
     assert any('kill -9' in command for command, _ in found)
