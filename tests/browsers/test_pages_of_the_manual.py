@@ -68,7 +68,7 @@ def test_the_dashboard_with_a_token(cluster, visit, way, top):
     cluster.put({'/app/result': '42'})
     tab.wait(f'{shows(["42"])} && {equals(LEADER, ["7", "live"])}', 30)
     cluster.ask('DELETE', f'/v1/users/{top[1:]}')
-    tab.wait(equals(f'[{TEXTS}, {STATES}, {LEADER}]', [['none yet'], ['refused'], ['nobody', 'refused']]), 30)
+    tab.wait(equals(f'[{TEXTS}, {STATES}, {LEADER}]', [['none yet'], ['refused'], ['unknown', 'refused']]), 30)
     assert tab.run('getComputedStyle(document.querySelector("curlew-value")).opacity') == '0.4'
 
 
