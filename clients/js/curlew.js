@@ -215,7 +215,9 @@ const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#
  */
 function toUrl(address) {
 	const scheme = home?.startsWith('https') ? 'https' : 'http';
-	const text = address.includes('://') ? address : `${scheme}://${address}${/:\d+(\/|$)/.test(address) ? '' : ':2181'}`;
+	const isUrl = address.includes('://');
+	if (!isUrl && /\/./.test(address)) throw new TypeError(`${address}: there is no chroot; for the path of a proxy, write a whole URL`);
+	const text = isUrl ? address : `${scheme}://${address.replace(/\/$/, '')}${/:\d+\/?$/.test(address) ? '' : ':2181'}`;
 	if (!/^https?:\/\/[^/@?#]+(\/[^?#]*)?$/i.test(text))
 		throw new TypeError('an address must be like n1, n1:2181 or https://n1:2181, without a user or query');
 	return new URL(text).href.replace(/\/+$/, '');
@@ -290,7 +292,10 @@ class Exchange {
 	async #secret() {
 		const {token} = this, {signal} = this.#controller;
 		const closed = new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
-		const secret = await Promise.race([closed, (async () => typeof token === 'function' ? token() : token)()]) ?? '';
+		const asked = (async () => typeof token === 'function' ? token() : token)().catch(error => {
+			throw error instanceof CurlewError ? error : new Error(`the function for the token has failed: ${error?.message ?? error}`);
+		});
+		const secret = await Promise.race([closed, asked]) ?? '';
 		if (typeof secret === 'string' && /^[!-~]*$/.test(secret.trim())) return secret.trim();
 		throw new CurlewError('unauthenticated', 'a token must be one word of ASCII characters');
 	}
@@ -594,6 +599,8 @@ const REFUSED_MS = 5000; // the pause before a watch or member asks again after 
 const SILENCE_MS = 7000; // a watch or a waiting client hears from its node at least every 5 s
 const WAITING_TIMEOUT_MS = 10000; // the longest timeout of an entry that waits
 const STREAMS_PER_ADDRESS = 3;
+// A browser has six connections to a host. The watches need up to two, and the renewals one.
+const ENTRIES_IN_A_BROWSER = 3;
 
 /**
  * What an Entry holds.
@@ -618,6 +625,8 @@ class Entry {
 	#granted = false;
 	#renewAt = Infinity;
 	#deadline = Infinity;
+	/** Why a node has refused the last renewal, such as for an expired token. */
+	#refusal = '';
 	/** Whether a node has said that other clients come first. */
 	hasWaited = false;
 	/** Whether a renewal has confirmed the grant. */
@@ -637,7 +646,7 @@ class Entry {
 
 	/** Ends the entry first if its deadline has passed, because timers can be late. */
 	get alive() {
-		if (now() >= this.#deadline) this.lose('no node confirmed it in time');
+		if (now() >= this.#deadline) this.lose(this.#refusal ? `its renewal was refused: ${this.#refusal}` : 'no node confirmed it in time');
 		return !this.signal.aborted;
 	}
 
@@ -767,12 +776,14 @@ class Entry {
 			const {sentAt} = await this.nodes.call(renewal, this.signal, timeoutMs);
 			const deadline = sentAt + 0.9 * this.nodes.timeoutMs;
 			next = sentAt + this.#interval;
+			this.#refusal = '';
 			if (granted && this.alive && now() < deadline) {
 				this.begun = true;
 				if (leased) this.#deadline = deadline;
 			}
 		} catch (error) {
 			if (isLoss(error)) this.end(error);
+			this.#refusal = error instanceof CurlewError && error.type !== 'unavailable' ? error.message : '';
 		}
 		this.#renewAt = Math.min(this.#renewAt, next);
 		this.#bell.ring();
@@ -1385,6 +1396,17 @@ export class Client extends Writer {
 		return {stream, target: id => `${base}?token=${id}`, headers: {}, id: null, loss: 'lock-lost', leased: kind === 'locks'};
 	}
 
+	/**
+	 * Refuses an entry whose stream would leave no connection to renew the others.
+	 * @param {Subject} subject
+	 */
+	#admit(subject) {
+		const inBrowser = 'isSecureContext' in globalThis; // also in its workers
+		if (inBrowser && [...this.#entries].filter(entry => entry.alive).length >= ENTRIES_IN_A_BROWSER)
+			throw new RangeError(`in a browser, a client can have ${ENTRIES_IN_A_BROWSER} locks, sessions and members; close one first`);
+		return this.#enter(subject);
+	}
+
 	/** @param {Subject} subject */
 	#enter(subject) {
 		const entry = new Entry(this.#nodes, subject);
@@ -1403,7 +1425,7 @@ export class Client extends Writer {
 		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
 		for (let waited = false; ;) {
 			stopped()?.throwIfAborted();
-			const entry = this.#enter(await subject());
+			const entry = this.#admit(await subject());
 			const limit = () => {
 				waited ||= entry.hasWaited;
 				return waited ? waitUntil : deadline;
@@ -1451,6 +1473,9 @@ class ValueElement extends (globalThis.HTMLElement ?? /** @type {never} */ (clas
 	#unsubscribe;
 
 	connectedCallback() {
+		// A copy of an element, as by cloneNode or innerHTML, has the value in place of the first content.
+		const copied = this.#fallback === null ? this.dataset.fallback : undefined;
+		if (copied !== undefined) this.#fallback = [new Text(copied)];
 		ValueElement.#connected.add(this);
 		this.#subscribe();
 	}
@@ -1479,11 +1504,13 @@ class ValueElement extends (globalThis.HTMLElement ?? /** @type {never} */ (clas
 	#show(text) {
 		if (text !== undefined) {
 			if (this.#fallback !== null && this.firstChild?.nodeValue === text) return;
+			this.dataset.fallback ??= this.textContent ?? '';
 			this.#fallback ??= [...this.childNodes];
 			this.replaceChildren(text); // a string becomes a text node
 		} else if (this.#fallback !== null) {
 			this.replaceChildren(...this.#fallback);
 			this.#fallback = null;
+			delete this.dataset.fallback;
 		}
 	}
 }

@@ -26,6 +26,16 @@ def test_the_first_content_stands_in_for_an_absent_value(cluster, dashboard, top
         tab.wait(f'{FIRST}.innerHTML === "<i>none</i> yet"')
 
 
+def test_a_copied_element_does_not_keep_a_deleted_value(cluster, dashboard, top):
+    cluster.put({top: 'value'})
+    tab = dashboard(f'<curlew-value path="{top}">none</curlew-value>')
+    tab.wait(shows(['value']))
+    tab.run(f'document.body.innerHTML += "<p>"; document.body.append({FIRST}.cloneNode(true))')
+    tab.wait(shows(['value', 'value']))
+    cluster.ask('DELETE', f'/v1/znodes{top}')
+    tab.wait(shows(['none', 'none']))
+
+
 def test_the_state_is_loading_until_the_value_is_there(cluster, dashboard, top):
     cluster.put({top: 'value'})
     tab = dashboard()

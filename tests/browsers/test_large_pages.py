@@ -43,3 +43,15 @@ def test_a_change_to_one_of_10000_znodes_leaves_the_others_alone(cluster, dashbo
     assert tab.run('[...latest.znodes].filter(([path, znode]) => znode !== before.znodes.get(path)).map(([path]) => path)') == [f'{top}/5000']
     assert tab.run(f'[latest.znodes.size, before.znodes.get("{top}/5000").text]') == [10001, 'old']
     assert not [url for url in tab.run('requests') if 'initial' in url or '/v1/znodes' in url]
+
+
+def test_a_page_gets_no_more_locks_than_it_can_renew(cluster, dashboard, top):
+    cluster.grant(top[1:], {top: 'write'})
+    tab = dashboard(values([f'{top}/result']))
+    assert tab.run(f'''Promise.allSettled([0, 1, 2, 3, 4, 5].map(number => client.lock(`{top}/${{number}}`))).then(results => {{
+        self.locks = results.flatMap(({{value}}) => value ?? []);
+        return results.map(({{value, reason}}) => value?.held ?? reason.name); }})''') == [True] * 3 + ['RangeError'] * 3
+    tab.run(f'locks[0].put("{top}/result", "done")')
+    tab.wait(shows(['done']), 30)
+    assert tab.run(f'locks[0].close().then(() => client.lock("{top}/5")).then(lock => lock.held)')
+    tab.run('client.close()')

@@ -50,6 +50,19 @@ const cases = {
 		assert.equal(namesOf(client.watch(root).getSnapshot()), 'error members state znodes');
 	},
 
+	async a_problem_with_the_token_is_named() {
+		const failing = new Client(url, {timeoutMs: 500, token: () => { throw new Error('no vault'); }});
+		await assert.rejects(failing.get(root), /the function for the token has failed: no vault/);
+		await failing.close();
+
+		const expiring = new Client(url, {timeoutMs: 3000}), lock = await expiring.lock(root);
+		const problem = {type: '/problems/unauthenticated', status: 401, detail: 'the token has expired', outcome: 'not_applied'};
+		spy(() => new Response(JSON.stringify(problem), {status: 401, headers: {'content-type': 'application/problem+json'}}));
+		await until(() => !lock.held);
+		assert.match(lock.signal.reason.message, /the token has expired/);
+		await expiring.close();
+	},
+
 	async slips_are_refused_before_anything_is_sent() {
 		const sent = spy();
 		for (const slip of [
@@ -57,6 +70,7 @@ const cases = {
 			() => client.put(root, '', 3), () => client.put(root, '', {mzxid: null}), () => client.get(), () => client.lock(root, {wait: 1}),
 			() => client.lock(root, {waitMs: '1s'}), () => client.join(root), () => client.transaction([{op: 'put', path: root, data: 1}]),
 			() => client.request('GET', '/v1/cluster', 'body'), () => client.request('PUT', '/v1/znodes/a', '', {headers: {a: 'b\nc'}}),
+			async () => new Client('a:2181,b:2181/chroot'),
 			async () => new Client({token: 'a'}), async () => new Client('ftp://a'), async () => new Client(' '),
 			async () => new Client('http://user:secret@a'), async () => new Client(url, {timeout: 10}), async () => new Client(url, {timeoutMs: 10}),
 		]) await assert.rejects(slip, TypeError, String(slip));
