@@ -469,11 +469,13 @@ void watchers_heal(struct world *world)
         schedule_in(&world->watchers->all[i], MILLISECOND_NS);
 }
 
+// A stream also sleeps while it waits for a barrier: before its first event, or after a reset.
 bool watchers_settled(const struct world *world)
 {
     for (size_t i = 0; i < world->watchers->count; i++) {
         const struct watcher *watcher = &world->watchers->all[i];
         if (watcher->node == NULL || !watcher->asleep || !watcher->has_event ||
+            watcher->count != watcher->confirmed ||
             (world->healed_nodes >> watcher->node->index & 1) == 0 || notifier_busy(watcher->node))
             return false;
     }
