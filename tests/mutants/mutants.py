@@ -330,6 +330,8 @@ BUDGETS = {
     'holder_without_renewals_is_not_cut': (4200, 'safety'),
     'snapshot_misses_concurrent_changes': (300, 'safety'),
     'hub_reports_only_the_start_of_a_gap': (300, 'safety'),
+    'read_before_the_first_entry': (100, 'safety'),
+    'token_ends_before_its_time': (200, 'safety'),
     'only_voter_tries_to_hand_over': (900, 'safety', '--nodes', '1'),
 }
 
