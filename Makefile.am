@@ -26,6 +26,7 @@ include $(srcdir)/paxos/net/local.mk
 include $(srcdir)/storage/local.mk
 include $(srcdir)/edge/local.mk
 include $(srcdir)/api/local.mk
+include $(srcdir)/openapi/local.mk
 include $(srcdir)/zookeeper/local.mk
 include $(srcdir)/server/local.mk
 include $(srcdir)/cli/local.mk

@@ -100,20 +100,7 @@ api_libapi_a_SOURCES = \
 	api/watching/poll.c api/watching/poll.h \
 	api/watching/watch.c api/watching/watch.h \
 	api/watching/watch_read.c
-nodist_api_libapi_a_SOURCES = api/openapi_text.c api/console_files.c
-
-# Compiles the OpenAPI contract into a C array, with the version filled in, so that the server can serve it.
-EXTRA_DIST += openapi/openapi.yaml
-CLEANFILES += api/openapi_text.c
-api/openapi_text.c: $(srcdir)/openapi/openapi.yaml $(srcdir)/api/local.mk $(top_srcdir)/configure.ac
-	@$(MKDIR_P) api
-	$(AM_V_GEN){ \
-	  echo '#include "api/openapi.h"'; \
-	  echo 'const unsigned char openapi_text[] = {'; \
-	  sed 's/@VERSION''@/$(PACKAGE_VERSION)/' $(srcdir)/openapi/openapi.yaml | od -An -v -tu1 | sed 's/\([0-9][0-9]*\)/\1,/g'; \
-	  echo '};'; \
-	  echo 'const size_t openapi_length = sizeof openapi_text;'; \
-	} > $@.tmp && mv $@.tmp $@
+nodist_api_libapi_a_SOURCES = api/console_files.c
 
 # Compiles each file of the console, and the JavaScript client, into two C arrays: plain and gzipped.
 CONSOLE_FILES = console/index.html console/app.js console/around.js console/base.js console/check.js console/cluster.js \
