@@ -44,6 +44,17 @@ enum level access_level(const struct request *request, const char *path, size_t 
                                : LEVEL_NONE;
 }
 
+bool access_reads_child(const struct request *request, const char *parent, size_t parent_length,
+                        const struct znode *child, struct buffer *path)
+{
+    buffer_clear(path);
+    buffer_append(path, parent, parent_length);
+    buffer_u8(path, '/');
+    buffer_append(path, child->name, child->name_length);
+    return !child->denied &&
+           access_level(request, (const char *)path->data, path->length) >= LEVEL_READ;
+}
+
 bool access_is_admin(const struct request *request)
 {
     return access_level(request, "/", 1) == LEVEL_ADMIN;

@@ -36,6 +36,10 @@ bool access_may_keep_alive(struct request *request);
 
 // Returns the user's level of access to `path`. For handlers.
 enum level access_level(const struct request *request, const char *path, size_t length);
+// Returns whether the user may read a child that view_children has visited. If so, `path` has the
+// child's path. `parent` is not the root.
+bool access_reads_child(const struct request *request, const char *parent, size_t parent_length,
+                        const struct znode *child, struct buffer *path);
 // Fills in a NO_AUTH problem that names the level that the user has on `path` and the level needed.
 // An anonymous client gets UNAUTHENTICATED instead. Returns the error. `path` is borrowed.
 enum error access_refuse(const struct request *request, const char *path, size_t length,

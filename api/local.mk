@@ -54,6 +54,7 @@ api_libapi_a_SOURCES = \
 	api/resources/format.c api/resources/format.h \
 	api/resources/glob.c api/resources/glob.h \
 	api/resources/grants_json.c api/resources/grants_json.h \
+	api/resources/groups.c \
 	api/resources/handlers.h \
 	api/resources/lifetime.c api/resources/lifetime.h \
 	api/resources/list_page.c api/resources/list_page.h \
@@ -94,6 +95,7 @@ api_libapi_a_SOURCES = \
 	api/resources/znode_patch.c \
 	api/resources/znode_search.c api/resources/znode_search.h \
 	api/resources/znode_write.c api/resources/znode_write.h \
+	api/watching/entry_values.c api/watching/entry_values.h \
 	api/watching/event.c api/watching/event.h \
 	api/watching/event_id.c api/watching/event_id.h \
 	api/watching/filter.c api/watching/filter.h \

@@ -74,6 +74,7 @@
     X(PUT, "/v1/groups/{path}", "group_put", lock_put, QUERY_BIT(TOKEN), true, WRITE, WRITE)       \
     X(DELETE, "/v1/groups/{path}", "group_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE,    \
       DELETE)                                                                                      \
+    X(GET, "/v1/groups", "groups_get", groups_get, QUERIES_LIST, false, USER, READ)                \
     X(GET, "/v1/history/{path}", "history_get", history_get, QUERIES_HISTORY, false, READ, READ)   \
     X(PUT, "/v1/history/{path}", "history_put", history_put, QUERIES_NONE, false, OPERATOR, WRITE) \
     X(POST, "/v1/history/{path}", "history_post", history_post, QUERIES_REVERT, false, WRITE,      \

@@ -20,10 +20,11 @@ struct hub_wait;
 
 // The changes that a key matches.
 enum hub_kind {
-    HUB_NODE,     // the znode was created, changed or deleted
-    HUB_PRESENCE, // the znode was created or deleted
-    HUB_CHILDREN, // a child of the znode was created or deleted
-    HUB_TREE,     // the znode or a descendant was created, changed or deleted
+    HUB_NODE,         // the znode was created, changed or deleted
+    HUB_PRESENCE,     // the znode was created or deleted
+    HUB_CHILDREN,     // a child of the znode was created or deleted
+    HUB_CHILD_VALUES, // a child of the znode was changed
+    HUB_TREE,         // the znode or a descendant was created, changed or deleted
     // The session was bound or closed; `path` points to its id (a uint64_t). This is not in the
     // history, so the owner reads the state. It must be the only key of a lasting wait.
     HUB_SESSION,

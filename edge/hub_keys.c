@@ -93,9 +93,10 @@ void hub_keys_match(const struct hub_keys *keys, const struct change *change, hu
     hub_keys_find(keys, HUB_NODE, path, length, found, context);
     while (path_prefix_next(&tree, path, length) && tree.length <= keys->tree_length)
         find_hash(keys, HUB_TREE, path, tree.length, tree.hash, found, context);
-    if (change->kind == CHANGE_CHANGED)
-        return;
-    hub_keys_find(keys, HUB_PRESENCE, path, length, found, context);
+    bool changed = change->kind == CHANGE_CHANGED;
+    if (!changed)
+        hub_keys_find(keys, HUB_PRESENCE, path, length, found, context);
     if (length > 1)
-        hub_keys_find(keys, HUB_CHILDREN, path, path_parent_length(path, length), found, context);
+        hub_keys_find(keys, changed ? HUB_CHILD_VALUES : HUB_CHILDREN, path,
+                      path_parent_length(path, length), found, context);
 }

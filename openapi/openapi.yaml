@@ -1233,8 +1233,8 @@ paths:
       description: |
         Also succeeds for a lock that no client holds. The entries in the lock's queue are the children of its znode.
         Entries created by ZooKeeper client libraries are included, but have no token. The reply lists at most 1,000
-        holders and 1,000 waiting clients. With `wait`, the node replies as soon as an entry is added or removed, as in
-        a long poll for a znode's children.
+        holders and 1,000 waiting clients. With `wait`, the node replies as soon as an entry is added or removed, or
+        gets another label.
       parameters:
         - name: raw
           in: query
@@ -1537,6 +1537,48 @@ paths:
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /v1/groups:
+    get:
+      operationId: groups_get
+      x-needs: user
+      tags: [locks]
+      summary: List the groups
+      description: |
+        Lists the groups that have a member with a token, in the order of their oldest such member. If that member
+        leaves, its group can come again on a later page. A page can have fewer items than `limit`, or none.
+      parameters:
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinZxid'
+        - $ref: '#/components/parameters/Prefer'
+      responses:
+        '200':
+          description: One page. It has `next` if and only if there are more pages.
+          headers:
+            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
+            X-Node: {$ref: '#/components/headers/X-Node'}
+            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
+            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Vary: {$ref: '#/components/headers/Vary'}
+            X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/GroupsPage'}
+              example: {groups: [{path: /web, members: 3}]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/groups/{path}:
     parameters:
       - name: path
@@ -1552,7 +1594,8 @@ paths:
       summary: List the members of a group
       description: |
         Lists the entries with a `ttl` and all ephemeral children of the group's znode. This includes those that
-        ZooKeeper client libraries have registered. With `wait`, the node replies as soon as a member joins or leaves.
+        ZooKeeper client libraries have registered. With `wait`, the node replies as soon as a member joins, leaves
+        or gets another address.
       parameters:
         - name: view
           in: query
@@ -4972,6 +5015,18 @@ components:
         value: {type: string, description: The label of the holder.}
         ctime: {type: integer, minimum: 0, description: 'When the holder''s entry was created, in milliseconds since 1970.'}
         waiting: {type: integer, minimum: 0, description: 'The number of waiting clients. 100000 means 100,000 or more.'}
+    GroupsPage:
+      type: object
+      required: [groups]
+      properties:
+        groups: {type: array, items: {$ref: '#/components/schemas/ListedGroup'}}
+        next: {$ref: '#/components/schemas/Next'}
+    ListedGroup:
+      type: object
+      required: [path, members]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        members: {type: integer, format: int32, minimum: 1, description: The number of members.}
     GroupReply:
       anyOf:
         - $ref: '#/components/schemas/Group'

@@ -125,17 +125,13 @@ static bool write_member(void *context, const struct znode *child)
     struct reply *reply = &group->request->reply;
     struct znode node;
 
-    if ((child->kind != ZNODE_EPHEMERAL && !child->lock_entry) || child->denied)
+    if ((child->kind != ZNODE_EPHEMERAL && !child->lock_entry) ||
+        !access_reads_child(group->request, request_path(group->request),
+                            group->request->path_length, child, &group->path))
         return skip_child(group);
     if (reply->body.length >= group->request->service->limits.page_bytes)
         return false;
-    buffer_clear(&group->path);
-    buffer_append(&group->path, request_path(group->request), group->request->path_length);
-    buffer_u8(&group->path, '/');
-    buffer_append(&group->path, child->name, child->name_length);
     const char *path = (const char *)group->path.data;
-    if (access_level(group->request, path, group->path.length) < LEVEL_READ)
-        return skip_child(group);
     group->error = view_get(group->view, path, group->path.length, true, &node);
     if (group->error != ERROR_OK)
         return false;

@@ -18,6 +18,7 @@ void lock_post(struct request *request);
 void lock_put(struct request *request);
 void lock_delete(struct request *request);
 void locks_get(struct request *request);
+void groups_get(struct request *request);
 void group_get(struct request *request);
 void history_get(struct request *request);
 void quotas_get(struct request *request);

@@ -307,7 +307,7 @@ void queue_get(struct request *request, read_answer list)
     else if (query_has(&request->query, QUERY_TOKEN))
         read_lock_entry(request, queue_token(request), queue_show);
     else
-        poll_get(request, POLL_CHILDREN, poll_wanted(request) ? list : answer_list);
+        poll_get(request, POLL_ENTRIES, poll_wanted(request) ? list : answer_list);
 }
 
 void lock_get(struct request *request)

@@ -40,6 +40,7 @@ static const struct {
     {"multi", "/v1/multi", "several changes in one transaction, by POST"},
     {"watch", "/v1/watch", "a stream of changes"},
     {"locks", "/v1/locks", "the locks and their holders"},
+    {"groups", "/v1/groups", "the groups and their sizes"},
     {"sessions", "/v1/sessions", "the open sessions"},
     {"cluster", "/v1/cluster", "the nodes"},
     {"live", "/livez", "whether the process is alive"},

@@ -9,6 +9,7 @@
 
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/watching/entry_values.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "storage/state/history.h"
@@ -19,7 +20,7 @@ enum { DEADLINE_SLACK_NS = 100 * 1000000 };
 
 struct poll {
     struct hub_wait wait;
-    struct hub_key keys[2];
+    struct hub_key keys[3];
     struct request *request;
     enum poll_subject subject;
     read_answer answer;
@@ -29,6 +30,7 @@ struct poll {
     bool behind;     // the last check stopped before the end of the history
     bool last_check; // timed out, or the server is stopping: do not wait for more changes
     unsigned reasons;
+    struct entry_values values;
 };
 
 // ---- Checking for a change ---------------------------------------------------------------------
@@ -78,7 +80,7 @@ static enum error absent_differs(struct poll *poll, struct view *view, bool *dif
 
 static uint64_t newest(const struct poll *poll, const struct stat_fields *stat)
 {
-    return poll->subject == POLL_CHILDREN ? stat->pzxid : stat->mzxid;
+    return poll->subject == POLL_NODE ? stat->mzxid : stat->pzxid;
 }
 
 static enum error check_for_change(struct poll *poll, struct view *view, bool *differs)
@@ -94,8 +96,10 @@ static enum error check_for_change(struct poll *poll, struct view *view, bool *d
     enum error error = view_get(view, request_path(request), request->path_length, false, &node);
     if (error == ERROR_NO_NODE)
         error = absent_differs(poll, view, differs);
-    else if (error == ERROR_OK)
-        *differs = newest(poll, &node.stat) > poll->since;
+    else if (error == ERROR_OK && newest(poll, &node.stat) > poll->since)
+        *differs = true;
+    else if (error == ERROR_OK && poll->subject == POLL_ENTRIES)
+        error = entry_values_differ(&poll->values, request, view, poll->since, differs);
     if (!poll->behind)
         poll->looked = view_position(view)->zxid;
     return error;
@@ -221,8 +225,10 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     poll->last_check = wait_ns == 0;
     poll->wait.keys = poll->keys;
     add_key(poll, subject == POLL_NODE ? HUB_NODE : HUB_PRESENCE);
-    if (subject == POLL_CHILDREN)
+    if (subject != POLL_NODE)
         add_key(poll, HUB_CHILDREN);
+    if (subject == POLL_ENTRIES)
+        add_key(poll, HUB_CHILD_VALUES);
     poll->wait.deadline_ns = clock_monotonic_ns() + wait_ns;
     poll->wait.wake = wake;
     request->poll = poll;

@@ -9,6 +9,7 @@
 enum poll_subject {
     POLL_NODE,     // creation, value, deletion
     POLL_CHILDREN, // the list of children (pzxid), creation, deletion
+    POLL_ENTRIES,  // as POLL_CHILDREN, and the values of the entries of a lock or group
 };
 
 // Returns whether the request is a long poll.

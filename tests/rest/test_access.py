@@ -72,6 +72,7 @@ ROWS = {
     'lock_get': ('/v1/locks/t/line', None, '/t', 200, True),
     'lock_post': ('/v1/locks/t/line?ttl=1s&wait=1s', b'x', '/t', 400, False),
     'lock_put': ('/v1/locks/t/line?token=1', b'', '/t', 412, True),
+    'groups_get': ('/v1/groups', None, None, 200, True),
     'locks_get': ('/v1/locks', None, None, 200, True),
     'group_get': ('/v1/groups/t/line', None, '/t', 200, True),
     'group_post': ('/v1/groups/t/line?ttl=1s&timeout=1s', b'x', '/t', 400, False),

@@ -98,7 +98,7 @@ READS = ['/v1/znodes{n}', '/v1/znodes{n}?raw', '/v1/znodes{n}?view=stat', '/v1/z
          '/v1/locks{n}', '/v1/groups{n}', '/v1/acl{n}']
 LISTS = ['/v1/znodes{top}?view=children&detail=data', '/v1/znodes{top}?view=children&detail=stat',
          '/v1/znodes{top}?view=tree', '/v1/znodes{top}?view=tree&detail=data',
-         '/v1/history{top}', '/v1/history{n}', '/v1/groups{top}', '/v1/locks']
+         '/v1/history{top}', '/v1/history{n}', '/v1/groups{top}', '/v1/locks', '/v1/groups']
 
 
 @pytest.mark.parametrize('url', READS)
@@ -171,6 +171,20 @@ def test_stream_skips_many_hidden_znodes_in_several_steps(closed, web, other):
             ('snapshot', '/many'), ('snapshot', '/many/last'), ('bookmark', None)]
         assert stream.comments > 0, 'nothing was sent in between'
     expect(closed.root.delete('/many', recursive=True), 204)
+
+
+def test_the_list_of_groups_leaves_out_hidden_members_and_groups(web, other, hidden):
+    group = hidden.rpartition('/')[0] + '/group'
+
+    def sizes(user):
+        return [each['members'] for each in expect(user.request('GET', '/v1/groups'), 200).json['groups'] if each['path'] == group]
+
+    for _ in range(3):
+        expect(web.request('POST', f'/v1/groups{group}?ttl=1h', b''), 200)
+    expect(protect(web, group + '/member-0000000000', 'sasl:web:r'), 200)
+    assert (sizes(web), sizes(other)) == ([3], [2])
+    expect(protect(web, group, 'sasl:web:rd'), 200)
+    assert (sizes(web), sizes(other)) == ([3], [])
 
 
 def test_lock_listings_leave_out_hidden_entries(web, other, hidden):

@@ -173,7 +173,7 @@ ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5&at=0', 'dry': '&at=0', 'time': 
 ACCEPTED_BY_HISTORY_GET = {**ACCEPTED_BY_HISTORY, 'time': '0&summary&since=24h'}
 ACCEPTED_BY_DELETE = {'limit': '5&recursive'}
 ACCEPTED_BY_PLAIN_LISTS = {'limit': '5'}
-PLAIN_LISTS = ('/v1/sessions', '/v1/sessions/{id}', '/v1/locks', '/v1/users', '/v1/quotas')
+PLAIN_LISTS = ('/v1/sessions', '/v1/sessions/{id}', '/v1/locks', '/v1/groups', '/v1/users', '/v1/quotas')
 ACCEPTED_BY_GROUPS = {'view': 'members'}
 QUERIES = [(template, method, contract.resolve(parameter)['name'])
            for template, method, operation in contract.operations()
@@ -192,10 +192,10 @@ def test_every_documented_parameter_is_known(api, top, template, method, name):
         for _ in range(2):
             api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}')
         value = api.request('GET', '/v1/sessions?limit=1').json['next']
-    elif name == 'cursor' and template == '/v1/locks':
+    elif name == 'cursor' and template in ('/v1/locks', '/v1/groups'):
         for each in 'ab':
-            api.request('POST', f'/v1/locks{top}/{each}?ttl=1h', b'')
-        value = api.request('GET', '/v1/locks?limit=1').json['next']
+            api.request('POST', f'{template}{top}/{each}?ttl=1h', b'')
+        value = api.request('GET', f'{template}?limit=1').json['next']
     elif name == 'cursor' and 'history' in template:
         api.put(top, 'x')
         value = api.request('GET', f'{url}?limit=1').json['next']
