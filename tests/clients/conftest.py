@@ -9,7 +9,7 @@ import sys
 import pytest
 
 HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE), str(HERE.parent / 'rest')]
+sys.path[:0] = [str(HERE), str(HERE.parent / 'rest'), str(HERE.parent.parent / 'clients/python')]
 
 from driver import LANGUAGES, Driver  # noqa: E402
 from network import Network  # noqa: E402

@@ -33,10 +33,11 @@ import json
 import pathlib
 import signal
 import subprocess
+import sys
 import threading
 
 from client import TIMEOUT_S, wait_until
-from daemon import environment
+from daemon import SOURCE, environment
 from pace import patience
 from trio import is_suspended
 
@@ -44,6 +45,7 @@ HERE = pathlib.Path(__file__).parent
 # The command of each driver, and the variable that names a file of trusted certificates.
 LANGUAGES = {
     'js': (['node', HERE / 'driver.mjs'], 'NODE_EXTRA_CA_CERTS'),
+    'python': (['env', f'PYTHONPATH={SOURCE}/clients/python', sys.executable, '-B', HERE / 'python_driver.py'], 'CURLEW_AUTHORITY'),
 }
 MAKERS = ('Client', 'lock', 'session', 'join', 'watch')
 

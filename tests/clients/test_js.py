@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from daemon import SOURCE, Daemon, environment
-from examples import Shell, examples, execute, page
+from examples import Shell, examples, execute, page, section
 from pace import patience
 
 CASES = SOURCE / 'tests/clients/js_cases.mjs'
@@ -43,7 +43,7 @@ def test_the_package_is_found_by_its_name_and_reads_the_variables(url, tmp_path)
 
 
 def test_the_example_of_the_manual_works(url, tmp_path):
-    found = examples(page('docs/clients.md'))
+    found = examples(section(page('docs/clients.md'), 'JavaScript'))
     assert found
     shell = Shell(tmp_path, environment())
     try:

@@ -178,7 +178,7 @@ job_system() {
 }
 
 job_clients() {
-    stage 'the JavaScript client' pytest_with build '' -n 6 --dist load tests/clients
+    stage 'both clients' pytest_with build '' -n 12 --dist load tests/clients
     stage 'browsers, examples' pytest_with build '' -n 3 --dist loadgroup tests/browsers tests/examples
 }
 

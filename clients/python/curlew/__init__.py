@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client for the Curlew coordination service: values, live copies, locks, sessions and groups.
+
+    with curlew.Client("n1,n2,n3") as client, client.lock("/app/leader") as leader:
+        leader.put("/app/result", "done")
+
+docs/clients.md describes all names. "Rule N" in this source refers to its rules of a correct client.
+"""
+from ._client import Client
+from ._lease import Lease, Member
+from ._values import Error, Znode
+from ._watch import Snapshot, Watch
+
+__all__ = ["Client", "Error", "Lease", "Member", "Snapshot", "Watch", "Znode"]

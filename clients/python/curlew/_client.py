@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The client: its settings, reads, and the start of watches and entries."""
+from __future__ import annotations
+
+import copy
+import functools
+import json
+import math
+import os
+import re
+import time
+import urllib.parse
+from ssl import SSLContext
+from typing import Any, Callable, Sequence
+
+from ._entry import Entry, Subject
+from ._exchange import JSON_LINES, Request, TokenSource
+from ._lease import Lease, Member
+from ._nodes import Nodes, jitter
+from ._process import log, now
+from ._values import Error, Znode, check_seconds, closed_error, data_of, encode_path, is_loss, make_znode, to_bytes
+from ._watch import Watch
+from ._wire import default_context, to_url
+from ._writer import Writer, new_key
+
+TOKEN_FILE_MAX = 4096
+
+
+def _read_token_file(path: str) -> str:
+    try:
+        with open(path, "rb", buffering=0) as file:
+            text = file.read(TOKEN_FILE_MAX).decode(errors="replace").removeprefix("\ufeff").strip()
+    except OSError as error:
+        raise Error("unauthenticated", f"cannot read CURLEW_TOKEN_FILE: {error}") from None
+    if not text:
+        raise Error("unauthenticated", f"CURLEW_TOKEN_FILE is empty: {path}")
+    return text
+
+
+def _token_source(token: str | TokenSource | None) -> TokenSource:
+    if callable(token):
+        return token
+    if token is None and (path := os.environ.get("CURLEW_TOKEN_FILE")):
+        return functools.partial(_read_token_file, os.path.abspath(path))
+    if token is not None and not isinstance(token, str):
+        raise TypeError("token must be str, or a function that returns one")
+    text = token
+    return lambda: text
+
+
+def _parse_urls(urls: str | Sequence[str] | None, scheme: str) -> list[str]:
+    given = os.environ.get("CURLEW_URL") or "127.0.0.1" if urls is None else urls
+    addresses = re.findall(r"[^,;\s]+", given if isinstance(given, str) else ",".join(given))
+    if not addresses:
+        raise ValueError("the list of addresses is empty")
+    return list(dict.fromkeys(to_url(address, scheme) for address in addresses))
+
+
+class Client(Writer):
+    """A client of one cluster. It changes nodes after a failure, and repeats writes safely. Threads can share it."""
+
+    def __init__(self, urls: str | Sequence[str] | None = None, *, token: str | TokenSource | None = None,
+                 timeout: float = 10, linger: bool = True, ssl: SSLContext | None = None):
+        """Sends nothing yet.
+
+        urls: a list, or text such as "n1,n2,n3"; by default CURLEW_URL.
+        token: a function is called for each attempt; by default CURLEW_TOKEN_FILE is read.
+        timeout: limits a call with all its retries, and is the timeout of leases, in seconds.
+        linger: False frees a lease as soon as its connection closes.
+        ssl: by default made from CURLEW_AUTHORITY, CURLEW_CERTIFICATE and CURLEW_KEY.
+        """
+        if ssl is not None and not isinstance(ssl, SSLContext):
+            raise TypeError("ssl must be an ssl.SSLContext; an address that begins with https:// needs none")
+        addresses = _parse_urls(urls, "https" if ssl else "http")
+        context = ssl or (default_context() if any(url.startswith("https:") for url in addresses) else None)
+        self._timeout_ms = round(check_seconds("timeout", timeout, 0.5, 86400) * 1000)
+        self._nodes = Nodes(addresses, _token_source(token), self._timeout_ms / 1000, context)
+        self._grace = f"grace={self._timeout_ms}ms" if linger else "grace=0s"
+        self._entries: set[Entry] = set()
+        self._watches: set[Watch] = set()
+
+    def __repr__(self) -> str:
+        return f"<curlew.Client {','.join(address.url for address in self._nodes.addresses)}>"
+
+    def _send(self, request: Request) -> Any:
+        if self._nodes.closed:
+            raise closed_error()
+        return self._nodes.call(request)[0]
+
+    def get(self, path: str) -> Znode | None:
+        """Reads a znode, or returns None if it is absent."""
+        try:
+            reply = self._send(Request("GET", "/v1/znodes" + encode_path(path)))
+        except Error as error:
+            if error.type != "no-node":
+                raise
+            return None
+        return make_znode(path, data_of(reply), reply["stat"])
+
+    def children(self, path: str) -> list[str]:
+        """Lists the names of all children. Raises `no-node` if the znode is absent."""
+        target, cursor = f"/v1/znodes{encode_path(path)}?view=children&limit=10000", ""
+        names: list[str] = []
+        while True:
+            page = self._send(Request("GET", target + cursor))
+            names += page["children"]
+            if not page.get("next"):
+                return names
+            cursor = "&cursor=" + urllib.parse.quote(page["next"], safe="")
+
+    def watch(self, path: str) -> Watch:
+        """Loads a subtree, and keeps the copy current. Returns when it is live."""
+        watch = Watch(self._nodes, path, self._watches.discard)
+        self._watches.add(watch)
+        try:
+            if self._nodes.closed:
+                raise closed_error()
+            watch._await_live()
+        except BaseException:
+            watch.close()
+            raise
+        return watch
+
+    def lock(self, path: str, *, label: str = "", wait: float | None = None) -> Lease:
+        """Waits for a lock, also through outages. After `wait` seconds it raises `lock-held`. It is not reentrant."""
+        seconds = math.inf if wait is None else check_seconds("wait", wait, 0, math.inf)
+        entry = self._acquire(lambda: self._queue_subject("locks", path, label), seconds)
+        return Lease(entry, {"curlew-lock": str(entry.id)}, int(str(entry.id)))
+
+    def session(self) -> Lease:
+        """Opens a session, which can create ephemeral znodes."""
+        entry = self._acquire(self._session_subject, 0)
+        return Lease(entry, entry.subject.headers, None)
+
+    def join(self, path: str, address: str) -> Member:
+        """Joins a group, and stays in it until `close`."""
+        subject = functools.partial(self._queue_subject, "groups", path, address)
+        return Member(path, self._acquire(subject, 0), lambda: self._enter(subject()))
+
+    def close(self) -> None:
+        """Ends all watches, leases and members. Calls that have begun go on. Never raises."""
+        self._nodes.close()
+        for watch in list(self._watches):
+            watch.close()
+        entries = list(self._entries)
+        for entry in entries:
+            entry.close("the client was closed")
+        until = now() + self._nodes.timeout
+        for entry in entries:
+            entry.await_removal(until)
+
+    def _queue_subject(self, kind: str, path: str, label: str) -> Subject:
+        base = f"/v1/{kind}{encode_path(path)}"
+        stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._grace}", to_bytes(label),
+                         {"accept": JSON_LINES, "idempotency-key": new_key()})
+        return Subject(stream, base + "?token=", {}, None, "lock-lost", leased=kind == "locks")
+
+    def _session_subject(self) -> Subject:
+        # If a reply is lost, the session that it names times out.
+        reply = self._send(Request("POST", "/v1/sessions", json.dumps({"timeout_ms": self._timeout_ms}).encode()))
+        proof = {"curlew-session": reply["credential"]}
+        stream = Request("GET", f"/v1/sessions/{reply['id']}/stream?{self._grace}", None, {**proof, "accept": JSON_LINES})
+        return Subject(stream, "/v1/sessions/", proof, reply["id"], "session-expired", leased=True)
+
+    def _enter(self, subject: Subject) -> Entry | None:
+        """Returns None if the client is closed."""
+        entry = Entry(self._nodes, subject, self._entries.discard)
+        self._entries.add(entry)  # first, so that a concurrent `close` finds it
+        if self._nodes.closed:
+            entry.close()
+        entry.start()
+        return None if entry.closed else entry
+
+    def _acquire(self, subject: Callable[[], Subject], seconds: float) -> Entry:
+        """Makes entries until one has begun (rule 8)."""
+        attempt = _Attempt(seconds, self._nodes.timeout)
+        while entry := self._enter(subject()):
+            try:
+                if attempt.await_begin(entry):
+                    return entry
+            except BaseException:  # also KeyboardInterrupt
+                entry.close()
+                entry.await_removal(now() + 1)  # in an outage, the removal goes on in the background
+                raise
+            time.sleep(jitter() / 10)
+        raise closed_error()
+
+
+class _Attempt:
+    """The wait for a lock, session or membership, across all its entries. However short the wait is, a node gets the
+    whole timeout to say whether other clients come first."""
+
+    def __init__(self, seconds: float, timeout: float):
+        self._wait_until, self._deadline = now() + seconds, now() + max(seconds, timeout)
+        self._warn_at = now() + timeout if seconds > timeout else math.inf
+        self._has_waited = False
+
+    def await_begin(self, entry: Entry) -> bool:
+        """Returns False if the entry has ended, and another one should follow."""
+        with entry.changed:
+            while entry.alive and not entry.begun:
+                self._has_waited |= entry.has_waited
+                limit = self._wait_until if self._has_waited else self._deadline
+                if now() >= limit:
+                    raise self._failure(entry)
+                if now() >= self._warn_at and not self._has_waited:
+                    self._warn_at = math.inf
+                    log.warning("still waiting for a node to answer; %s", entry.trouble)
+                entry.wait(limit)
+            if entry.error and not is_loss(entry.error):
+                raise copy.copy(entry.error)
+            if entry.error and not entry.closed and now() >= self._deadline:
+                raise self._failure(entry)
+            return entry.error is None
+
+    def _failure(self, entry: Entry) -> Error:
+        if self._has_waited:
+            return Error("lock-held", "other clients hold the lock or wait for it")
+        return Error("unavailable", f"no node answered in time; {entry.error or entry.trouble}")

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The addresses of the nodes, and calls that try one after the other."""
+from __future__ import annotations
+
+import math
+import random
+import re
+import ssl
+import time
+from typing import Any, Callable
+
+from ._exchange import FAILURES, Exchange, Request, TokenSource, is_refusal
+from ._process import now, spawn
+from ._values import Error, Json, Outcome
+from ._wire import Address, to_url
+
+KEY_SECONDS = 540  # a little less than the ten minutes for which the cluster keeps a key
+ATTEMPT_MIN_SECONDS = 0.1  # a shorter attempt could only make the outcome unknown
+LEARN_SECONDS = 60
+
+jitter = random.SystemRandom().random  # leaves the sequence of the program's own generator alone
+
+
+class Nodes:
+    def __init__(self, urls: list[str], token: TokenSource, timeout: float, context: ssl.SSLContext | None):
+        self.addresses = [Address(url, context) for url in urls]
+        self.current = self.addresses[0]  # the one that answered last
+        self.token, self.timeout = token, timeout
+        self.closed = False
+        self._learn_at = 0.0 if len(urls) == 1 else math.inf
+
+    def learn_if_due(self) -> None:
+        if now() >= self._learn_at and not self.closed:
+            self._learn_at = now() + LEARN_SECONDS
+            spawn("learn", self._learn)
+
+    def _learn(self) -> None:
+        """Learns the other nodes if the only given address is a member's (rule 3), and later their changes."""
+        seed, known = self.addresses[0], {address.url: address for address in self.addresses}
+        scheme = seed.url.partition(":")[0]
+        try:
+            members = self.call(Request("GET", "/v1/cluster"), goes_on=lambda: not self.closed)[0]["members"]
+            urls = [to_url(member["client"], scheme) for member in members if (member.get("client") or "").startswith(scheme + ":")]
+        except (Error, ValueError) as error:
+            if isinstance(error, Error) and error.type == "unavailable":
+                self._learn_at = 0
+            return
+        if seed.url in urls or len(known) > 1:
+            self.addresses = [known.get(url) or Address(url, seed.context) for url in dict.fromkeys([seed.url, *urls])]
+            for address in set(known.values()) - set(self.addresses):
+                address.release_idle()
+        elif len(urls) == len(members):
+            self._learn_at = math.inf
+
+    def call(self, request: Request, timeout: float | None = None, goes_on: Callable[[], bool] = lambda: True) -> tuple[Any, float]:
+        """Repeats a request until a node decides it, or the time runs out (rules 2 and 4). Returns the reply, and when
+        its attempt was sent."""
+        tour = Tour(self, timeout or self.timeout)
+        deadline = now() + tour.timeout
+        outcome: Outcome = "not_applied"
+        problem: Json = {}
+        while True:
+            exchange = Exchange(tour.address.take(), self.token)
+            try:
+                value = exchange.fetch(request, tour.timeout if request.once else tour.patience, deadline)
+                tour.succeeded()
+                return value, exchange.sent_at
+            except FAILURES as error:
+                if exchange.may_apply and request.method != "GET":
+                    outcome, deadline = "unknown", min(deadline, 0 if request.once else exchange.sent_at + KEY_SECONDS)
+                if isinstance(error, Error):
+                    problem = error.problem
+                    if is_refusal(error):
+                        tour.succeeded()
+                        error.outcome = "not_applied" if is_stored(request, error) else outcome
+                        raise error.with_traceback(None)
+                reason = f"{tour.address.url}: {error}"
+            finally:
+                self._finish(exchange)
+            time.sleep(max(min(tour.advance(), deadline - now()), 0))
+            if deadline - now() <= ATTEMPT_MIN_SECONDS or not goes_on():
+                raise Error("unavailable", f"no node answered in time; {reason}", outcome, problem)
+
+    def _finish(self, exchange: Exchange) -> None:
+        address = exchange.wire.address
+        if exchange.is_reusable:
+            address.keep(exchange.wire)
+        else:
+            exchange.wire.release()
+        if self.closed or not exchange.is_reusable:  # the other connections may be dead too
+            address.release_idle()
+
+    def close(self) -> None:
+        self.closed = True
+        for address in self.addresses:
+            address.release_idle()
+
+
+def is_stored(request: Request, refusal: Error) -> bool:
+    """Whether a refusal is the stored result of all attempts."""
+    merges = request.method == "PATCH" and not re.search("[?&]add=", request.target)
+    return bool(re.match(r"/v1/(znodes|multi)\b", request.target)) and not merges and refusal.problem.get("status") in (404, 409, 412)
+
+
+class Tour:
+    """The way of one call or stream through the addresses (rule 2)."""
+
+    def __init__(self, nodes: Nodes, timeout: float):
+        self.timeout = timeout
+        self.address = nodes.current
+        self._nodes = nodes
+        self._failures = 0
+        self._moved_at = -math.inf
+        nodes.learn_if_due()
+
+    def _growth(self) -> int:
+        """Doubles with each round."""
+        return 1 << min(self._failures // len(self._nodes.addresses), 6)
+
+    @property
+    def patience(self) -> float:
+        """For how long this address may be silent."""
+        return self.timeout / 6 * min(self._growth(), 6)
+
+    def succeeded(self) -> None:
+        self._failures = 0
+        self._nodes.current = self.address
+        self._nodes.learn_if_due()
+
+    def advance(self) -> float:
+        """Goes to the next address, and returns the pause before it may be tried."""
+        addresses, failed = self._nodes.addresses, self.address
+        flaps = self._failures == 0 and now() - self._moved_at < 1  # streams begin, and are cut again
+        self._moved_at = now()
+        self._failures += 1
+        self.address = addresses[(addresses.index(failed) + 1) % len(addresses) if failed in addresses else 0]
+        if self._nodes.current is failed:
+            self._nodes.current = self.address
+        if self._failures % len(addresses) != 0 and not flaps:
+            return 0
+        return min(0.25 if flaps else 0.025 * self._growth(), 1, self.timeout / 6) * (1 + jitter()) / 2

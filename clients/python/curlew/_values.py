@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Errors, znodes, paths and data."""
+from __future__ import annotations
+
+import base64
+import dataclasses
+import json
+import re
+import urllib.parse
+from typing import Any, Literal, Mapping, Union
+
+Data = Union[str, bytes, bytearray, memoryview]
+Json = Mapping[str, Any]
+Outcome = Literal["not_applied", "unknown"]
+
+PLAIN_PATH = re.compile(r"(/[\w-][\w.-]*)+|/", re.ASCII)
+BAD_COMPONENT = re.compile(r"/\.{0,2}(/|\Z)")
+BAD_CHARACTER = re.compile("[^ -~\u00a0-\ud7ff\uf900-\uffef]")
+
+
+class Error(Exception):
+    """A refusal by the cluster, a lost lease, or a call whose time ran out."""
+
+    __module__ = "curlew"
+
+    def __init__(self, type: str, message: str, outcome: Outcome = "not_applied", problem: Json | None = None):
+        super().__init__(type, message)
+        self.type = type
+        """The slug of the problem, such as `no-node`, or `unavailable` if the time ran out."""
+        self.outcome = outcome
+        """Whether any attempt may have changed something."""
+        self.problem = dict(problem or {})
+        """The last error that a node sent, or an empty dict."""
+
+    def __str__(self) -> str:
+        doubt = " (the write may have been applied)" if self.outcome == "unknown" else ""
+        return f"{self.type}: {self.args[1]}{doubt}"
+
+
+def is_loss(error: object) -> bool:
+    return isinstance(error, Error) and error.type in ("lock-lost", "session-expired")
+
+
+def closed_error() -> RuntimeError:
+    return RuntimeError("the client is closed")
+
+
+@dataclasses.dataclass(frozen=True)
+class Znode:
+    """A value, as it was at one moment."""
+
+    path: str
+    data: bytes
+    mzxid: int
+    """The zxid of the last change of the value."""
+    mtime: int
+    """The time of that change, in milliseconds since 1970."""
+
+    @property
+    def text(self) -> str:
+        """The value. U+FFFD replaces bytes that are not UTF-8."""
+        return self.data.decode(errors="replace")
+
+    def json(self) -> Any:
+        """Parses the value. A byte order mark is ignored."""
+        return json.loads(self.text.removeprefix("\ufeff"))
+
+
+def make_znode(path: str, data: bytes, stat: Json) -> Znode:
+    return Znode(path, data, stat["mzxid"], stat["mtime"])
+
+
+def to_bytes(data: object) -> bytes:
+    if isinstance(data, str):
+        return data.encode()
+    if isinstance(data, (bytes, bytearray, memoryview)):
+        return bytes(data)
+    raise TypeError(f"data must be str or bytes, not {type(data).__name__}; use str() or json.dumps()")
+
+
+def data_of(holder: Json) -> bytes:
+    """Returns the value in a reply, event or operation."""
+    data = holder.get("data")
+    if data is None:
+        return b""
+    return base64.b64decode(data, validate=True) if holder.get("encoding") == "base64" else to_bytes(data)
+
+
+def encode_path(path: object) -> str:
+    """Checks a path, and encodes it for a URL (rule 1)."""
+    if not isinstance(path, str):
+        raise TypeError(f"a path must be str, not {type(path).__name__}")
+    if PLAIN_PATH.fullmatch(path):
+        return path
+    if not path.startswith("/"):
+        raise Error("bad-path", f"{path!r} must begin with /")
+    if BAD_COMPONENT.search(path):
+        raise Error("bad-path", f'{path!r} has a component that is empty, "." or ".."')
+    if BAD_CHARACTER.search(path):
+        raise Error("bad-path", f"{path!r} has a character that paths cannot have")
+    return urllib.parse.quote(path)
+
+
+def check_seconds(name: str, value: object, least: float, most: float) -> float:
+    if isinstance(value, bool) or not isinstance(value, (int, float)):
+        raise TypeError(f"{name} must be a number of seconds")
+    if not least <= value <= most:
+        raise ValueError(f"{name} must be from {least} to {most} seconds")
+    return value

@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Addresses and their connections. Each step has a limit in time, which http.client alone cannot give."""
+from __future__ import annotations
+
+import contextlib
+import http.client
+import io
+import math
+import os
+import re
+import socket
+import ssl
+import threading
+import urllib.parse
+from typing import Any, cast
+
+from ._process import ForkAware, no_fork, now, spawn, track
+
+IDLE_MAX = 8  # connections that are kept for an address
+IDLE_SECONDS = 50  # a firewall may forget an older one
+
+
+def to_url(address: str, scheme: str) -> str:
+    """Expands "n1" to http://n1:2181."""
+    if "://" not in address:
+        if re.search("/.", address):
+            raise ValueError("an address has no chroot; for the path of a proxy, write a whole URL")
+        address = address.rstrip("/")
+        address = f"{scheme}://{address}" + ("" if re.search(r":\d+\Z", address) else ":2181")
+    found = re.fullmatch(r"(https?://(?:[\w.-]+|\[[\w:.%]+\])(?::(\d+))?)(/[\w.~%/-]*)?", address, re.ASCII | re.I)
+    if not found or not 0 < int(found[2] or 80) < 65536:
+        raise ValueError("an address must be like n1, n1:2181 or https://n1:2181, without a user or query")
+    return found[1].lower() + (found[3] or "").rstrip("/")
+
+
+def default_context() -> ssl.SSLContext:
+    """Takes the same variables as the command. With CURLEW_AUTHORITY, only that file is trusted."""
+    authority, certificate, key = (os.environ.get(f"CURLEW_{name}") or None for name in ("AUTHORITY", "CERTIFICATE", "KEY"))
+    try:
+        context = ssl.create_default_context(cafile=authority)
+    except OSError as error:
+        raise ValueError(f"cannot use CURLEW_AUTHORITY={authority}: {error}") from None
+    try:
+        if certificate:
+            context.load_cert_chain(certificate, key, password="")
+    except OSError as error:
+        raise ValueError(f"cannot use CURLEW_CERTIFICATE={certificate} with CURLEW_KEY={key or ''}: {error}") from None
+    return context
+
+
+class Address(ForkAware):
+    """The URL of a node or proxy, and its idle connections."""
+
+    def __init__(self, url: str, context: ssl.SSLContext | None):
+        parts = urllib.parse.urlsplit(url)
+        self.url, self.prefix, self.authority = url, parts.path, parts.netloc
+        self.context = context if parts.scheme == "https" else None
+        self.host, self.port = parts.hostname or "", parts.port or (443 if self.context else 80)
+        self._idle: list[Wire] = []
+        self._found: list[Any] = []  # the last result of getaddrinfo
+        self._forked()
+        track(self)
+
+    def _forked(self) -> None:
+        self._lookup: threading.Event | None = None  # the one that is under way
+        self._lookup_error: Exception | None = None
+        self._idle.clear()
+
+    def resolve(self, seconds: float) -> list[Any]:
+        """Looks the host up in another thread, because that can hang. If it is slow or fails, the last result serves."""
+        done = self._lookup or threading.Event()
+        if done is not self._lookup and not done.is_set():
+            self._lookup = done
+            spawn("lookup", lambda: self._look_up(done))
+        done.wait(seconds / 4 if self._found else seconds)
+        if not self._found:
+            raise OSError(f"cannot find {self.host}: {self._lookup_error or 'no answer from the name server'}")
+        return self._found
+
+    def _look_up(self, done: threading.Event) -> None:
+        try:
+            self._found = socket.getaddrinfo(self.host, self.port, type=socket.SOCK_STREAM)
+        except (OSError, UnicodeError) as error:
+            self._lookup_error = error
+        self._lookup = None
+        done.set()
+
+    def take(self) -> Wire:
+        """Returns an idle connection, or one that has yet to connect."""
+        try:
+            while not (wire := self._idle.pop()).is_usable():
+                wire.release()
+        except IndexError:
+            return Wire(self)
+        return wire
+
+    def keep(self, wire: Wire) -> None:
+        wire.idle_since = now()
+        if len(self._idle) < IDLE_MAX:
+            self._idle.append(wire)
+        else:
+            wire.release()
+
+    def release_idle(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop().release()
+
+
+class Wire(ForkAware):
+    """One connection. One thread owns it, and others may only call `abort`."""
+
+    def __init__(self, address: Address):
+        self.address = address
+        self.patience = math.inf  # the longest silence
+        self.deadline = math.inf
+        self.idle_since = 0.0
+        self._socket: socket.socket | None = None
+        self._aborted = False
+        track(self)
+
+    def _limit(self) -> socket.socket:
+        """Returns the socket, with the timeout for its next step."""
+        left = min(self.patience, self.deadline - now())
+        if self._socket is None or self._aborted:
+            raise ConnectionAbortedError("the connection is closed")
+        if left <= 0:
+            raise socket.timeout("timed out")
+        self._socket.settimeout(None if left == math.inf else left)
+        return self._socket
+
+    def connect(self, seconds: float) -> None:
+        """Tries each address of the host, unless the wire is connected."""
+        if self._socket is not None:
+            return
+        until = now() + seconds
+        found = self.address.resolve(seconds)
+        for index, (family, _, _, _, target) in enumerate(found):
+            try:
+                self.deadline = now() + (until - now()) / (len(found) - index)
+                self._open(family).connect(target)
+                break
+            except OSError:
+                self.release()
+                if index == len(found) - 1:
+                    raise
+        self.deadline = until
+        if self.address.context:
+            with no_fork:
+                secured = self._socket = self.address.context.wrap_socket(
+                    self._limit(), server_hostname=self.address.host, do_handshake_on_connect=False)
+            secured.do_handshake()
+
+    def _open(self, family: int) -> socket.socket:
+        with no_fork:
+            self._socket = socket.socket(family)
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        return self._limit()
+
+    def is_usable(self) -> bool:
+        """Whether an idle connection is still open. A write on a closed one would have an unknown outcome."""
+        if self._socket is None or now() - self.idle_since > IDLE_SECONDS:
+            return False
+        try:
+            self._socket.settimeout(0)
+            socket.socket.recv(self._socket, 1, socket.MSG_PEEK)  # below TLS
+        except OSError as error:
+            return isinstance(error, BlockingIOError)
+        return False
+
+    def abort(self) -> None:
+        """Ends the connection, and so wakes its owner."""
+        with no_fork, contextlib.suppress(OSError):
+            self._aborted = True
+            if self._socket is not None:
+                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # below TLS, which the owner is using
+
+    def release(self) -> None:
+        with no_fork, contextlib.suppress(OSError):
+            closing, self._socket = self._socket, None
+            if closing is not None:
+                closing.close()
+
+    def _forked(self) -> None:
+        self.release()  # without a shutdown, so the parent's connection stays
+
+    def exchange(self, message: bytes) -> http.client.HTTPResponse:
+        """Sends a request, and reads the head of its reply."""
+        try:
+            self._limit().sendall(message)
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
+            pass  # the node may have refused a large body
+        response = http.client.HTTPResponse(cast(socket.socket, self))
+        response.begin()
+        return response
+
+    def makefile(self, _mode: str) -> io.BufferedReader:
+        """This is all that HTTPResponse needs of a socket."""
+        return io.BufferedReader(_Reader(self))
+
+
+class _Reader(io.RawIOBase):
+    def __init__(self, wire: Wire):
+        self._wire = wire
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        return self._wire._limit().recv_into(buffer)

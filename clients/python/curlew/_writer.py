@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The methods that a Client and a Lease have in common."""
+from __future__ import annotations
+
+import abc
+import base64
+import json
+import os
+import re
+import urllib.parse
+from typing import Any, Iterable, Mapping
+
+from ._exchange import Request
+from ._process import Closable
+from ._values import Data, Error, Json, Znode, data_of, encode_path, make_znode, to_bytes
+
+TAKES_NO_KEY = re.compile(r"POST /v1/(tokens|sessions)/?(\?|\Z)|PUT /v1/users/")
+BAD_TARGET = re.compile(r"\A(?!/)|[#\t\n\r]|\A[^?]*/(\.|%2e){1,2}([/?]|\Z)", re.I)
+
+
+def new_key() -> str:
+    return os.urandom(16).hex()
+
+
+def _condition(mzxid: int | None) -> dict[str, str]:
+    if mzxid is None:
+        return {}
+    if isinstance(mzxid, bool) or not isinstance(mzxid, int) or mzxid < 0:
+        raise TypeError("mzxid must be the mzxid of a znode")
+    return {"if-match": f'"{mzxid}"'}
+
+
+def _value_of(op: Json) -> bytes | None:
+    """Returns the data that an operation writes."""
+    if not isinstance(op, Mapping):
+        raise TypeError("a transaction takes a list of dicts")
+    encode_path(op.get("path"))
+    if op.get("op") not in ("put", "create", "set"):
+        return None
+    return data_of(op) if op["op"] == "create" or "encoding" in op else to_bytes(op.get("data"))
+
+
+def _encode_op(op: Json, value: bytes | None) -> Json:
+    if value is None:
+        return dict(op)
+    return {**({} if op["op"] == "set" else {"parents": True}), **op, "data": base64.b64encode(value).decode(), "encoding": "base64"}
+
+
+def _check_headers(headers: Mapping[str, str]) -> dict[str, str]:
+    for name, value in headers.items():
+        if not re.fullmatch(r"[\w-]+", name, re.ASCII) or not isinstance(value, str) or not re.fullmatch("[ -~]*", value):
+            raise ValueError(f"the header {name!r} must have a plain name, and one line of ASCII text as its value")
+    return {name.lower(): value for name, value in headers.items()}
+
+
+class Writer(Closable):
+    @abc.abstractmethod
+    def _send(self, request: Request) -> Any: ...
+
+    def put(self, path: str, data: Data, *, mzxid: int | None = None) -> Znode:
+        """Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed."""
+        value = to_bytes(data)
+        reply = self.request("PUT", f"/v1/znodes{encode_path(path)}?parents", value, headers=_condition(mzxid))
+        return make_znode(path, value, reply["stat"])
+
+    def create(self, path: str, data: Data = b"", *, sequential: bool = False, ephemeral: bool = False) -> Znode:
+        """Creates a znode and its parents. Only a session can create an ephemeral one."""
+        value = to_bytes(data)
+        query = "?parents" + ("&sequential" if sequential else "") + ("&ephemeral" if ephemeral else "")
+        reply = self.request("POST", f"/v1/znodes{encode_path(path)}{query}", value)
+        return make_znode(reply["path"], value, reply["stat"])
+
+    def delete(self, path: str, *, mzxid: int | None = None, recursive: bool = False) -> bool:
+        """Deletes a znode. Returns False if it was absent."""
+        try:
+            self.request("DELETE", f"/v1/znodes{encode_path(path)}{'?recursive' if recursive else ''}", headers=_condition(mzxid))
+        except Error as error:
+            if error.type != "no-node":
+                raise
+            return False
+        return True
+
+    def transaction(self, ops: Iterable[Json]) -> list[Znode | None]:
+        """Applies all operations of /v1/multi or none. Returns the Znode of each one that has a value."""
+        pairs = [(op, _value_of(op)) for op in ops]
+        results = self.request("POST", "/v1/multi", {"ops": [_encode_op(op, value) for op, value in pairs]})["results"]
+        values = [data_of(result) if result["op"] == "get" and "stat" in result else value for result, (_, value) in zip(results, pairs)]
+        return [None if value is None else make_znode(result["path"], value, result["stat"]) for result, value in zip(results, values)]
+
+    def request(self, method: str, target: str, body: Data | dict[str, Any] | list[Any] | None = None, *,
+                headers: Mapping[str, str] | None = None) -> Any:
+        """Sends any request of the API, with safe retries. A dict or list as the body is sent as JSON. Returns the
+        reply's JSON, its text if it has another type, or None if it is empty."""
+        fields = _check_headers(headers or {})
+        if method not in ("GET", "PUT", "POST", "PATCH", "DELETE"):
+            raise ValueError(f"the method must be GET, PUT, POST, PATCH or DELETE, not {method!r}")
+        if BAD_TARGET.search(target):
+            raise Error("bad-path", f'{target!r} must begin with /, and have no "..", "." or "#"')
+        target = urllib.parse.quote(target, safe="%/?&=:@!$'()*+,;")
+        if method == "GET":
+            if body is not None:
+                raise TypeError("GET takes no body")
+            return self._send(Request(method, target, None, fields))
+        once = bool(TAKES_NO_KEY.match(f"{method} {target}"))
+        if not once:
+            fields.setdefault("idempotency-key", new_key())
+        if isinstance(body, (dict, list)):
+            body = json.dumps(body, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+        return self._send(Request(method, target, None if body is None else to_bytes(body), fields, once))

@@ -1,0 +1,10 @@
+"""Joins the group /app/servers with the address in its argument, and prints the members after each change."""
+import sys
+import curlew
+
+if len(sys.argv) != 2:
+    sys.exit("Usage: membership.py ADDRESS")
+
+with curlew.Client() as client, client.join("/app/servers", sys.argv[1]):
+    for snapshot in client.watch("/app/servers"):
+        print(snapshot.state, *snapshot.members, flush=True)
