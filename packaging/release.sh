@@ -111,7 +111,7 @@ run_release() {
     tar x -C "$scratch" -f "$out/$tree.tar.xz"
     make_image "$scratch/$tree" "$out"
     make_packages "$scratch/$tree" "$out"
-    (cd "$out" && sha256sum -- curlew* >SHA256SUMS)
+    (cd "$out" && sha256sum -- *curlew* >SHA256SUMS)
     rm -rf build/release
     mkdir -p build
     mv "$out" build/release

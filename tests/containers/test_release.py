@@ -60,7 +60,7 @@ def machines(files):
 
 def check_complete(files):
     """Every file has a checksum, and the tarball has every file of the commit."""
-    assert sorted((files / 'SHA256SUMS').read_text().split()[1::2]) == sorted(file.name for file in files.glob('curlew*'))
+    assert sorted((files / 'SHA256SUMS').read_text().split()[1::2]) == sorted(file.name for file in files.glob('*curlew*'))
     with tarfile.open(*files.glob('curlew-*.tar.xz')) as tarball:
         packed = {name.partition('/')[2] for name in tarball.getnames()}
     assert set(engine.run('git', '-C', str(engine.SOURCE), 'ls-tree', '-r', '--name-only', 'HEAD').splitlines()) - packed == set()

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The Python programs of examples/README.md and docs/clients.md do what these pages say, from the checkout and from
+both kinds of installation."""
+import contextlib
+import pathlib
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+
+import pytest
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
+
+from client import Client, expect, wait_until  # noqa: E402
+from daemon import SOURCE, Daemon, binary, environment  # noqa: E402
+from examples import Shell, examples, execute, page, section  # noqa: E402
+from pace import patience  # noqa: E402
+from trio import Trio  # noqa: E402
+
+MANUAL = section(page('docs/clients.md'), 'Python')
+COMMANDS = {name: shlex.split(command) for command, name in re.findall(r'`python3 (examples/python/(\w+)\.py.*?)`', page('examples/README.md'))}
+PUT_PLAN = shlex.split(re.search('`build/curlew (put /app/config/plan .*?)`', page('examples/README.md'))[1])
+PLAIN = {'PATH': '/usr/bin:/bin', 'PYTHONDONTWRITEBYTECODE': '1'}
+CHECKOUT = str(SOURCE / 'clients/python')
+
+
+@pytest.fixture
+def node(tmp_path):
+    started = Daemon(tmp_path / 'node').start()
+    yield started
+    started.stop()
+
+
+class Program:
+    def __init__(self, command, variables, output):
+        self.output = output
+        with output.open('w') as file:
+            self.process = subprocess.Popen([sys.executable, *command], cwd=SOURCE, stdout=file, stderr=file,
+                                            env=environment(**PLAIN, **variables, PYTHONPATH=CHECKOUT))
+
+    def await_line(self, line):
+        wait_until(lambda: self.output.read_text().splitlines()[-1:] == [line] or self.process.poll() is not None, what=line)
+        assert self.process.poll() is None, self.output.read_text()
+
+    def interrupt(self):
+        self.process.send_signal(signal.SIGINT)
+        self.process.wait(patience(20))
+
+    def close(self):
+        self.process.kill()
+        self.process.wait()
+
+
+@pytest.fixture
+def run(tmp_path_factory):
+    with contextlib.ExitStack() as stack:
+        yield lambda command, variables: stack.enter_context(contextlib.closing(Program(command, variables, tmp_path_factory.mktemp('run') / 'output')))
+
+
+def put_plan(variables):
+    subprocess.run([pathlib.Path(binary()).with_name('curlew'), *PUT_PLAN], env=environment(**variables), check=True, timeout=patience(20))
+
+
+def test_the_configuration_follows_changes_and_outages(run, node):
+    variables = {'CURLEW_URL': f'127.0.0.1:{node.port}'}
+    program = run(COMMANDS['configuration'], variables)
+    program.await_line('live {}')
+    put_plan(variables)
+    program.await_line(f'live {dict([PUT_PLAN[1:]])}')
+    node.process.send_signal(signal.SIGTERM)
+    program.await_line(f'stale {dict([PUT_PLAN[1:]])}')
+
+
+def test_the_members_see_each_other(run, node):
+    variables = {'CURLEW_URL': f'127.0.0.1:{node.port}'}
+    first = run(COMMANDS['membership'], variables)
+    first.await_line('live a:80')
+    second = run([COMMANDS['membership'][0], 'b:80'], variables)
+    for program in (first, second):
+        program.await_line('live a:80 b:80')
+    first.interrupt()
+    second.await_line('live b:80')
+
+
+def test_the_election_has_at_most_20_lines_and_is_that_of_the_manual():
+    text = (SOURCE / COMMANDS['election'][0]).read_text()
+    assert len(text.splitlines()) <= 20 and text in MANUAL
+    assert f'takes {len(list(filter(None, text.splitlines())))} lines' in page('README.md')
+
+
+@pytest.mark.parametrize('fault', [signal.SIGKILL, pytest.param(signal.SIGSTOP, marks=pytest.mark.takes_turns)])
+def test_the_leader_stays_when_its_node_fails(run, tmp_path, fault):
+    with Trio(tmp_path) as trio, contextlib.closing(trio.client(2)) as api:
+        def tokens():
+            lock = api.request('GET', '/v1/locks/app/leader').json
+            return [entry['token'] for entry in lock['held'] + lock['waiting']]
+
+        def await_greeting(greeting):
+            expect(api.put('/app/config/plan', f'{{"greeting": "{greeting}", "seconds": 0.05}}'), 200)
+            wait_until(lambda: api.data('/app/result') == greeting.encode(), what=greeting)
+
+        variables = {'CURLEW_URL': ','.join(f'127.0.0.1:{node.port}' for node in trio.nodes), 'CURLEW_TOKEN_FILE': str(tmp_path / 'root-token')}
+        wait_until(lambda: api.request('PUT', '/v1/cluster/leader', b'{"id":3}').status == 200, what='the move of the leadership')
+        put_plan(variables)
+        leader = run(COMMANDS['election'], variables)
+        wait_until(lambda: api.data('/app/result') == b'hello', what='the first leader')
+        run(COMMANDS['election'], variables)
+        queue = wait_until(lambda: len(found := tokens()) == 2 and found, what='the second candidate')
+        trio.nodes[0].process.send_signal(fault)
+        try:
+            await_greeting('without the node')
+        finally:
+            trio.nodes[0].kill()
+            trio.nodes[0].process = None
+        assert tokens() == queue
+        leader.interrupt()
+        await_greeting('the successor')
+        assert tokens() == queue[1:]
+
+
+# ---- The manual, with each way to get the client ----
+
+def in_checkout(shell, _):
+    shell.run(f'export PYTHONPATH={CHECKOUT}')
+
+
+def by_pip(shell, directory):
+    """pip takes the build tools from Debian's wheels."""
+    if not (SOURCE / '.git').exists() or not list(pathlib.Path('/usr/share/python-wheels').glob('wheel-*')):
+        pytest.skip('PIP NEEDS A GIT CLONE, python3-venv AND python3-wheel-whl')
+    shell.run(f'export PIP_NO_INDEX=1 PIP_FIND_LINKS=/usr/share/python-wheels; cd {SOURCE}')
+    execute(shell, examples(MANUAL, 'bash'))
+    shell.run(f'cd {directory}')
+
+
+def by_debian_package(shell, directory):
+    """Builds only python3-curlew, and unpacks it."""
+    if not shutil.which('pybuild'):
+        pytest.skip('pybuild IS NOT INSTALLED')
+    source = directory / 'source'
+    for name in ('debian', 'clients/python', 'examples/python', 'docs'):
+        shutil.copytree(SOURCE / name, source / name, ignore=shutil.ignore_patterns('__pycache__'))
+    (source / 'debian/changelog').write_text('curlew (1) unstable; urgency=medium\n\n  * Test.\n\n -- Test <test@localhost>  Thu, 01 Jan 2026 00:00:00 +0000\n')
+    execute(shell, [('(cd source && dpkg-buildpackage --build=all --no-sign --no-check-builddeps) && dpkg -x python3-curlew_1_all.deb root', None)])
+    shell.run(f'export PYTHONPATH={directory}/root/usr/lib/python3/dist-packages')
+
+
+@pytest.mark.parametrize('install', [in_checkout, *(pytest.param(way, marks=pytest.mark.takes_turns) for way in (by_pip, by_debian_package))])
+def test_the_manual_works(node, tmp_path, install):
+    with contextlib.closing(Shell(tmp_path, environment(**PLAIN, HOME=str(tmp_path)), deadline_s=patience(120))) as shell:
+        install(shell, tmp_path)
+        typed = shell.run('python3 -c "import curlew; print(curlew.__path__[0])"').strip() + '/py.typed'
+        assert pathlib.Path(typed).exists() and typed.startswith(CHECKOUT if install is in_checkout else str(tmp_path))
+        assert len(examples(MANUAL)) == 2
+        execute(shell, examples(MANUAL), lambda text: text.replace('127.0.0.1:2181', f'127.0.0.1:{node.port}'))
+    assert Client(node.port).children('/workers') == []
