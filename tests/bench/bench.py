@@ -25,6 +25,7 @@ import browser
 import growth
 import locks
 import nodes
+import python_client
 import watch
 from measure import ROOT, ROUNDS, SECONDS, baseline, compare, curlewd, load, request, row
 
@@ -275,6 +276,8 @@ def million(directory, nodes):
 def table(directory, memory, arguments, most_files):
     if arguments.only in (None, "small"):
         reads_and_writes(directory)
+    if arguments.only in (None, "python"):
+        python_client.table(directory)
     if arguments.only in (None, "connections"):
         many_connections(directory, min(9900, most_files - 200))
     if arguments.only in (None, "live"):
@@ -293,7 +296,7 @@ def parts_of(arguments):
     tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "long", "checkpoints", "million"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "live", "undo", "long", "checkpoints", "million"])
 
 
 def main():
