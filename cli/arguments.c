@@ -67,14 +67,18 @@ static void print_help(const struct subcommand *subcommand, const struct table *
            subcommand->operands, subcommand->about);
     if (subcommand->details != NULL)
         printf("%s\n", subcommand->details);
-    for (size_t i = 0; i < table->count; i++)
-        print_row(&table->rows[i]);
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->rows[i].help != NULL)
+            print_row(&table->rows[i]);
+    }
 }
 
 static void print_names(const struct table *table)
 {
-    for (size_t i = 0; i < table->count; i++)
-        printf("--%s\n", table->rows[i].name);
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->rows[i].help != NULL)
+            printf("--%s\n", table->rows[i].name);
+    }
 }
 
 // ---- Values -------------------------------------------------------------------------------------

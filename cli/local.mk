@@ -19,10 +19,12 @@ curlew_SOURCES = \
 	cli/foreground.c cli/foreground.h \
 	cli/grants.c cli/grants.h \
 	cli/guarded.c cli/guarded.h \
+	cli/health.c cli/health.h \
 	cli/json.c cli/json.h \
 	cli/kept_file.c cli/kept_file.h \
 	cli/lines.h \
 	cli/main.c \
+	cli/membership.c cli/membership.h \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
 	cli/notify.c cli/notify.h \
 	cli/outage.c cli/outage.h \

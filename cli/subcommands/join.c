@@ -3,7 +3,6 @@
 // lock, this one needs no guard. So it stays in this program's process group and shares its
 // terminal.
 #include <errno.h>
-#include <pthread.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -12,68 +11,111 @@
 
 #include "base/clock.h"
 #include "cli/guarded.h"
+#include "cli/health.h"
+#include "cli/membership.h"
+#include "cli/process.h"
+#include "cli/target.h"
 #include "cli/subcommands/subcommands.h"
+#include "storage/state/format.h"
+#include "storage/state/path.h"
 
 enum {
     VALUE_MAX = 4096,
     START_MS = 2000, // how long the command waits for the membership, without --wait
-    LEAVE_MS = 700,  // how long to wait for the cluster to confirm that the member has left
-    CHECK_INTERVAL_MS = 100,
+    LOOK_MS = 100,   // interval for what no signal announces
+    CHECK_EVERY_MS = 2000,
+    CHECK_TIMEOUT_MS = 5000,
+    CHECK_LEAST_MS = 100,
+    CHECK_MOST_MS = 86400000,
     SIGNALLED = 128,
 };
-#define MS_NS 1000000l
+#define MS_NS 1000000ull
 
 struct join {
     struct lock_entry_spec spec;
     struct outage outage;
-    struct lock_entry *entry; // NULL after leaving
-    bool abandoned;           // a thread is still trying to leave
+    struct membership membership;
+    struct health health; // without --check, and after leaving for good, its command is NULL
+    bool has_passed;      // the check has passed at least once
     sigset_t waited, before;
 };
 
-static void *leave_entry(void *entry)
-{
-    lock_entry_leave(entry, true);
-    return NULL;
-}
-
+// Leaves the group for good.
 static void leave(struct join *join)
 {
-    struct timespec until;
-    pthread_t thread;
-
-    if (join->entry == NULL)
-        return;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_nsec += LEAVE_MS * MS_NS;
-    until.tv_sec += until.tv_nsec / (1000 * MS_NS);
-    until.tv_nsec %= 1000 * MS_NS;
-    if (pthread_create(&thread, NULL, leave_entry, join->entry) != 0) {
-        lock_entry_leave(join->entry, false);
-    } else if (pthread_timedjoin_np(thread, NULL, &until) != 0) {
-        pthread_detach(thread);
-        join->abandoned = true;
-    }
-    join->entry = NULL;
+    membership_set(&join->membership, false);
+    health_stop(&join->health);
+    join->health.command = NULL;
+    membership_leave(&join->membership);
 }
 
-// Waits until the command may start or joining fails; without a command, only until joining fails.
-// An external signal during this wait ends the program.
-static void wait_without_command(struct join *join, uint64_t until_ns)
+// Joins and leaves as the check says. Returns the time until the next call is due.
+static uint64_t follow_check(struct join *join)
 {
-    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * MS_NS};
+    struct health *health = &join->health;
+    enum health_state before = health->state;
+    uint64_t left_ns = health_step(health);
+    bool passes = health->state == HEALTH_PASSES;
 
-    for (;;) {
-        enum lock_entry_state state = lock_entry_state(join->entry);
-        if (state == LOCK_ENTRY_FAILED ||
-            (join->spec.always_retry &&
-             (state == LOCK_ENTRY_HELD || clock_monotonic_ns() >= until_ns)))
+    if (passes && !join->has_passed)
+        join->membership.call->began_ns = clock_monotonic_ns(); // --wait counts from here
+    join->has_passed |= passes;
+    if (health->state != before && passes)
+        notify("the check passes; joining %s", join->spec.path);
+    else if (health->state != before)
+        notify("the check fails (%s); %s %s until it passes", health->reason,
+               before == HEALTH_PASSES ? "leaving" : "not joining", join->spec.path);
+    bool done = membership_set(&join->membership, passes);
+    return done || left_ns < LOOK_MS * MS_NS ? left_ns : LOOK_MS * MS_NS;
+}
+
+// Waits for a signal, but at most for `most_ns` or until the check needs attention. Returns whether
+// a signal has come from outside.
+static bool await_signal(struct join *join, uint64_t most_ns, siginfo_t *received)
+{
+    uint64_t check_ns = join->health.command != NULL ? follow_check(join) : UINT64_MAX;
+    uint64_t ns = check_ns < most_ns ? check_ns : most_ns;
+    const struct timespec look = {(time_t)(ns / (1000 * MS_NS)), (long)(ns % (1000 * MS_NS))};
+    int number = sigtimedwait(&join->waited, received, ns != UINT64_MAX ? &look : NULL);
+
+    return number > 0 && number != SIGCHLD && number != LOCK_ENTRY_SIGNAL;
+}
+
+// Waits for the next event while no command runs. A signal from outside ends the program.
+static void wait_alone(struct join *join, uint64_t most_ns)
+{
+    siginfo_t received;
+
+    if (await_signal(join, most_ns, &received)) {
+        leave(join);
+        guarded_die(received.si_signo);
+    }
+    process_reap_orphans();
+}
+
+// Without a command: returns only if joining fails before it has ever succeeded.
+static void stay(struct join *join)
+{
+    enum lock_entry_state state;
+    bool was_member = false;
+
+    while ((state = membership_state(&join->membership)) != LOCK_ENTRY_FAILED || was_member) {
+        was_member |= state == LOCK_ENTRY_HELD;
+        wait_alone(join, UINT64_MAX);
+    }
+}
+
+// Waits until the command may start, or joining fails.
+static void await_membership(struct join *join, int64_t most_ms)
+{
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)most_ms * MS_NS;
+
+    while (membership_state(&join->membership) == LOCK_ENTRY_WAITS) {
+        if (clock_monotonic_ns() >= until_ns) {
+            notify("not a member of %s yet; starting the command anyway", join->spec.path);
             return;
-        int received = sigtimedwait(&join->waited, NULL, join->spec.always_retry ? &look : NULL);
-        if (received > 0 && received != SIGCHLD && received != LOCK_ENTRY_SIGNAL) {
-            leave(join);
-            guarded_die(received);
         }
+        wait_alone(join, LOOK_MS * MS_NS);
     }
 }
 
@@ -100,7 +142,7 @@ static void pass_on(struct join *join, pid_t child, const siginfo_t *received)
 
     if (number == SIGTERM || number == SIGINT)
         leave(join);
-    if (!typed && number != SIGCHLD && number != LOCK_ENTRY_SIGNAL)
+    if (!typed)
         kill(child, number);
 }
 
@@ -112,7 +154,7 @@ static int wait_for_command(struct join *join, pid_t child)
     int status;
 
     for (;;) {
-        if (sigwaitinfo(&join->waited, &received) > 0)
+        if (await_signal(join, UINT64_MAX, &received))
             pass_on(join, child, &received);
         // Process 1 inherits orphans.
         while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
@@ -147,22 +189,25 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigset_t blocked;
     sigorset(&blocked, &join->waited, &join->before);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
-    join->entry = lock_entry_take(call, &join->spec);
-    wait_without_command(join, clock_monotonic_ns() + (uint64_t)start_ms * MS_NS);
-    enum lock_entry_state state = lock_entry_state(join->entry);
-    if (state == LOCK_ENTRY_WAITS)
-        notify("not a member of %s yet; starting the command anyway", join->spec.path);
-    int status = state == LOCK_ENTRY_FAILED ? (int)lock_entry_failure(join->entry)
-                                            : run_command(join, command);
+    // With a check the command starts immediately, because the check needs it.
+    bool checked = join->health.command != NULL;
+    membership_set(&join->membership, !checked);
+    if (command[0] == NULL)
+        stay(join);
+    else if (!checked)
+        await_membership(join, start_ms);
+    int status = membership_state(&join->membership) == LOCK_ENTRY_FAILED
+                     ? (int)lock_entry_failure(join->membership.entry)
+                     : run_command(join, command);
     leave(join);
-    if (join->abandoned)
-        _exit(status); // the thread still uses the call
+    if (join->membership.leaving)
+        _exit(status); // a thread still uses the call
     return (enum status)status;
 }
 
 // Returns what is wrong with the arguments, or NULL. The service checks them too, but the command
 // starts even if no node answers.
-static const char *check(const struct lock_entry_spec *spec)
+static const char *find_mistake(const struct lock_entry_spec *spec)
 {
     size_t length = 0;
 
@@ -178,16 +223,59 @@ static const char *check(const struct lock_entry_spec *spec)
     return NULL;
 }
 
+static bool is_valid_path(const char *path)
+{
+    struct buffer whole = {0};
+
+    buffer_printf(&whole, "%s%s", path[0] != '/' ? "/" : "", path);
+    while (whole.length > 1 && whole.data[whole.length - 1] == '/')
+        whole.length--;
+    bool valid = path_validate(target_text(&whole), whole.length, FORMAT_NEWEST, NULL) == ERROR_OK;
+    buffer_deinit(&whole);
+    return valid;
+}
+
+// Sets the defaults of the check's options. Returns what is wrong with them, or NULL. No node sees
+// the path before the command starts, so it is validated here.
+static const char *complete_check(struct health *health, const char *path)
+{
+    if (health->command == NULL)
+        return health->pause_ms < 0 && health->timeout_ms < 0
+                   ? NULL
+                   : "--check-every and --check-timeout need --check";
+    if (health->command[strspn(health->command, " \t\n")] == '\0')
+        return "--check is empty: is a variable not set?";
+    if (!is_valid_path(path))
+        return "GROUP must be a valid path, such as /web";
+    if (health->pause_ms < 0)
+        health->pause_ms = CHECK_EVERY_MS;
+    if (health->timeout_ms < 0)
+        health->timeout_ms = CHECK_TIMEOUT_MS;
+    if (health->pause_ms < CHECK_LEAST_MS || health->pause_ms > CHECK_MOST_MS ||
+        health->timeout_ms < CHECK_LEAST_MS || health->timeout_ms > CHECK_MOST_MS)
+        return "--check-every and --check-timeout must be from 100ms to 24h";
+    return NULL;
+}
+
 enum status subcommand_join(struct call *call)
 {
     struct join join = {.spec = {.timeout_ms = LOCK_ENTRY_TIMEOUT_MS,
                                  .wait_ms = -1,
                                  .slots = LOCK_ENTRY_ALONE,
                                  .member = true,
-                                 .outage = &join.outage}};
+                                 .outage = &join.outage},
+                        .membership = {.call = call, .spec = &join.spec},
+                        .health = {.pause_ms = -1, .timeout_ms = -1, .mask = &join.before}};
     const struct argument rows[] = {
         {'t', "timeout", ARGUMENT_DURATION, &join.spec.timeout_ms, "TIME",
          "how long the member stays if this machine or its network fails; default: 10s"},
+        {0, "check", ARGUMENT_TEXT, &join.health.command, "CMD",
+         "be a member only while this shell command succeeds"},
+        {0, "check-every", ARGUMENT_DURATION, &join.health.pause_ms, "TIME",
+         "pause between two checks; default: 2s"},
+        {0, "check-timeout", ARGUMENT_DURATION, &join.health.timeout_ms, "TIME",
+         "a check that takes longer is killed, and fails; default: 5s"},
+        {0, "c", ARGUMENT_FLAG, &call->common.show_requests, NULL, NULL}, // abbreviates --curl
         {0},
     };
     enum status status;
@@ -203,7 +291,9 @@ enum status subcommand_join(struct call *call)
     join.spec.path = call->operands.at[0];
     join.spec.value = call->operands.at[1];
     join.spec.always_retry = call->after_dashes > 0;
-    const char *wrong = check(&join.spec);
+    const char *wrong = find_mistake(&join.spec);
+    if (wrong == NULL)
+        wrong = complete_check(&join.health, join.spec.path);
     if (wrong != NULL)
         return complain(STATUS_USAGE, "%s", wrong);
     if (!call_prepare(call))

@@ -78,7 +78,11 @@ const struct subcommand subcommands[] = {
      "CMD: join comes back by itself. On SIGTERM, it leaves the group before CMD gets\n"
      "the signal. Without CMD, it stays a member until it is ended.\n"
      "At the start, the default of --wait is no limit, except at a terminal. CMD waits\n"
-     "for the membership for only 2s, or for --wait if that is given.\n",
+     "for the membership for only 2s, or for --wait if that is given.\n"
+     "\n"
+     "With --check, CMD starts immediately and keeps running. VALUE is a member only\n"
+     "while the check exits with status 0:\n"
+     "    curlew join --check 'curl -fsS localhost/health' /web web1:80 -- ./server\n",
      subcommand_join},
     {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
      "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
