@@ -47,6 +47,7 @@ curlew_SOURCES = \
 	cli/subcommands/export.c \
 	cli/subcommands/find.c \
 	cli/subcommands/get.c \
+	cli/subcommands/groups.c \
 	cli/subcommands/hit.c cli/subcommands/hit.h \
 	cli/subcommands/import.c \
 	cli/subcommands/join.c \

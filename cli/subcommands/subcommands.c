@@ -84,6 +84,9 @@ const struct subcommand subcommands[] = {
      "while the check exits with status 0:\n"
      "    curlew join --check 'curl -fsS localhost/health' /web web1:80 -- ./server\n",
      subcommand_join},
+    {"groups", "", "List the groups, with the number of their members",
+     "Exits with 0 even if there are none. `curlew who GROUP` lists the members.\n",
+     subcommand_groups},
     {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
      "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
      "value, the state (holds, waits or member), the time, the token and the command.\n"

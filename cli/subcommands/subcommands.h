@@ -20,6 +20,7 @@ enum status subcommand_elect(struct call *call);
 enum status subcommand_export(struct call *call);
 enum status subcommand_find(struct call *call);
 enum status subcommand_get(struct call *call);
+enum status subcommand_groups(struct call *call);
 enum status subcommand_import(struct call *call);
 enum status subcommand_join(struct call *call);
 enum status subcommand_lock(struct call *call);
