@@ -347,6 +347,15 @@ def test_an_empty_group_is_accepted_with_a_delay_after_an_outage(curlew, top, se
     assert service.times()[-1] - before >= 15 - ROUNDING_S
 
 
+def test_the_new_address_of_a_member_is_followed(curlew, top, service, relay):
+    token = curlew('api', 'POST', f'/v1/groups{top}?ttl=10m', 'old:1').strip()
+    service.agent('--group', top, by=Curlew(relay.url, home=service.home))
+    service.await_running('old:1')
+    wait_until(lambda: b'&since=' in b''.join(relay.requests), what='a long poll')
+    curlew('api', 'PUT', f'/v1/groups{top}?token={token}', 'new:1')
+    service.await_running('new:1')
+
+
 def test_an_empty_group_is_accepted_without_delay_if_there_was_no_outage(curlew, top, service):
     join(curlew, top, 'a')
     service.agent('--group', top)
