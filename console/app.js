@@ -7,7 +7,7 @@ import {openSearch} from './search.js';
 
 const OTHERS_MS = 1000; // delay before preloading
 const SILENT_MS = 10000; // without a leader; then a node that answers counts as silent
-const screens = ['cluster', 'compare', 'events', 'locks', 'sessions', 'share']; // one module each; the default is 'tree'
+const screens = ['cluster', 'compare', 'events', 'groups', 'locks', 'sessions', 'share']; // one module each; the default is 'tree'
 // The content policy forbids generated icons, so the tab's title shows the cluster's colour.
 const DOTS = {red: '🔴', orange: '🟠', yellow: '🟡', green: '🟢', blue: '🔵', purple: '🟣', grey: '⚪'};
 

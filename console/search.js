@@ -7,7 +7,7 @@ const HITS_MAX = 300;
 const SHOWN = 50;
 const PAGES_MAX = 200; // per search: four seconds of the node's time
 const UNITS = {s: 1e3, m: 6e4, h: 36e5, d: 864e5};
-const SCREENS = {Tree: '#/', 'What changed?': '#/', Sessions: '#sessions', Locks: '#locks', Events: '#events', Cluster: '#cluster'};
+const SCREENS = {Tree: '#/', 'What changed?': '#/', Sessions: '#sessions', Locks: '#locks', Groups: '#groups', Events: '#events', Cluster: '#cluster'};
 
 const lower = (text) => text.toLowerCase();
 
@@ -16,7 +16,7 @@ const lower = (text) => text.toLowerCase();
 // Converts a pasted URL to a console address.
 function addressIn(text) {
 	const [, hash, kind, path] = text.match(/https?:\/\/[^\s'"]*?\/(?:console\/(#[^\s'"]*)|v1\/(znodes|history|watch|groups|locks|sessions)([^\s'"?]*))/) ?? [];
-	return hash ?? (kind && `#${['locks', 'sessions'].includes(kind) ? kind : ''}${path.replace(/\/+$/, '') || '/'}`);
+	return hash ?? (kind && `#${['groups', 'locks', 'sessions'].includes(kind) ? kind : ''}${path.replace(/\/+$/, '') || '/'}`);
 }
 
 // 'limits prod below:/config since:1d' is {words: ['limits', 'prod'], phrase, top: '/config', after: a time}.

@@ -61,7 +61,8 @@ def test_a_setting_is_found_and_changed_in_three_steps(alone, by):
 @pytest.mark.parametrize('text, address', [
     ('{top}/payments/', '#{top}/payments'), ('{name}/payments', '#{top}/payments'), ('{top}/paym', '#{top}/payments'), ('{top}/nothing', '#{top}/nothing'),
     ('http://elsewhere:2181/v1/znodes{top}/payments?raw', '#{top}/payments'), ('https://elsewhere/curlew/console/#cluster', '#cluster'),
-    ('locks', '#locks'), ('worker of {name}', '#sessions/{session}'), ('{session}', '#sessions/{session}')])
+    ('locks', '#locks'), ('http://elsewhere/v1/groups{top}?raw', '#groups{top}'),
+    ('worker of {name}', '#sessions/{session}'), ('{session}', '#sessions/{session}')])
 def test_enter_opens_the_best_result_however_soon_it_is_pressed(api, top, look, text, address):
     expect(api.put(f'{top}/payments/prod', parents=True), 201)
     session = expect(api.request('POST', '/v1/sessions', json.dumps({'timeout_ms': 20000, 'name': f'worker of {top[1:]}'}).encode()), 201).json['id']

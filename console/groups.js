@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// The groups screen: each group with its members and their addresses.
+import {count, encodePath, linkTo, make, pathText, plural, read, readAll, since} from './base.js';
+import {openList} from './list.js';
+
+const READ = 50; // groups whose addresses are read for the list
+const IN_ROW = 20; // addresses shown in the list
+const IN_DETAILS = 1000;
+const targetOf = (id) => `v1/groups${id && `/${encodePath(id)}`}`;
+const idOf = (group) => group.path.slice(1);
+
+// The value is any text, or {"address","port"}, as Curator writes it.
+function addressOf({value}) {
+	try {
+		const {address, port} = JSON.parse(value);
+		if (address && typeof address === 'string') return port && typeof port !== 'object' ? `${address}:${port}` : address;
+	} catch {} // not JSON
+	return value || 'no address';
+}
+
+// A group can come on several pages. If its members cannot be read, its details say why.
+async function load() {
+	const listed = await readAll('v1/groups?limit=1000', 'groups');
+	const groups = [...new Map(listed.map((group) => [group.path, group])).values()].sort((one, other) => one.path < other.path ? -1 : 1);
+	await Promise.all(groups.slice(0, READ).map(async (group) => {
+		const reply = await read(targetOf(idOf(group))).catch(() => null);
+		if (reply) Object.assign(group, {members: reply.members.length, addresses: reply.members.map(addressOf)});
+	}));
+	return groups;
+}
+
+function cells({path, members, addresses}) {
+	const shown = addresses?.slice(0, IN_ROW).map((address, i) => [i > 0 && ', ', make('bdi', address)]);
+	return [make('td.mono', pathText(path)), make('td.num', count(members)),
+		shown ? make('td.mono.own.fill', shown, members > IN_ROW && ', …') : make('td.soft.fill', 'select it to see them')];
+}
+
+function drawMember(member) {
+	const address = addressOf(member);
+	return make('li', make('p', make('a.mono.own', {href: linkTo(member.path)}, address), make('span.soft', since(member.ctime))),
+		member.value && member.value !== address && make('p.soft', member.value));
+}
+
+async function details(id) {
+	const {members} = await read(targetOf(id));
+	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), make('p', members.length ? `${plural(members.length, 'member')}, and for how long:` : 'It has no members.'),
+		make('ol.members', members.slice(0, IN_DETAILS).map(drawMember)), members.length > IN_DETAILS && make('p.soft', `and ${count(members.length - IN_DETAILS)} more`))];
+}
+
+const sentence = (groups) => groups.length ? `Groups: ${count(groups.length)}. Members: ${count(groups.reduce((sum, {members}) => sum + members, 0))}.` :
+	'No group has members. A server becomes one with curlew join.';
+
+export const open = (place, shell) => openList(place, shell, {
+	name: 'groups', title: 'Groups', alive: true, filter: 'Filter by path or address', target: targetOf, load, cells, details, idOf, sentence,
+	heads: ['Group', ['Members'], 'Addresses'], words: ({path, addresses = []}) => [path, ...addresses],
+});
