@@ -23,8 +23,9 @@ info:
     `/` or NUL. ZooKeeper's rules also apply: no empty component, no `.` or `..`, no control characters, and no code
     points from U+D800 to U+F8FF or from U+FFF0 upwards.
 
-    **Queries.** A flag is on if it has no value, an empty value, `1` or `true`. It is off with `0` or `false`. An
-    unknown parameter, a repeated parameter or an invalid value gets `400 bad-query`. `+` means a space.
+    **Queries.** A boolean parameter is a *flag*. It is on with `true`, and also with `1`, an empty value or no value, as
+    in `?parents`. It is off with `false` or `0`. Case does not matter. An unknown parameter, a repeated parameter or an
+    invalid value gets `400 bad-query`. `+` means a space.
 
     **Bodies.** The body of a PUT or POST on a znode is the value, byte for byte. The node ignores Content-Type, both
     for values and for JSON bodies. Send files with `curl --data-binary`, because `-d` removes their line ends.
@@ -76,6 +77,10 @@ info:
     write whose `Origin` is neither listed nor the node's own gets `403 cross-origin`. On an open node, `Host` must be
     an IP address, `localhost`, one of the node's own names, or a name listed in `--allowed-host`. Any other name gets
     `421 misdirected`.
+
+    **Generated clients.** Most generated calls return only when the reply has ended, and a stream does not end. So give
+    `ttl` to `lock_post` and `group_post`, and wait for changes with `wait` in `znode_get`. If the members of an object
+    depend on the request, its schema has all of them. `x-shapes` then lists the exact forms.
 
     **Compatibility.** Ignore JSON members of a reply that you do not know. The meaning of an existing member never
     changes.
@@ -185,8 +190,7 @@ paths:
         - name: verbose
           in: query
           description: Has no effect. The reply always says why the node is not ready.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
       responses:
         '200':
           description: The node is ready.
@@ -619,8 +623,7 @@ paths:
         - name: dry
           in: query
           description: Makes all checks, and does not switch.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
       requestBody:
         required: true
         content:
@@ -1239,12 +1242,11 @@ paths:
         - name: raw
           in: query
           description: Returns only the labels of the holders, one per line.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: token
           in: query
           description: Returns only the entry with this token, or `412 lock-lost` if that entry has ended.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Consistency'
@@ -1310,6 +1312,10 @@ paths:
 
             curl -fsNd "$(hostname)" "$api/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
 
+        **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. You get either
+        the token or `409 lock-held` immediately. Renew the entry with `lock_put`, and release it with `lock_delete`. To
+        wait for the lock, call `lock_get` with `wait`, and then try again.
+
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
         breaks the connection. But a node that hangs, or a silent network, leaves the connection open while another
@@ -1334,14 +1340,13 @@ paths:
         - name: shared
           in: query
           description: Takes a read lock, which readers hold together. New readers wait behind a waiting writer.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: slots
           in: query
           description: |
             Uses the lock as a semaphore for this many holders. All clients of the lock must give the same number,
             otherwise they get `409 lock-differs`.
-          schema: {type: integer, minimum: 1, maximum: 1000}
+          schema: {type: integer, format: int64, minimum: 1, maximum: 1000}
         - name: wait
           in: query
           description: |
@@ -1452,7 +1457,7 @@ paths:
           in: query
           required: true
           description: The token of the entry.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -1509,7 +1514,7 @@ paths:
           in: query
           required: true
           description: The token of the entry to remove.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
@@ -1606,12 +1611,11 @@ paths:
         - name: raw
           in: query
           description: Returns only the addresses of the members, one per line.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: token
           in: query
           description: Returns only the entry with this token, or `412 lock-lost` if that entry has ended.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Consistency'
@@ -1672,6 +1676,9 @@ paths:
         an empty line about every second. The entry lasts as long as this connection.
 
             while :; do curl -fsSNd 10.0.0.7:8080 $api/groups/web; sleep 1; done >/dev/null & exec ./server
+
+        **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. Renew the
+        entry with `group_put`, and leave with `group_delete`.
       parameters:
         - name: timeout
           in: query
@@ -1775,7 +1782,7 @@ paths:
           in: query
           required: true
           description: The token of the entry.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -1831,7 +1838,7 @@ paths:
           in: query
           required: true
           description: The token of the entry to remove.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
@@ -1879,7 +1886,7 @@ paths:
           description: |
             Lists only the changes up to this zxid. If a list is not `complete`, give its `from` here: another history
             may go back further.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           example: 812
         - name: summary
           in: query
@@ -1887,12 +1894,11 @@ paths:
             Returns a summary for people in one reply, instead of a page; see `HistorySummary`. It covers the period
             `since` before `time`. It excludes `cursor` and `at`, and `since` must be a duration. Without `since`, the
             period is as long as the histories.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: time
           in: query
           description: The end of the period, in milliseconds since 1970. The default is now. Only with `summary`.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           example: 1763800000000
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -1913,10 +1919,7 @@ paths:
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
           content:
             application/json:
-              schema:
-                anyOf:
-                  - $ref: '#/components/schemas/HistoryPage'
-                  - $ref: '#/components/schemas/HistorySummary'
+              schema: {$ref: '#/components/schemas/HistoryReply'}
               example:
                 path: /config
                 from: 812
@@ -1946,47 +1949,44 @@ paths:
         - name: at
           in: query
           description: The zxid to revert to. All changes after it are undone.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           example: 929
         - name: time
           in: query
           description: The time to revert to, in milliseconds since 1970. All later changes are undone.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           example: 1798200000000
         - name: last
           in: query
           description: |
             Reverts to just before the last change. Changes that wrote the same value again do not count. Nor do
             changes of ephemeral znodes, locks, containers and znodes with a TTL below the path.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: seen
           in: query
           description: |
             The `zxid` of a dry run. If a znode to revert has changed since, the reply is `412` and nothing changes. A
             container or a znode with a TTL below the path is skipped instead. With `limit`, give the same number in
             each request.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
           example: 940
         - name: inexact
           in: query
           description: |
             Also uses the history of watches, which exists with format 18 too. It has no values above 64 KiB, and does
             not know TTLs and containers: deleted znodes are restored as persistent ones.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - name: limit
           in: query
           description: |
             Makes at most about this many changes, and no more than fit into a transaction. Repeat the request until
             it changes nothing. A dry run lists all changes. With `last` it needs `dry`.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
           example: 1000
         - name: dry
           in: query
           description: Reports what would change, without changing anything.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -2651,7 +2651,7 @@ paths:
         - name: version
           in: query
           description: Sets the list only if its `aversion` has this value.
-          schema: {type: integer, minimum: -1, maximum: 2147483647}
+          schema: {type: integer, format: int64, minimum: -1, maximum: 2147483647}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/CurlewLock'
@@ -3237,7 +3237,7 @@ paths:
             Reads the znode as it was at this zxid, including the change with this zxid. A kept history
             (`PUT /v1/history/{path}`) or the default history of format 19 must go back that far, otherwise the reply
             is `410 history-gone`. Works only for a single znode, and not with `wait`.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/View'
@@ -3272,12 +3272,7 @@ paths:
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
           content:
             application/json:
-              schema:
-                anyOf:
-                  - $ref: '#/components/schemas/Node'
-                  - $ref: '#/components/schemas/StatReply'
-                  - $ref: '#/components/schemas/ChildrenPage'
-                  - $ref: '#/components/schemas/TreePage'
+              schema: {$ref: '#/components/schemas/ReadReply'}
               examples:
                 data:
                   summary: The value and the stat (the default view)
@@ -3285,7 +3280,7 @@ paths:
                     path: /a
                     data: hello
                     encoding: utf8
-                    stat: &example_stat
+                    stat:
                       czxid: 4
                       mzxid: 4
                       pzxid: 4
@@ -3299,20 +3294,20 @@ paths:
                       numChildren: 0
                 stat:
                   summary: Only the stat, with view=stat
-                  value: {path: /a, stat: *example_stat}
+                  value: {path: /a, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
                 children:
                   summary: A page of children, with view=children&limit=2
-                  value: {path: /a, children: [b, c], stat: *example_stat, next: Yw}
+                  value: {path: /a, children: [b, c], stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}, next: Yw}
                 tree:
                   summary: The subtree, with view=tree
                   value:
                     path: /a
                     nodes:
-                      - {path: /a, stat: *example_stat}
-                      - {path: /a/b, stat: *example_stat}
+                      - {path: /a, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
+                      - {path: /a/b, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/ExportedNode'}
-              example: {path: /a, data: hello, encoding: utf8, stat: *example_stat}
+              example: {path: /a, data: hello, encoding: utf8, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
             application/octet-stream:
               schema:
                 type: string
@@ -3435,7 +3430,7 @@ paths:
           content: &write_content
             application/json:
               schema: {$ref: '#/components/schemas/WriteReply'}
-              example: {path: /a, zxid: 9, stat: *example_stat}
+              example: {path: /a, zxid: 9, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
         '201':
           description: The znode was created.
           headers: &created_headers
@@ -3479,12 +3474,11 @@ paths:
           in: query
           description: |
             Adds this number to the value. The value must be empty, or a decimal integer from -2^53 + 1 to 2^53 - 1.
-          schema: {type: integer, minimum: -9007199254740991, maximum: 9007199254740991}
+          schema: {type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991}
         - name: raw
           in: query
           description: With `add`, returns only the new number, as a line of text.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
+          schema: {type: boolean}
         - $ref: '#/components/parameters/Parents'
         - $ref: '#/components/parameters/Version'
         - $ref: '#/components/parameters/IfMatch'
@@ -3507,7 +3501,7 @@ paths:
           content: &patch_content
             application/json:
               schema: {$ref: '#/components/schemas/PatchReply'}
-              example: {path: /hits, zxid: 9, number: 42, stat: *example_stat}
+              example: {path: /hits, zxid: 9, number: 42, stat: {czxid: 4, mzxid: 4, pzxid: 4, ctime: 1763800000000, mtime: 1763800000000, version: 0, cversion: 0, aversion: 0, ephemeralOwner: null, dataLength: 5, numChildren: 0}}
             text/plain:
               schema: {type: string}
               example: |
@@ -3743,8 +3737,7 @@ components:
       name: raw
       in: query
       description: Returns only the bytes of the value. Only with `view=data`, the default.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Encoding:
       name: encoding
       in: query
@@ -3761,14 +3754,14 @@ components:
       name: depth
       in: query
       description: The number of levels to list below the znode. Only with `view=tree`. By default there is no limit.
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
     Limit:
       name: limit
       in: query
       description: |
         The maximum number of items on a page. For znodes, it works only with `view=children` and `view=tree`, and not
         with JSON lines. For histories, the default is 100. The operator can lower the maximum (`--max-list-items`).
-      schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
+      schema: {type: integer, format: int64, minimum: 1, maximum: 10000, default: 1000}
     Match:
       name: match
       in: query
@@ -3815,7 +3808,7 @@ components:
         Reads only from a state at this zxid or later. With `consistency=local`, the node waits for this zxid as long as
         `Prefer` allows, and then returns `503 behind`. For a linearizable read, and for any read in a cluster of one,
         the node knows the cluster's latest zxid. A greater zxid then gets `412 future-position` immediately.
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
     Wait:
       name: wait
       in: query
@@ -3843,26 +3836,22 @@ components:
         The open connection does not renew the entry or session. Renew it with PUT, so that it expires if your program
         hangs. Closing the connection still ends it. You may add or drop this flag when you repeat a request with its
         `Idempotency-Key`. Cannot be combined with `ttl`.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     WatchRecursive:
       name: recursive
       in: query
       description: Also watches everything below the paths. A recursive stream has no `children` events.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Initial:
       name: initial
       in: query
       description: Starts the stream with a `snapshot` event for every existing znode.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     WithData:
       name: data
       in: query
       description: Includes in each event the value that the change wrote.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Sample:
       name: sample
       in: query
@@ -3870,7 +3859,7 @@ components:
         Sends at most this many events per second, for people to read. A `skipped` event reports how many were left out.
         A sampled stream has no `reset` and no snapshots: if changes are missing, it sends `skipped` with a `reason`.
         Cannot be combined with `initial`.
-      schema: {type: integer, minimum: 1, maximum: 1000}
+      schema: {type: integer, format: int64, minimum: 1, maximum: 1000}
     LastEventId:
       name: Last-Event-ID
       in: header
@@ -3897,16 +3886,14 @@ components:
       name: parents
       in: query
       description: Also creates missing ancestors, with empty values, in the same transaction.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Sequential:
       name: sequential
       in: query
       description: |
         Appends the parent's next sequence number to the path, as ten digits. A number is skipped if the resulting name
         already exists.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Ephemeral:
       name: ephemeral
       in: query
@@ -3914,16 +3901,14 @@ components:
         Creates a znode that is deleted when the session ends. Requires `Curlew-Session`. The znode cannot have
         children. When you update it with PUT, send `If-Match: *`. Otherwise, if the znode has been deleted, the PUT
         creates it again as a persistent znode.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Container:
       name: container
       in: query
       description: |
         Creates a znode that is deleted some time after its last child is deleted. The default is one minute
         (`--container-retention`).
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     Ttl:
       name: ttl
       in: query
@@ -3936,20 +3921,19 @@ components:
       name: version
       in: query
       description: The version that the znode must have; -1 matches any version. The znode must exist.
-      schema: {type: integer, minimum: -2147483648, maximum: 2147483647}
+      schema: {type: integer, format: int64, minimum: -2147483648, maximum: 2147483647}
     Recursive:
       name: recursive
       in: query
       description: Deletes the znode and everything below it.
-      allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Flag'}
+      schema: {type: boolean}
     DeleteLimit:
       name: limit
       in: query
       description: |
         Only with `recursive`. Deletes at most this many znodes, leaves first. The reply is 200 and says whether any
         remain.
-      schema: {type: integer, minimum: 1, maximum: 10000}
+      schema: {type: integer, format: int64, minimum: 1, maximum: 10000}
     Accept:
       name: Accept
       in: header
@@ -4043,12 +4027,12 @@ components:
     X-Zxid:
       description: The zxid of the write, or of the state that was read.
       required: true
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
     X-Node:
       description: |
         The number of the node that replied. It is 0 while the node is joining a cluster and has no number yet.
       required: true
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
     X-Request-Id:
       description: A unique id that identifies this request in the node's log.
       required: true
@@ -4068,7 +4052,7 @@ components:
         The maximum age of the data: the reply reflects every write that was acknowledged longer ago than this. Sent
         only for reads with `consistency=local`. It is absent if the node has had no contact with a leader since it
         started. In a cluster of one, it is always 0.
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
     Cache-Control:
       description: |
         `no-cache`: a cache must revalidate a stored reply before using it. Streams and sessions have `no-store`.
@@ -4102,7 +4086,7 @@ components:
     Retry-After:
       description: The number of seconds to wait before you retry.
       required: true
-      schema: {type: integer, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0}
 
   responses:
     BadRequest:
@@ -4266,12 +4250,9 @@ components:
       content: *problem_content
 
   schemas:
-    Flag:
-      type: string
-      description: On if it has no value, an empty value, `1` or `true`. Off with `0` or `false`. Not case-sensitive.
-      enum: ['', '1', 'true', '0', 'false']
     Zxid:
       type: integer
+      format: int64
       description: The number of a change, less than 2^53.
       minimum: 0
       maximum: 9007199254740991
@@ -4287,14 +4268,14 @@ components:
         czxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that created the znode.}
         mzxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that last set the value.}
         pzxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that last created or deleted a child.}
-        ctime: {type: integer, description: 'When the znode was created, in milliseconds since 1970.', minimum: 0}
-        mtime: {type: integer, description: 'When the value was last set, in milliseconds since 1970.', minimum: 0}
-        version: {type: integer, description: The number of times the value was set since the znode was created.}
-        cversion: {type: integer, description: The number of times a child was created or deleted.}
-        aversion: {type: integer, description: The number of times the access list was set.}
+        ctime: {type: integer, format: int64, description: 'When the znode was created, in milliseconds since 1970.', minimum: 0}
+        mtime: {type: integer, format: int64, description: 'When the value was last set, in milliseconds since 1970.', minimum: 0}
+        version: {type: integer, format: int64, description: The number of times the value was set since the znode was created.}
+        cversion: {type: integer, format: int64, description: The number of times a child was created or deleted.}
+        aversion: {type: integer, format: int64, description: The number of times the access list was set.}
         ephemeralOwner: {type: [string, 'null'], description: The session that owns an ephemeral znode. Null for other znodes.}
-        dataLength: {type: integer, description: The length of the value in bytes., minimum: 0}
-        numChildren: {type: integer, description: The number of children., minimum: 0}
+        dataLength: {type: integer, format: int64, description: The length of the value in bytes., minimum: 0}
+        numChildren: {type: integer, format: int64, description: The number of children., minimum: 0}
     Data:
       type: [string, 'null']
       description: The value, encoded as `encoding` says. Null for a znode that was created without a value.
@@ -4312,29 +4293,69 @@ components:
         event: {type: string, description: The event type., examples: [changed]}
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+        time: {type: integer, format: int64, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
         user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
         stat: {$ref: '#/components/schemas/Stat'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
         data_omitted: {type: boolean, description: 'The value is left out, because it has been overwritten or erased, or the node is short of memory.'}
-        ephemeral: {const: true, description: The znode ends with its session. This member and the next four appear only in a `snapshot` with `data`.}
-        container: {const: true}
-        ttl_ms: {type: integer, minimum: 1}
+        ephemeral: {type: boolean, const: true, description: The znode ends with its session. This member and the next four appear only in a `snapshot` with `data`.}
+        container: {type: boolean, const: true}
+        ttl_ms: {type: integer, format: int64, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         acl: {$ref: '#/components/schemas/Acl'}
-        count: {type: integer, description: 'In `skipped`, the number of events that were left out. Absent if the number is unknown.', minimum: 1}
+        count: {type: integer, format: int64, description: 'In `skipped`, the number of events that were left out. Absent if the number is unknown.', minimum: 1}
         complete: {type: boolean, description: Whether the stream contains all changes of the period requested with `since`.}
         reason: {type: string, description: The reason for a reset., enum: [history, cluster, future, access]}
         id: {type: string, description: The position after this event.}
         type: {type: string}
         title: {type: string}
-        status: {type: integer}
+        status: {type: integer, format: int64}
         detail: {type: string}
         code: {type: string}
         outcome: {type: string}
         retryable: {type: boolean}
         request_id: {type: string}
+    ReadReply:
+      type: object
+      description: The members of all views of a znode. `x-shapes` says which members each view has.
+      required: [path]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        data: {$ref: '#/components/schemas/Data'}
+        encoding: {$ref: '#/components/schemas/DataEncoding'}
+        stat: {$ref: '#/components/schemas/Stat'}
+        children: {type: array, items: {type: string, minLength: 1}, description: 'With `view=children`, the names of the children.'}
+        nodes: {type: array, items: {$ref: '#/components/schemas/ListItem'}, description: 'With `view=tree` or `detail`, the listed znodes.'}
+        next: {$ref: '#/components/schemas/Next'}
+      x-shapes:
+        - $ref: '#/components/schemas/Node'
+        - $ref: '#/components/schemas/StatReply'
+        - $ref: '#/components/schemas/ChildrenPage'
+        - $ref: '#/components/schemas/TreePage'
+    ListItem:
+      type: object
+      description: The members of all kinds of znodes in a list. `x-shapes` says which members each kind has.
+      required: [path]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        data: {$ref: '#/components/schemas/Data'}
+        encoding: {$ref: '#/components/schemas/DataEncoding'}
+        stat: {$ref: '#/components/schemas/Stat'}
+        ephemeral: {type: boolean, const: true}
+        container: {type: boolean, const: true}
+        ttl_ms: {type: integer, format: int64, minimum: 1}
+        next_sequence: {$ref: '#/components/schemas/NextSequence'}
+        acl: {$ref: '#/components/schemas/Acl'}
+        in_path: {type: boolean, const: true}
+        line: {type: integer, format: int64, minimum: 1}
+        excerpt: {type: string}
+        denied: {type: boolean, const: true}
+      x-shapes:
+        - $ref: '#/components/schemas/ListedNode'
+        - $ref: '#/components/schemas/ExportedNode'
+        - $ref: '#/components/schemas/FoundNode'
+        - $ref: '#/components/schemas/DeniedNode'
     Node:
       type: object
       required: [path, data, encoding, stat]
@@ -4367,14 +4388,14 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         stat: {$ref: '#/components/schemas/Stat'}
-        in_path: {const: true, description: The path contains the text.}
-        line: {type: integer, minimum: 1, description: 'The line of the value in which the first match starts, counted from 1.'}
+        in_path: {type: boolean, const: true, description: The path contains the text.}
+        line: {type: integer, format: int64, minimum: 1, description: 'The line of the value in which the first match starts, counted from 1.'}
         excerpt: {type: string, description: 'That line, cut to at most 200 bytes around the match. Bytes that are not UTF-8 appear as U+FFFD.'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        ephemeral: {const: true}
-        container: {const: true}
-        ttl_ms: {type: integer, minimum: 1}
+        ephemeral: {type: boolean, const: true}
+        container: {type: boolean, const: true}
+        ttl_ms: {type: integer, format: int64, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         acl: {$ref: '#/components/schemas/Acl'}
     Next:
@@ -4420,7 +4441,7 @@ components:
       description: |
         A user name. `root` is not a stored user: it is the name for a client that sends a node's root token.
       pattern: '^[a-z0-9][a-z0-9._-]{0,63}$'
-    Level:
+    PermissionLevel:
       type: string
       description: |
         A permission level. `write` allows what any ZooKeeper client may do, and `admin` allows what ZooKeeper's
@@ -4433,7 +4454,7 @@ components:
         `/web` covers `/web/a`, but not `/website`. If no path covers a znode, the level is `none`. Every user may read
         `/zookeeper`.
       maxProperties: 64
-      additionalProperties: {$ref: '#/components/schemas/Level'}
+      additionalProperties: {$ref: '#/components/schemas/PermissionLevel'}
     TokenText:
       type: string
       description: |
@@ -4448,9 +4469,9 @@ components:
         user: {type: [string, 'null'], description: The user name. Null for a client without a credential on an open node.}
         grants: {$ref: '#/components/schemas/Grants'}
         token: {type: [string, 'null'], description: The id of the token that the client sent.}
-        access: {enum: [open, closed], description: '`open` means that this node lets clients write without a credential.'}
+        access: {type: string, enum: [open, closed], description: '`open` means that this node lets clients write without a credential.'}
         path: {$ref: '#/components/schemas/Path', description: This member and the next two appear only if the request has `path`.}
-        may: {$ref: '#/components/schemas/Level'}
+        may: {$ref: '#/components/schemas/PermissionLevel'}
         because: {type: [string, 'null'], description: The path of the grant that decides. Null if no grant covers the path.}
         acl:
           type: string
@@ -4466,9 +4487,9 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
-        ctime: {type: integer, description: 'When the user was created, in milliseconds since 1970.'}
-        mtime: {type: integer, description: 'When the user was last changed, in milliseconds since 1970.'}
-        tokens: {type: integer, minimum: 0, description: The number of tokens that the user has.}
+        ctime: {type: integer, format: int64, description: 'When the user was created, in milliseconds since 1970.'}
+        mtime: {type: integer, format: int64, description: 'When the user was last changed, in milliseconds since 1970.'}
+        tokens: {type: integer, format: int64, minimum: 0, description: The number of tokens that the user has.}
     UsersPage:
       type: object
       required: [users]
@@ -4487,17 +4508,17 @@ components:
       type: object
       minProperties: 1
       properties:
-        max_nodes: {type: integer, minimum: 0, description: 'The maximum number of znodes, including the one at the path. By default there is no limit.'}
-        max_bytes: {type: integer, minimum: 0, description: 'The maximum total size of the values, in bytes. By default there is no limit.'}
+        max_nodes: {type: integer, format: int64, minimum: 0, description: 'The maximum number of znodes, including the one at the path. By default there is no limit.'}
+        max_bytes: {type: integer, format: int64, minimum: 0, description: 'The maximum total size of the values, in bytes. By default there is no limit.'}
     Quota:
       type: object
       required: [path, max_nodes, max_bytes, nodes, bytes, counting]
       properties:
         path: {$ref: '#/components/schemas/Path', description: The znode that the quota is set on.}
-        max_nodes: {type: [integer, 'null'], minimum: 0}
-        max_bytes: {type: [integer, 'null'], minimum: 0}
-        nodes: {type: integer, minimum: 0, description: The current number of znodes.}
-        bytes: {type: integer, minimum: 0, description: 'The current total size of the values, in bytes.'}
+        max_nodes: {type: [integer, 'null'], format: int64, minimum: 0}
+        max_bytes: {type: [integer, 'null'], format: int64, minimum: 0}
+        nodes: {type: integer, format: int64, minimum: 0, description: The current number of znodes.}
+        bytes: {type: integer, format: int64, minimum: 0, description: 'The current total size of the values, in bytes.'}
         counting: {type: boolean, description: True while the subtree is still being counted. No write is refused during this time.}
     QuotasPage:
       type: object
@@ -4507,6 +4528,7 @@ components:
         next: {$ref: '#/components/schemas/Next'}
     Rate:
       type: integer
+      format: int64
       minimum: 1
       maximum: 1000000
       description: |
@@ -4533,7 +4555,7 @@ components:
       properties:
         user: {$ref: '#/components/schemas/UserName', description: 'The owner of the token; by default, you.'}
         label: {type: string, maxLength: 200, description: 'A description for people, at most 200 bytes.'}
-        ttl_ms: {type: integer, minimum: 1, maximum: 315360000000, description: 'How long the token is valid. Required unless you have `admin` on `/`. If you omit it, the token does not expire.'}
+        ttl_ms: {type: integer, format: int64, minimum: 1, maximum: 315360000000, description: 'How long the token is valid. Required unless you have `admin` on `/`. If you omit it, the token does not expire.'}
         grants: {$ref: '#/components/schemas/Grants', description: Limits the token to these grants. By default it has all permissions of its user.}
         token: {$ref: '#/components/schemas/TokenText'}
     MadeToken:
@@ -4548,6 +4570,7 @@ components:
         grants: {$ref: '#/components/schemas/Grants', description: The grants that the token is limited to. Absent if it has all permissions of its user.}
     Expires:
       type: [integer, 'null']
+      format: int64
       description: When the token expires, in milliseconds since 1970. Null if it does not expire.
     Tokens:
       type: object
@@ -4562,7 +4585,7 @@ components:
               id: {$ref: '#/components/schemas/SessionId'}
               user: {$ref: '#/components/schemas/UserName'}
               label: {type: string}
-              ctime: {type: integer, description: 'When the token was created, in milliseconds since 1970.'}
+              ctime: {type: integer, format: int64, description: 'When the token was created, in milliseconds since 1970.'}
               expires: {$ref: '#/components/schemas/Expires'}
               grants: {$ref: '#/components/schemas/Grants', description: The grants that the token is limited to. Absent if it has all permissions of its user.}
     DeniedNode:
@@ -4573,7 +4596,7 @@ components:
       required: [path, denied]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        denied: {const: true}
+        denied: {type: boolean, const: true}
     Acl:
       type: array
       minItems: 1
@@ -4610,7 +4633,7 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         acl: {$ref: '#/components/schemas/Acl'}
-        aversion: {type: integer, description: The number of times the list was set. Use it as `version` in the next PUT.}
+        aversion: {type: integer, format: int64, description: The number of times the list was set. Use it as `version` in the next PUT.}
     ExportedNode:
       type: object
       description: |
@@ -4632,9 +4655,9 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        ephemeral: {const: true, description: 'The znode ends with its session, or is a lock entry with a `ttl`. An import skips it.'}
-        container: {const: true}
-        ttl_ms: {type: integer, minimum: 1}
+        ephemeral: {type: boolean, const: true, description: 'The znode ends with its session, or is a lock entry with a `ttl`. An import skips it.'}
+        container: {type: boolean, const: true}
+        ttl_ms: {type: integer, format: int64, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         acl: {$ref: '#/components/schemas/Acl'}
         stat: {$ref: '#/components/schemas/Stat'}
@@ -4644,7 +4667,7 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        number: {type: integer, description: 'With `add`, the new number.'}
+        number: {type: integer, format: int64, description: 'With `add`, the new number.'}
         stat: {$ref: '#/components/schemas/Stat'}
     WriteReply:
       type: object
@@ -4657,7 +4680,7 @@ components:
       type: object
       required: [deleted, more]
       properties:
-        deleted: {type: integer, description: The number of znodes that this request deleted., minimum: 0}
+        deleted: {type: integer, format: int64, description: The number of znodes that this request deleted., minimum: 0}
         more: {type: boolean, description: Whether any znodes remain.}
     MultiRequest:
       type: object
@@ -4678,13 +4701,24 @@ components:
               - $ref: '#/components/schemas/SetAclOp'
               - $ref: '#/components/schemas/GetOp'
               - $ref: '#/components/schemas/ChildrenOp'
+            discriminator:
+              propertyName: op
+              mapping:
+                check: '#/components/schemas/CheckOp'
+                create: '#/components/schemas/CreateOp'
+                set: '#/components/schemas/SetOp'
+                put: '#/components/schemas/PutOp'
+                delete: '#/components/schemas/DeleteOp'
+                set_acl: '#/components/schemas/SetAclOp'
+                get: '#/components/schemas/GetOp'
+                children: '#/components/schemas/ChildrenOp'
     CheckOp:
       type: object
       description: Checks a znode without changing it. Fails unless the znode exists and has the given version.
       required: [op, path]
       additionalProperties: false
       properties:
-        op: {const: check}
+        op: {type: string, const: check}
         path: {$ref: '#/components/schemas/Path'}
         version: {$ref: '#/components/schemas/OpVersion'}
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
@@ -4694,7 +4728,7 @@ components:
       required: [op, path]
       additionalProperties: false
       properties:
-        op: {const: create}
+        op: {type: string, const: create}
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
@@ -4703,7 +4737,7 @@ components:
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         ephemeral: {type: boolean, default: false}
         container: {type: boolean, default: false}
-        ttl_ms: {type: integer, minimum: 1, maximum: 1099511627775}
+        ttl_ms: {type: integer, format: int64, minimum: 1, maximum: 1099511627775}
         acl: {$ref: '#/components/schemas/Acl'}
         stat: {description: 'Ignored, so that you can use a line of an export without removing its stat.'}
     SetOp:
@@ -4712,7 +4746,7 @@ components:
       required: [op, path, data]
       additionalProperties: false
       properties:
-        op: {const: set}
+        op: {type: string, const: set}
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
@@ -4725,12 +4759,12 @@ components:
       required: [op, path, data]
       additionalProperties: false
       properties:
-        op: {const: put}
+        op: {type: string, const: put}
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
         parents: {type: boolean, default: false, description: Also creates missing ancestors.}
-        version: {type: integer, minimum: -2147483648, maximum: 2147483647, description: The expected version. -1 matches any existing znode.}
+        version: {type: integer, format: int64, minimum: -2147483648, maximum: 2147483647, description: The expected version. -1 matches any existing znode.}
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
     DeleteOp:
       type: object
@@ -4738,7 +4772,7 @@ components:
       required: [op, path]
       additionalProperties: false
       properties:
-        op: {const: delete}
+        op: {type: string, const: delete}
         path: {$ref: '#/components/schemas/Path'}
         version: {$ref: '#/components/schemas/OpVersion'}
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
@@ -4750,7 +4784,7 @@ components:
       required: [op, path, acl]
       additionalProperties: false
       properties:
-        op: {const: set_acl}
+        op: {type: string, const: set_acl}
         path: {$ref: '#/components/schemas/Path'}
         acl: {$ref: '#/components/schemas/Acl'}
         version: {$ref: '#/components/schemas/OpVersion', description: 'The expected `aversion`. If it is -1 or absent, any version matches.'}
@@ -4759,17 +4793,18 @@ components:
       required: [op, path]
       additionalProperties: false
       properties:
-        op: {const: get}
+        op: {type: string, const: get}
         path: {$ref: '#/components/schemas/Path'}
     ChildrenOp:
       type: object
       required: [op, path]
       additionalProperties: false
       properties:
-        op: {const: children}
+        op: {type: string, const: children}
         path: {$ref: '#/components/schemas/Path'}
     NextSequence:
       type: integer
+      format: int64
       description: |
         The number for the znode's next sequential child. It has no effect if the znode's counter is already higher. An
         import sets it so that queues and locks keep their order.
@@ -4777,12 +4812,14 @@ components:
       maximum: 2147483647
     OpVersion:
       type: integer
+      format: int64
       description: The expected version. If it is -1 or absent, any version matches.
       minimum: -2147483648
       maximum: 2147483647
       default: -1
     OpMzxid:
       type: integer
+      format: int64
       description: |
         The expected `mzxid` of the znode. If it does not match, the multi fails with `412 precondition-failed`. Unlike
         `version`, it also detects a znode that was deleted and created again.
@@ -4804,7 +4841,7 @@ components:
         exist returns `code` instead.
       required: [op, path]
       properties:
-        op: {enum: [check, create, set, delete, set_acl, get, children, put]}
+        op: {type: string, enum: [check, create, set, delete, set_acl, get, children, put]}
         path: {$ref: '#/components/schemas/Path'}
         code: {$ref: '#/components/schemas/Code'}
         stat: {$ref: '#/components/schemas/Stat'}
@@ -4822,9 +4859,9 @@ components:
       required: [zxid, created, changed, deleted]
       properties:
         zxid: {$ref: '#/components/schemas/Zxid'}
-        created: {type: integer, minimum: 0}
-        changed: {type: integer, minimum: 0}
-        deleted: {type: integer, minimum: 0}
+        created: {type: integer, format: int64, minimum: 0}
+        changed: {type: integer, format: int64, minimum: 0}
+        deleted: {type: integer, format: int64, minimum: 0}
         paths:
           type: array
           description: The affected paths. Present with `dry`, and if nothing had to change.
@@ -4832,12 +4869,17 @@ components:
         events:
           type: array
           description: What happens to each of `paths`, in the same order.
-          items: {enum: [created, changed, deleted]}
+          items: {type: string, enum: [created, changed, deleted]}
         at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to. Present with `paths`.}
-        since: {type: integer, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
+        since: {type: integer, format: int64, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
         ttl_unknown:
+          type: boolean
           const: true
           description: Because of `inexact`, deleted znodes are restored as persistent ones. Present only with `paths`.
+    HistoryReply:
+      oneOf:
+        - $ref: '#/components/schemas/HistoryPage'
+        - $ref: '#/components/schemas/HistorySummary'
     HistoryPage:
       type: object
       required: [path, from, kept, changes, complete]
@@ -4853,11 +4895,11 @@ components:
             required: [zxid, time, event, path, version]
             properties:
               zxid: {$ref: '#/components/schemas/Zxid'}
-              time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+              time: {type: integer, format: int64, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
               user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
-              event: {enum: [created, changed, deleted]}
+              event: {type: string, enum: [created, changed, deleted]}
               path: {$ref: '#/components/schemas/Path'}
-              version: {type: integer, description: 'The version after the change. For a deleted znode, its last version.'}
+              version: {type: integer, format: int64, description: 'The version after the change. For a deleted znode, its last version.'}
               data: {$ref: '#/components/schemas/Data', description: The value that the change replaced.}
               data_omitted: {type: boolean, description: The value that the change replaced has been erased.}
               encoding: {$ref: '#/components/schemas/DataEncoding'}
@@ -4875,7 +4917,7 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         complete: {type: boolean, description: Whether `from_time` covers the whole period.}
-        from_time: {type: integer, minimum: 0, description: 'No change is missing from this time on, in milliseconds since 1970. If `complete`, it is the start of the period.'}
+        from_time: {type: integer, format: int64, minimum: 0, description: 'No change is missing from this time on, in milliseconds since 1970. If `complete`, it is the start of the period.'}
         changes:
           type: array
           items:
@@ -4883,16 +4925,16 @@ components:
             required: [zxid, time, event, path, version]
             properties:
               zxid: {$ref: '#/components/schemas/Zxid'}
-              time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+              time: {type: integer, format: int64, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
               user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
-              event: {enum: [created, changed, deleted]}
+              event: {type: string, enum: [created, changed, deleted]}
               path: {$ref: '#/components/schemas/Path'}
-              version: {type: integer, description: 'The version after the change. For a deleted znode, its last version.'}
+              version: {type: integer, format: int64, description: 'The version after the change. For a deleted znode, its last version.'}
               before: {$ref: '#/components/schemas/SummaryValue', description: The value before the change.}
               after: {$ref: '#/components/schemas/SummaryValue', description: The value after the change.}
-              earlier: {type: integer, minimum: 1, description: 'On the oldest listed change of a znode: the number of its changes in the period that are not listed.'}
-              others: {type: integer, minimum: 1, description: 'On the oldest listed change of the children of a parent: the number of changes of further children.'}
-        left_out: {type: integer, minimum: 0, description: 'The number of changes that `limit` or the size of the reply has cut off, and that neither `earlier` nor `others` counts.'}
+              earlier: {type: integer, format: int64, minimum: 1, description: 'On the oldest listed change of a znode: the number of its changes in the period that are not listed.'}
+              others: {type: integer, format: int64, minimum: 1, description: 'On the oldest listed change of the children of a parent: the number of changes of further children.'}
+        left_out: {type: integer, format: int64, minimum: 0, description: 'The number of changes that `limit` or the size of the reply has cut off, and that neither `earlier` nor `others` counts.'}
     SummaryValue:
       type: object
       description: A value in a summary. Present if a history or the tree has the value, it has at most 20,000 bytes, and the reply has room for it.
@@ -4906,6 +4948,7 @@ components:
       pattern: '^0x[1-9a-f][0-9a-f]{0,15}$'
     TimeoutMs:
       type: integer
+      format: int64
       description: How long the session stays alive without a renewal, in milliseconds.
       minimum: 500
       maximum: 86400000
@@ -4938,10 +4981,10 @@ components:
           description: |
             The IP address that opened the session. If the client uses a proxy, this is the address of the proxy.
         bound: {type: boolean, description: 'Whether the session is bound to a stream, and so ends when that client disconnects.'}
-        node: {type: [integer, 'null'], description: The node that serves or served the session's most recent stream.}
+        node: {type: [integer, 'null'], format: int64, description: The node that serves or served the session's most recent stream.}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        ctime: {type: integer, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
-        ephemeral_count: {type: integer, description: The number of ephemeral znodes that the session owns., minimum: 0}
+        ctime: {type: integer, format: int64, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
+        ephemeral_count: {type: integer, format: int64, description: The number of ephemeral znodes that the session owns., minimum: 0}
     SessionOwned:
       type: object
       required: [id, name, address, bound, node, timeout_ms, ctime, ephemeral_count, paths]
@@ -4953,10 +4996,10 @@ components:
           description: |
             The IP address that opened the session. If the client uses a proxy, this is the address of the proxy.
         bound: {type: boolean, description: 'Whether the session is bound to a stream, and so ends when that client disconnects.'}
-        node: {type: [integer, 'null'], description: The node that serves or served the session's most recent stream.}
+        node: {type: [integer, 'null'], format: int64, description: The node that serves or served the session's most recent stream.}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        ctime: {type: integer, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
-        ephemeral_count: {type: integer, description: The number of ephemeral znodes that the session owns., minimum: 0}
+        ctime: {type: integer, format: int64, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
+        ephemeral_count: {type: integer, format: int64, description: The number of ephemeral znodes that the session owns., minimum: 0}
         paths: {type: array, items: {$ref: '#/components/schemas/Path'}}
         next: {$ref: '#/components/schemas/Next'}
     SessionEvent:
@@ -4970,10 +5013,10 @@ components:
         zxid: {$ref: '#/components/schemas/Zxid'}
         session: {$ref: '#/components/schemas/SessionId'}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        grace_ms: {type: integer, minimum: 0, description: 'In `bound`, the grace period of this stream.'}
+        grace_ms: {type: integer, format: int64, minimum: 0, description: 'In `bound`, the grace period of this stream.'}
         type: {type: string}
         title: {type: string}
-        status: {type: integer}
+        status: {type: integer, format: int64}
         detail: {type: string}
         code: {type: string}
         outcome: {type: string}
@@ -4984,10 +5027,10 @@ components:
       description: An entry of a lock or group, which is a holder, a waiting client or a member.
       required: [value, ctime, path]
       properties:
-        ahead: {type: integer, minimum: 1, description: 'For a waiting entry, the number of entries before it.'}
-        token: {type: integer, minimum: 1, description: The token of the entry. Absent if a ZooKeeper client library created the entry.}
+        ahead: {type: integer, format: int64, minimum: 1, description: 'For a waiting entry, the number of entries before it.'}
+        token: {type: integer, format: int64, minimum: 1, description: The token of the entry. Absent if a ZooKeeper client library created the entry.}
         value: {type: string, description: 'The label of a lock entry, or the address of a group member.'}
-        ctime: {type: integer, minimum: 0, description: 'When the entry was created, in milliseconds since 1970.'}
+        ctime: {type: integer, format: int64, minimum: 0, description: 'When the entry was created, in milliseconds since 1970.'}
         path: {$ref: '#/components/schemas/Path'}
     Line:
       type: object
@@ -4997,7 +5040,7 @@ components:
         held: {type: array, items: {$ref: '#/components/schemas/Place'}}
         waiting: {type: array, items: {$ref: '#/components/schemas/Place'}}
     LockReply:
-      anyOf:
+      oneOf:
         - $ref: '#/components/schemas/Line'
         - $ref: '#/components/schemas/Place'
     LocksPage:
@@ -5011,10 +5054,10 @@ components:
       required: [path, token, value, ctime, waiting]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        token: {type: integer, minimum: 1}
+        token: {type: integer, format: int64, minimum: 1}
         value: {type: string, description: The label of the holder.}
-        ctime: {type: integer, minimum: 0, description: 'When the holder''s entry was created, in milliseconds since 1970.'}
-        waiting: {type: integer, minimum: 0, description: 'The number of waiting clients. 100000 means 100,000 or more.'}
+        ctime: {type: integer, format: int64, minimum: 0, description: 'When the holder''s entry was created, in milliseconds since 1970.'}
+        waiting: {type: integer, format: int64, minimum: 0, description: 'The number of waiting clients. 100000 means 100,000 or more.'}
     GroupsPage:
       type: object
       required: [groups]
@@ -5026,19 +5069,34 @@ components:
       required: [path, members]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        members: {type: integer, format: int32, minimum: 1, description: The number of members.}
+        members: {type: integer, format: int64, minimum: 1, description: The number of members.}
     GroupReply:
-      anyOf:
+      oneOf:
+        - $ref: '#/components/schemas/GroupOrPlace'
+        - $ref: '#/components/schemas/PrometheusTargets'
+    GroupOrPlace:
+      type: object
+      description: A group, or with `token` one of its members. `x-shapes` says which JSON members each has.
+      required: [path]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        members: {type: array, items: {$ref: '#/components/schemas/Place'}}
+        ahead: {type: integer, format: int64, minimum: 1}
+        token: {type: integer, format: int64, minimum: 1}
+        value: {type: string}
+        ctime: {type: integer, format: int64, minimum: 0}
+      x-shapes:
         - $ref: '#/components/schemas/Group'
         - $ref: '#/components/schemas/Place'
-        - type: array
-          items: {$ref: '#/components/schemas/PrometheusTarget'}
     Group:
       type: object
       required: [path, members]
       properties:
         path: {$ref: '#/components/schemas/Path'}
         members: {type: array, items: {$ref: '#/components/schemas/Place'}}
+    PrometheusTargets:
+      type: array
+      items: {$ref: '#/components/schemas/PrometheusTarget'}
     PrometheusTarget:
       type: object
       required: [targets, labels]
@@ -5050,8 +5108,8 @@ components:
       required: [path, token, ttl_ms]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        token: {type: integer, minimum: 1}
-        ttl_ms: {type: integer, minimum: 1}
+        token: {type: integer, format: int64, minimum: 1}
+        ttl_ms: {type: integer, format: int64, minimum: 1}
     PlaceEvent:
       type: object
       required: [event]
@@ -5059,8 +5117,8 @@ components:
         event: {type: string, description: The event type., examples: [held]}
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        ahead: {type: integer, minimum: 0, description: 'In `waiting`, the number of entries before yours. 1000 means 1,000 or more.'}
-        token: {type: integer, minimum: 1, description: 'In `held`, the token of the entry.'}
+        ahead: {type: integer, format: int64, minimum: 0, description: 'In `waiting`, the number of entries before yours. 1000 means 1,000 or more.'}
+        token: {type: integer, format: int64, minimum: 1, description: 'In `held`, the token of the entry.'}
         reason: {type: string, description: 'In `lost`, why the entry ended.', examples: [freed]}
     SessionsPage:
       type: object
@@ -5074,14 +5132,14 @@ components:
       properties:
         cluster_id: {type: string, pattern: '^[0-9a-f]{32}$', description: 'A random id, chosen when the cluster was created.'}
         name: {type: [string, 'null'], description: The name of the cluster from this node's `--cluster-name`. Null if it is not set.}
-        colour: {enum: [red, orange, yellow, green, blue, purple, grey, null], description: The colour of the cluster from this node's `--cluster-name`. Null if it is not set.}
-        node: {type: integer, minimum: 0, description: The number of the node that replied. It is 0 while the node is joining and has no number yet.}
-        leader: {type: [integer, 'null'], minimum: 1, description: The number of the leader. Null while this node has no contact with a leader.}
+        colour: {type: [string, 'null'], enum: [red, orange, yellow, green, blue, purple, grey, null], description: The colour of the cluster from this node's `--cluster-name`. Null if it is not set.}
+        node: {type: integer, format: int64, minimum: 0, description: The number of the node that replied. It is 0 while the node is joining and has no number yet.}
+        leader: {type: [integer, 'null'], format: int64, minimum: 1, description: The number of the leader. Null while this node has no contact with a leader.}
         ballot: {type: string, pattern: '^[0-9]+\.[0-9]+$', description: The round and node number of the highest ballot that this node takes part in. The round increases with every change of leader.}
-        config_epoch: {type: integer, minimum: 0, description: Increases with every change to the member list.}
+        config_epoch: {type: integer, format: int64, minimum: 0, description: Increases with every change to the member list.}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of this node's state.}
-        voters: {type: integer, minimum: 1, description: The number of members that vote. More than half of them must be working.}
-        tolerates: {type: integer, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
+        voters: {type: integer, format: int64, minimum: 1, description: The number of members that vote. More than half of them must be working.}
+        tolerates: {type: integer, format: int64, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
         members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}
         upgrade: {oneOf: [{$ref: '#/components/schemas/Upgrade'}, {type: 'null'}], description: Null while the node is starting.}
         warnings: {type: array, items: {type: string}, description: Messages for people about risks in a cluster that is otherwise working.}
@@ -5090,23 +5148,23 @@ components:
       description: The last status that a member reported. If the member has stopped responding, `reason` says so.
       required: [id, role, client, peer, version, newest_format, ready, reason, replaced_in_ms, zxid, lag_zxids, rtt_ms, disk_full, disk_free_bytes, state_differs, certificate_expired, access]
       properties:
-        id: {type: integer, minimum: 1}
-        role: {enum: [leader, follower, spare], description: 'The role as this node sees it, consistent with the cluster''s `leader`. A spare does not vote.'}
+        id: {type: integer, format: int64, minimum: 1}
+        role: {type: string, enum: [leader, follower, spare], description: 'The role as this node sees it, consistent with the cluster''s `leader`. A spare does not vote.'}
         client: {type: [string, 'null'], description: 'The URL for clients: the member''s `--client-url`, or else from its `--listen` or `--published`, with `https` if it has a certificate. Null if unknown.'}
         peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
         version: {type: [string, 'null'], description: The version of the member's `curlewd`. Null if unknown.}
-        newest_format: {type: [integer, 'null'], minimum: 18, description: The newest format of the state that the member's `curlewd` knows. Null if unknown.}
+        newest_format: {type: [integer, 'null'], format: int64, minimum: 18, description: The newest format of the state that the member's `curlewd` knows. Null if unknown.}
         ready: {type: boolean, description: Whether the member's `/readyz` returns 200.}
         reason: {type: [string, 'null'], description: 'Why the member is not ready, for people: the message from its `/readyz`, or why this node does not know its status. Null if it is ready.'}
-        replaced_in_ms: {type: [integer, 'null'], minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
+        replaced_in_ms: {type: [integer, 'null'], format: int64, minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the member's state.}
-        lag_zxids: {type: integer, minimum: 0, description: How many zxids the member is behind the most advanced member.}
+        lag_zxids: {type: integer, format: int64, minimum: 0, description: How many zxids the member is behind the most advanced member.}
         rtt_ms: {type: [number, 'null'], minimum: 0, description: 'The round-trip time from this node to the member. Null for this node itself, and while this node does not hear the member. The other figures of such a member are from its last report.'}
         disk_full: {type: boolean, description: 'Whether the member accepts only reads and deletes, because its disk is nearly full.'}
-        disk_free_bytes: {type: [integer, 'null'], minimum: 0, description: 'The free space on the file system of the member''s data directory. On btrfs, the recent growth of the database is deducted. Null if unknown.'}
+        disk_free_bytes: {type: [integer, 'null'], format: int64, minimum: 0, description: 'The free space on the file system of the member''s data directory. On btrfs, the recent growth of the database is deducted. Null if unknown.'}
         state_differs: {type: boolean, description: 'Whether the member had other data than this node at the same point of the log. `warnings` says which of them is probably wrong.'}
         certificate_expired: {type: boolean, description: 'Whether one of the member''s certificates or authorities has expired. `warnings` says which.'}
-        access: {enum: [open, closed, null], description: '`closed` if the member requires tokens, `open` if clients may read and write everything without one. Null if unknown.'}
+        access: {type: [string, 'null'], enum: [open, closed, null], description: '`closed` if the member requires tokens, `open` if clients may read and write everything without one. Null if unknown.'}
     Members:
       type: object
       required: [members, invited]
@@ -5120,30 +5178,31 @@ components:
             required: [peer, until]
             properties:
               peer: {type: string, description: The host:port of the node that may join.}
-              until: {type: integer, minimum: 0, description: 'When the invitation expires, in milliseconds since 1970.'}
+              until: {type: integer, format: int64, minimum: 0, description: 'When the invitation expires, in milliseconds since 1970.'}
     MemberRow:
       type: object
       required: [id, peer, role, wanted, state, lag_zxids, waiting_for]
       properties:
-        id: {type: integer, minimum: 1, description: 'The member''s number. The number of a former voter is never reused.'}
+        id: {type: integer, format: int64, minimum: 1, description: 'The member''s number. The number of a former voter is never reused.'}
         peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
-        role: {enum: [voter, spare]}
-        wanted: {enum: [as-needed, voter, spare, gone], description: 'The preferred role, as set with `PUT`. `gone` means that the member is being removed permanently.'}
-        state: {enum: [joining, catching-up, level, voting, leaving], description: 'A spare is `joining` until it first reports its status, then `catching-up`, and `level` once it is caught up and ready.'}
-        lag_zxids: {type: integer, minimum: 0, description: How many zxids the member is behind the most advanced member.}
+        role: {type: string, enum: [voter, spare]}
+        wanted: {type: string, enum: [as-needed, voter, spare, gone], description: 'The preferred role, as set with `PUT`. `gone` means that the member is being removed permanently.'}
+        state: {type: string, enum: [joining, catching-up, level, voting, leaving], description: 'A spare is `joining` until it first reports its status, then `catching-up`, and `level` once it is caught up and ready.'}
+        lag_zxids: {type: integer, format: int64, minimum: 0, description: How many zxids the member is behind the most advanced member.}
         waiting_for: {type: [string, 'null'], description: 'Why the member is not ready, for people. Null if it is ready.'}
     Leader:
       type: object
       required: [id]
       additionalProperties: false
       properties:
-        id: {type: integer, minimum: 1, maximum: 65535, description: The number of the leader.}
+        id: {type: integer, format: int64, minimum: 1, maximum: 65535, description: The number of the leader.}
     Upgrade:
       type: object
       required: [format, state, next_format, switch_in_ms, preview, detail]
       properties:
-        format: {type: integer, minimum: 18, description: The active format of the state.}
+        format: {type: integer, format: int64, minimum: 18, description: The active format of the state.}
         state:
+          type: string
           enum: [finished, waiting, held, scheduled]
           description: |
             - `finished`: this node knows no later format.
@@ -5151,22 +5210,22 @@ components:
               preview, the cluster is `waiting` only while a member runs an older release.
             - `held`: the cluster switches only on request, because a node has `--way-back 0s` or the format is a preview.
             - `scheduled`: the cluster switches by itself.
-        next_format: {type: [integer, 'null'], minimum: 19, description: The format after the switch. Null if the state is `finished`.}
-        switch_in_ms: {type: [integer, 'null'], minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
+        next_format: {type: [integer, 'null'], format: int64, minimum: 19, description: The format after the switch. Null if the state is `finished`.}
+        switch_in_ms: {type: [integer, 'null'], format: int64, minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
         preview: {type: boolean, description: 'Whether `next_format`, or else `format`, is a preview. Later releases may not open data in such a format.'}
         detail: {type: string, description: The same for people.}
     Erased:
       type: object
       required: [erased]
       properties:
-        erased: {type: integer, minimum: 0, description: 'How many records this attempt has erased in all histories together. A record is a transaction, or one change in a kept or the default history. 0 may mean a mistyped path.'}
+        erased: {type: integer, format: int64, minimum: 0, description: 'How many records this attempt has erased in all histories together. A record is a transaction, or one change in a kept or the default history. 0 may mean a mistyped path.'}
     FormatWish:
       type: object
       required: [format]
       additionalProperties: false
       properties:
-        format: {type: integer, minimum: 18, description: The format to switch to. It cannot be below the active one.}
-        without: {type: array, maxItems: 12, items: {type: integer, minimum: 1, maximum: 65535}, description: 'Members that are down and need not be waited for. They can come back only with a release that knows the format.'}
+        format: {type: integer, format: int64, minimum: 18, description: The format to switch to. It cannot be below the active one.}
+        without: {type: array, maxItems: 12, items: {type: integer, format: int64, minimum: 1, maximum: 65535}, description: 'Members that are down and need not be waited for. They can come back only with a release that knows the format.'}
     Invitation:
       type: object
       required: [peer]
@@ -5178,19 +5237,19 @@ components:
       required: [role]
       additionalProperties: false
       properties:
-        role: {enum: [as-needed, voter, spare]}
+        role: {type: string, enum: [as-needed, voter, spare]}
     MemberWished:
       type: object
       required: [id, wanted]
       properties:
-        id: {type: integer, minimum: 1}
-        wanted: {enum: [as-needed, voter, spare]}
+        id: {type: integer, format: int64, minimum: 1}
+        wanted: {type: string, enum: [as-needed, voter, spare]}
     Invited:
       type: object
       required: [peer, valid_ms]
       properties:
         peer: {type: string, description: The host:port of the invited node.}
-        valid_ms: {type: integer, minimum: 1, description: How long the invitation is valid.}
+        valid_ms: {type: integer, format: int64, minimum: 1, description: How long the invitation is valid.}
     Health:
       type: object
       required: [status]
@@ -5208,7 +5267,7 @@ components:
       type: object
       required: [name, version, about, resources]
       properties:
-        name: {const: curlew}
+        name: {type: string, const: curlew}
         version: {type: string}
         about: {type: string, description: A short description of the service.}
         write: {type: string, description: An example of a write.}
@@ -5303,7 +5362,7 @@ components:
       properties:
         type: {type: string, pattern: '^/problems/[a-z-]+$'}
         title: {type: string}
-        status: {type: integer, minimum: 200, maximum: 599}
+        status: {type: integer, format: int64, minimum: 200, maximum: 599}
         code: {$ref: '#/components/schemas/Code'}
         outcome: {$ref: '#/components/schemas/Outcome'}
         retryable: {type: boolean}
@@ -5314,7 +5373,7 @@ components:
       properties:
         type: {type: string, pattern: '^/problems/[a-z-]+$', description: The URL of the page that explains this kind of error.}
         title: {type: string, description: One sentence that describes this kind of error.}
-        status: {type: integer, minimum: 400, maximum: 599, description: The HTTP status.}
+        status: {type: integer, format: int64, minimum: 400, maximum: 599, description: The HTTP status.}
         detail: {type: string, minLength: 1, description: A description of this particular error.}
         code: {$ref: '#/components/schemas/Code'}
         outcome: {$ref: '#/components/schemas/Outcome'}
@@ -5327,13 +5386,13 @@ components:
             request.
           required: [version, etag]
           properties:
-            version: {type: integer}
+            version: {type: integer, format: int64}
             etag: {type: string, pattern: '^"[0-9]+"$'}
             ephemeralOwner: {type: string, description: The session that owns the blocking ephemeral znode.}
         user: {$ref: '#/components/schemas/UserName', description: The user whose grants are not sufficient.}
-        has: {$ref: '#/components/schemas/Level', description: The permission that the user has for `path`.}
-        needs: {$ref: '#/components/schemas/Level', description: The permission that the request needs for `path`.}
-        failed_op: {type: integer, minimum: 0, description: 'For a multi, the index of the operation that failed.'}
+        has: {$ref: '#/components/schemas/PermissionLevel', description: The permission that the user has for `path`.}
+        needs: {$ref: '#/components/schemas/PermissionLevel', description: The permission that the request needs for `path`.}
+        failed_op: {type: integer, format: int64, minimum: 0, description: 'For a multi, the index of the operation that failed.'}
         results:
           type: array
           description: For a multi, one result for each operation, in order.
@@ -5341,7 +5400,7 @@ components:
             type: object
             required: [code]
             properties:
-              op: {enum: [check, create, set, delete, set_acl, get, children, put]}
+              op: {type: string, enum: [check, create, set, delete, set_acl, get, children, put]}
               path: {$ref: '#/components/schemas/Path'}
               code: {$ref: '#/components/schemas/Code'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the state that the request was checked against.}

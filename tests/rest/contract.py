@@ -96,6 +96,8 @@ def allowed(template):
 
 def _close(schema):
     if isinstance(schema, dict):
+        if 'x-shapes' in schema:
+            schema['anyOf'] = schema.pop('x-shapes')
         if 'properties' in schema:
             schema.setdefault('additionalProperties', False)
         for value in schema.values():
@@ -136,12 +138,13 @@ def reply_schema(method, url, media):
         schema = resolve(response).get('content', {}).get(media, {}).get('schema', {})
         if code[0] != '2' or not schema:
             continue
-        if 'anyOf' in schema and url.startswith('/v1/history'):
+        name = schema.get('$ref', '').rpartition('/')[2] or None
+        if name == 'HistoryReply':
             return 'HistorySummary' if query.get('summary', '0').lower() in ('', '1', 'true') else 'HistoryPage'
-        if 'anyOf' in schema:
+        if name == 'ReadReply':
             return {'data': 'Node', 'stat': 'StatReply', 'children': 'ChildrenPage',
                     'tree': 'TreePage'}[query.get('view', 'data')]
-        return schema.get('$ref', '').rpartition('/')[2] or None
+        return name
     return None
 
 

@@ -35,9 +35,10 @@ KINDS = {
     'response': kind('description', headers={'*': 'header'}, content={'*': 'media'}),
     'media': kind('', 'example', schema='schema', examples={'*': 'example'}),
     'example': kind('', 'summary description value'),
+    'discriminator': kind('propertyName', 'mapping'),
     'reference': kind('$ref', 'summary description'),
     'schema': kind('', '$ref type format description default deprecated examples const enum required pattern minimum maximum '
-                   'minLength maxLength minItems maxItems minProperties maxProperties',
+                   'minLength maxLength minItems maxItems minProperties maxProperties', discriminator='discriminator',
                    properties={'*': 'schema'}, additionalProperties='schema', items='schema',
                    allOf=['schema'], anyOf=['schema'], oneOf=['schema']),
 }

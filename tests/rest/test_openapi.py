@@ -4,6 +4,7 @@ import re
 
 import jsonschema
 import pytest
+import yaml
 
 import contract
 import specification
@@ -129,6 +130,90 @@ def test_every_example_obeys_its_schema():
         seen += 1
     assert seen > 8
 
+
+# ---- What code generators need ----
+
+def schemas_in(node):
+    """Yields each schema in a part of the contract, and those that it contains or refers to. It ignores `x-shapes`, as
+    generators do."""
+    if isinstance(node, dict):
+        for key, value in contract.resolve(node).items():
+            yield from with_parts(value) if key == 'schema' else schemas_in(value)
+    elif isinstance(node, list):
+        for value in node:
+            yield from schemas_in(value)
+
+
+def with_parts(schema):
+    if isinstance(schema, dict):
+        schema = contract.resolve(schema)
+        yield schema
+        for part in [*schema.get('properties', {}).values(), *schema.get('oneOf', []), schema.get('items'), schema.get('additionalProperties')]:
+            yield from with_parts(part)
+
+
+@pytest.fixture(scope='module')
+def generated():
+    """The schemas from which a generator makes types."""
+    return list({id(schema): schema for schema in schemas_in(contract.document()['paths'])}.values())
+
+
+def test_every_integer_has_64_bits(generated):
+    """Some generators choose 32 bits otherwise, which holds no time or zxid."""
+    integers = [schema for schema in generated if 'integer' in schema.get('type', '')]
+    assert len(integers) > 100
+    assert [schema for schema in integers if schema.get('format') != 'int64'] == []
+
+
+def test_every_constant_and_choice_has_a_type(generated):
+    assert [schema for schema in generated if {'const', 'enum'} & set(schema) and 'type' not in schema] == []
+
+
+def test_no_flag_is_a_string(generated):
+    assert [schema for schema in generated if 'true' in schema.get('enum', [])] == []
+
+
+def test_a_generator_can_tell_all_alternatives_apart(generated):
+    """It does so by their types, by a member that only one of them requires, or by a discriminator. For other
+    alternatives, use one object with `x-shapes`."""
+    assert [schema for schema in generated if 'anyOf' in schema] == []
+    for schema in (schema for schema in generated if 'oneOf' in schema):
+        choices = [contract.resolve(choice) for choice in schema['oneOf']]
+        if 'discriminator' in schema:
+            member = schema['discriminator']['propertyName']
+            assert schema['discriminator']['mapping'] == \
+                {contract.resolve(choice)['properties'][member]['const']: choice['$ref'] for choice in schema['oneOf']}
+        elif len({choice['type'] for choice in choices}) < len(choices):
+            for choice in choices:
+                assert choice['type'] == 'object', schema
+                assert set(choice['required']).difference(*(other['properties'] for other in choices if other is not choice)), schema
+
+
+def test_an_object_with_shapes_has_exactly_their_members(generated):
+    for schema in (schema for schema in generated if 'x-shapes' in schema):
+        shapes = [contract.resolve(shape) for shape in schema['x-shapes']]
+        assert set(schema['properties']) == set().union(*(shape['properties'] for shape in shapes))
+        assert set(schema['required']) == set.intersection(*(set(shape['required']) for shape in shapes))
+
+
+def test_no_example_has_a_yaml_alias():
+    """ogen parses each example by itself, and so does not find the anchor."""
+    def aliases(events):
+        depth, inside = 0, None  # `inside` is the depth of the key of the current example
+        for event in events:
+            if inside is not None and isinstance(event, yaml.AliasEvent):
+                yield event.anchor
+            depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
+            if inside is None and getattr(event, 'value', '') in ('example', 'examples'):
+                inside = depth
+            elif depth == inside:
+                inside = None
+
+    assert list(aliases(yaml.parse('{a: &a 1, example: 2, b: *a, c: {examples: [{d: [], e: *b}]}, f: *a}'))) == ['b']
+    assert list(aliases(yaml.parse(contract.FILE.read_text(encoding='utf-8'), Loader=yaml.CSafeLoader))) == []
+
+
+# ---- The contract and the daemon ----
 
 @pytest.mark.parametrize('template, method, name', OPERATIONS, ids=[o[2] for o in OPERATIONS])
 def test_every_documented_operation_is_served(api, top, template, method, name):

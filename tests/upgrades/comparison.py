@@ -20,7 +20,7 @@ NARROWER = {**{f'min{of}': operator.ge for of in ('imum', 'Length', 'Items', 'Pr
             'type': lambda one, other: kinds(one) <= kinds(other),
             'enum': lambda one, other: set(one) <= set(other)}
 # Keywords that are compared in another way, or not at all.
-OTHERS = {'const', 'default', 'properties', 'required', 'items', 'additionalProperties', 'anyOf', 'oneOf',
+OTHERS = {'const', 'default', 'properties', 'required', 'items', 'additionalProperties', 'anyOf', 'oneOf', 'discriminator',
           'component', 'reply', 'title', 'description', 'example', 'examples'}
 
 
@@ -41,6 +41,10 @@ def holds(keyword, old, new, reply):
     return narrow is not None and NARROWER[keyword](narrow, wide)
 
 
+def alternatives(schema):
+    return [leaf for one in schema.get('anyOf') or schema.get('oneOf') or [] for leaf in alternatives(one)] or [schema]
+
+
 def compare(old, new, place='', reply=False):
     """Returns one line for each promise of the old schema that the new one breaks."""
     reply = reply or old.get('reply', False)
@@ -49,7 +53,7 @@ def compare(old, new, place='', reply=False):
     unknown = {key for key, value in [*old.items(), *new.items()] if value is not None} - NARROWER.keys() - OTHERS
     if unknown:
         raise NotImplementedError(f'{place}: the comparison does not know {unknown}')
-    olds, news = (schema.get('anyOf') or schema.get('oneOf') or [schema] for schema in (old, new))
+    olds, news = alternatives(old), alternatives(new)
     if len(olds) + len(news) > 2:
         return compare_alternatives(olds, news, place, reply)
     values = [(keyword, said(old, keyword), said(new, keyword)) for keyword in [*NARROWER, 'default']]

@@ -25,6 +25,10 @@ def resolved(node, document):
         return [resolved(item, document) for item in node]
     if not isinstance(node, dict):
         return node
+    if node.get('$ref') == '#/components/schemas/Flag':  # older contracts list the spellings of a flag as strings
+        return {'type': 'boolean'}
+    if 'x-shapes' in node:  # the exact forms of an object that has all their members, for code generators
+        return {'anyOf': resolved(node['x-shapes'], document)}
     found = {key: resolved(value, document) for key, value in node.items() if key != '$ref'}
     if '$ref' in node:
         _, _, kind, name = node['$ref'].split('/')
