@@ -32,6 +32,15 @@ CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
 AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
 
+# openapi/embed.py converts the contract to JSON. The first python3 in PATH may lack the system's modules, so try all.
+AC_CACHE_CHECK([for python3 with the module yaml], [ac_cv_path_PYTHON_WITH_YAML],
+  [AC_PATH_PROGS_FEATURE_CHECK([PYTHON_WITH_YAML], [python3],
+    [AS_IF(["$ac_path_PYTHON_WITH_YAML" -c 'import yaml' 2>/dev/null],
+      [ac_cv_path_PYTHON_WITH_YAML=$ac_path_PYTHON_WITH_YAML ac_path_PYTHON_WITH_YAML_found=:])],
+    [AC_MSG_ERROR([the build needs python3 with the module yaml (PyYAML)
+On Debian and Ubuntu: sudo apt install python3-yaml])])])
+AC_SUBST([PYTHON_WITH_YAML], [$ac_cv_path_PYTHON_WITH_YAML])
+
 # Only `make check` needs cmocka.
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([CMOCKA], [test "x$have_cmocka" = xyes])

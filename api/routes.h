@@ -141,6 +141,9 @@
     X(GET, "/commands/{command}", "command_get", command_get, QUERIES_NONE, false, NOTHING,        \
       SERVICE)                                                                                     \
     X(GET, "/openapi.yaml", "openapi_get", openapi_get, QUERIES_NONE, false, NOTHING, SERVICE)     \
+    X(GET, "/openapi.json", "openapi_json_get", openapi_json_get, QUERIES_NONE, false, NOTHING,    \
+      SERVICE)                                                                                     \
+    X(GET, "/reference", "reference_get", reference_get, QUERIES_NONE, false, NOTHING, SERVICE)    \
     X(GET, "/curlew.js", "client_script_get", client_script_get, QUERIES_NONE, false, NOTHING,     \
       SERVICE)                                                                                     \
     X(GET, "/console/", "console_page_get", console_page_get, QUERIES_NONE, false, NOTHING,        \

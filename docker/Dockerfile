@@ -8,7 +8,7 @@ ARG BASE=debian:bookworm-slim
 FROM ${BASE} AS packages
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
-        gcc make autoconf automake pkg-config libc6-dev libmicrohttpd-dev libjson-c-dev liblmdb-dev \
+        gcc make autoconf automake pkg-config python3-yaml libc6-dev libmicrohttpd-dev libjson-c-dev liblmdb-dev \
         libuv1-dev libnghttp2-dev libxxhash-dev zlib1g-dev libgnutls28-dev libcurl4-gnutls-dev >/dev/null && \
     rm -rf /var/lib/apt/lists/*
 

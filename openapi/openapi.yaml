@@ -261,6 +261,67 @@ paths:
         '429': {$ref: '#/components/responses/TooManyRequests'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
+
+  /openapi.json:
+    get:
+      operationId: openapi_json_get
+      x-needs: nothing
+      tags: [service]
+      summary: Get this document as JSON
+      responses:
+        '200':
+          description: The same content as `/openapi.yaml`, compressed if `Accept-Encoding` allows gzip.
+          headers: &file_headers
+            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
+            X-Node: {$ref: '#/components/headers/X-Node'}
+            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
+            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Contract'}
+        '304':
+          description: 'Not modified: the entity tag matches `If-None-Match`.'
+          headers: *file_headers
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /reference:
+    get:
+      operationId: reference_get
+      x-needs: nothing
+      tags: [service]
+      summary: Get this document as a web page
+      description: |
+        The page has a `curl` line for each operation. The line uses the examples of the body, of the required
+        parameters, and of those that the operation lists in `x-curl`. The node serves the page even with
+        `--console off`.
+      responses:
+        '200':
+          description: The page. It loads only `/openapi.json`.
+          headers: *file_headers
+          content:
+            text/html:
+              schema: {type: string}
+        '304':
+          description: 'Not modified: the entity tag matches `If-None-Match`.'
+          headers: *file_headers
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /curlew.js:
     get:
       operationId: client_script_get
@@ -610,6 +671,7 @@ paths:
     put:
       operationId: format_put
       x-needs: operator
+      x-curl: [dry]
       tags: [cluster]
       summary: Switch the cluster to a later format
       description: |
@@ -1127,6 +1189,7 @@ paths:
     get:
       operationId: watch_get
       x-needs: read
+      x-curl: [initial, data]
       tags: [watching]
       summary: Stream the changes of a znode or subtree
       description: |
@@ -1303,6 +1366,7 @@ paths:
     post:
       operationId: lock_post
       x-needs: write
+      x-curl: [ttl]
       tags: [locks]
       summary: Take a lock, or wait for it
       description: |
@@ -1311,10 +1375,6 @@ paths:
         empty line about every second.
 
             curl -fsNd "$(hostname)" "$api/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
-
-        **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. You get either
-        the token or `409 lock-held` immediately. Renew the entry with `lock_put`, and release it with `lock_delete`. To
-        wait for the lock, call `lock_get` with `wait`, and then try again.
 
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
@@ -1336,6 +1396,10 @@ paths:
         - `freed`: the entry was removed with DELETE, or its znode was deleted.
         - `expired`: the entry timed out.
         - `replaced`: a newer connection was opened with the same `Idempotency-Key`.
+
+        **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. You get either
+        the token or `409 lock-held` immediately. Renew the entry with `lock_put`, and release it with `lock_delete`. To
+        wait for the lock, call `lock_get` with `wait`, and with the `X-Zxid` of the 409 as `since`. Then try again.
       parameters:
         - name: shared
           in: query
@@ -1458,6 +1522,7 @@ paths:
           required: true
           description: The token of the entry.
           schema: {type: integer, format: int64, minimum: 1}
+          example: 52
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -1515,6 +1580,7 @@ paths:
           required: true
           description: The token of the entry to remove.
           schema: {type: integer, format: int64, minimum: 1}
+          example: 52
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
@@ -1669,6 +1735,7 @@ paths:
     post:
       operationId: group_post
       x-needs: write
+      x-curl: [ttl]
       tags: [locks]
       summary: Join a group
       description: |
@@ -1783,6 +1850,7 @@ paths:
           required: true
           description: The token of the entry.
           schema: {type: integer, format: int64, minimum: 1}
+          example: 52
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -1839,6 +1907,7 @@ paths:
           required: true
           description: The token of the entry to remove.
           schema: {type: integer, format: int64, minimum: 1}
+          example: 52
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
@@ -1942,6 +2011,7 @@ paths:
     post:
       operationId: root_history_post
       x-needs: write
+      x-curl: [last, dry]
       tags: [znodes]
       summary: Revert the whole tree to an earlier state
       description: Works like `history_post`, for the path `/`.
@@ -2094,6 +2164,7 @@ paths:
     post:
       operationId: history_post
       x-needs: write
+      x-curl: [last, dry]
       tags: [znodes]
       summary: Revert a subtree to an earlier state
       description: |
@@ -2406,6 +2477,7 @@ paths:
     put:
       operationId: session_put
       x-needs: user
+      x-curl: [Curlew-Session]
       tags: [sessions]
       summary: Renew a session and get a confirmation
       description: |
@@ -2490,6 +2562,7 @@ paths:
     get:
       operationId: session_stream_get
       x-needs: user
+      x-curl: [Curlew-Session]
       tags: [sessions]
       summary: Bind a session to this connection
       description: |
@@ -3531,6 +3604,7 @@ paths:
     post:
       operationId: root_znode_post
       x-needs: write
+      x-curl: [sequential]
       tags: [znodes]
       summary: Create a sequential child of the root znode
       description: |
@@ -3665,6 +3739,7 @@ paths:
     put:
       operationId: znode_put
       x-needs: write
+      x-curl: [parents]
       tags: [znodes]
       summary: Set the value of a znode, or create the znode
       description: |
@@ -3680,6 +3755,7 @@ paths:
     patch:
       operationId: znode_patch
       x-needs: write
+      x-curl: [parents]
       tags: [znodes]
       summary: Add to a number, or change part of a JSON value
       description: |
@@ -3701,6 +3777,7 @@ paths:
     post:
       operationId: znode_post
       x-needs: write
+      x-curl: [parents]
       tags: [znodes]
       summary: Create a znode
       description: |
@@ -5263,6 +5340,10 @@ components:
       properties:
         command: {type: string, description: The long name of the command.}
         error: {type: [string, 'null'], description: Null if the node serves clients.}
+    Contract:
+      type: object
+      description: An OpenAPI 3.1 document.
+      additionalProperties: true
     Root:
       type: object
       required: [name, version, about, resources]

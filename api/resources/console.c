@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /console/: the files of the web console. They are static: the console reads and writes
 // through the same API as any other client. GET /curlew.js: the JavaScript client.
+// GET /openapi.json and /reference: the contract for programs and for people.
 #include <string.h>
 
 #include "api/console_files.h"
 #include "api/http/accept.h"
+#include "api/openapi.h"
 #include "api/resources/console.h"
 #include "api/resources/handlers.h"
 #include "api/reply.h"
@@ -109,4 +111,17 @@ void client_script_get(struct request *request)
 {
     request->reply.for_all_origins = true;
     reply_file(request, &client_script);
+}
+
+// The policy also gives the reply the other headers of a file, such as Cache-Control.
+void openapi_json_get(struct request *request)
+{
+    request->reply.policy = "default-src 'none'";
+    reply_file(request, &openapi_json);
+}
+
+void reference_get(struct request *request)
+{
+    request->reply.policy = reference_policy;
+    reply_file(request, &reference_page);
 }

@@ -60,6 +60,8 @@ void readyz_get(struct request *request);
 void metrics_get(struct request *request);
 void command_get(struct request *request);
 void openapi_get(struct request *request);
+void openapi_json_get(struct request *request);
+void reference_get(struct request *request);
 void client_script_get(struct request *request);
 void console_get(struct request *request);
 void console_page_get(struct request *request);

@@ -48,6 +48,8 @@ static const struct {
     {"metrics", "/metrics", "for Prometheus"},
     {"zookeeper", "/commands/monitor", "for ZooKeeper's monitoring tools"},
     {"contract", "/openapi.yaml", "the full API description, for people and for code generators"},
+    {"contract_json", "/openapi.json", "the same as JSON"},
+    {"reference", "/reference", "the same as a page, with a curl line for each operation"},
 };
 enum {
     EXAMPLE_COUNT = sizeof examples / sizeof examples[0],

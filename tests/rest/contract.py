@@ -218,8 +218,8 @@ def _check_body(method, url, response):
         if name is None:
             raise AssertionError('this JSON is not documented')
         validate(name, response.json)
-    elif (url, media) not in (('/', 'text/html'), ('/curlew.js', 'text/javascript')) and not url.startswith('/console/') \
-            and media not in ('application/octet-stream', 'application/yaml', 'text/plain'):
+    elif (url, media) not in (('/', 'text/html'), ('/reference', 'text/html'), ('/curlew.js', 'text/javascript')) \
+            and not url.startswith('/console/') and media not in ('application/octet-stream', 'application/yaml', 'text/plain'):
         raise AssertionError(f'the media type {media} is not documented')
 
 

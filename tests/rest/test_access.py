@@ -39,6 +39,8 @@ ROWS = {
     'readyz_get': ('/readyz', None, None, 200, False),
     'metrics_get': ('/metrics', None, None, 200, False),
     'openapi_get': ('/openapi.yaml', None, None, 200, False),
+    'openapi_json_get': ('/openapi.json', None, None, 200, False),
+    'reference_get': ('/reference', None, None, 200, False),
     'client_script_get': ('/curlew.js', None, None, 200, False),
     'console_get': ('/console', None, None, 302, False),
     'console_page_get': ('/console/', None, None, 200, False),

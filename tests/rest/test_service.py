@@ -47,7 +47,7 @@ def test_a_browser_gets_a_static_page_with_a_strict_policy(start):
     assert len(links) > 5
     for link in set(links) - {'v1/multi', 'v1/watch'}:
         reply = expect(api.request('GET', f'/{link}', headers=BROWSER), 200)
-        assert reply.headers['Content-Type'].partition(';')[0] in ('application/json', 'text/plain'), f'{link} is not shown'
+        assert reply.headers['Content-Type'].partition(';')[0] in ('application/json', 'text/plain', 'text/html'), f'{link} is not shown'
 
 
 @pytest.mark.parametrize('host', ['<script>alert(1)</script>', 'a"b', "a'b", 'a$(id)', 'a;id', 'a`id`', 'a&b'])

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The reference page at /reference, and its curl lines."""
+import contextlib
+import os
+import shlex
+import subprocess
+
+import pytest
+
+import contract
+import proxies
+from closed import Closed
+from daemon import Daemon
+from pace import patience
+
+OPERATIONS = {operation['operationId']: operation for _, _, operation in contract.operations()}
+# These statuses mean that the node has understood the request, but is in another state than the example needs.
+OTHER_STATE = (404, 409, 410, 412)
+
+
+@contextlib.contextmanager
+def shown(browser, url):
+    tab = browser.open(url)
+    tab.show()
+    tab.wait('document.querySelector("#schemas")')
+    yield tab
+    tab.close()
+    assert not tab.complaints
+
+
+def open_all(tab):
+    """The entries are hidden, because their layout would take a second."""
+    tab.run('document.querySelectorAll(".entry").forEach((entry) => entry.hidden = entry.open = true)')
+    tab.wait('[...document.querySelectorAll(".entry")].every((entry) => entry.children.length === 2)')
+
+
+def curl_lines(tab):
+    return tab.run('Object.fromEntries([...document.querySelectorAll(".curl pre")].map((line) => [line.closest(".entry").id, line.textContent]))')
+
+
+def status_of(line, directory, token):
+    """Runs a line in a shell until the reply begins, because a stream does not end."""
+    with subprocess.Popen(['sh', '-c', f'exec {line} -sS -D /dev/stderr --max-time {patience(20)}'], cwd=directory, text=True,
+                          env={'PATH': os.environ['PATH'], 'TOKEN': token}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as curl:
+        first = curl.stderr.readline()
+        curl.kill()
+    assert first.startswith('HTTP/1.1 '), (line, first)
+    return int(first.split()[1])
+
+
+@pytest.fixture
+def closed(tmp_path):
+    node = Daemon(tmp_path / 'closed', '--access', 'closed', '--console', 'off').start()
+    yield node
+    node.stop()
+
+
+def test_the_node_understands_the_curl_line_of_every_operation(browser, closed, tmp_path):
+    with shown(browser, f'http://127.0.0.1:{closed.port}/reference') as tab:
+        open_all(tab)
+        assert tab.run('[...document.links].filter((link) => link.hash && !document.querySelector(link.hash)).map(String)') == []
+        assert not any('TOKEN' in line for line in curl_lines(tab).values())
+        tab.run('document.querySelector("#token").click()')
+        lines = curl_lines(tab)
+    assert lines.keys() == OPERATIONS.keys()
+    token, refused = Closed(closed).user('admin', {'/': 'admin'}).token, {}
+    for name in sorted(lines):  # PATCH comes before POST and PUT, whose values are not JSON
+        line = lines[name]
+        words = shlex.split(line)
+        method = 'HEAD' if '-I' in words else words[words.index('-X') + 1] if '-X' in words else 'GET'
+        assert contract.operation_of(method, words[-1]) is OPERATIONS[name], line
+        status = status_of(line, tmp_path, token)
+        if status >= 400 and status not in OTHER_STATE:
+            refused[name] = status
+    assert refused == {'root_znode_delete': 400}  # as its summary says
+
+
+def test_the_page_and_its_lines_keep_the_prefix_of_a_proxy(browser, nodes, tmp_path):
+    proxy = proxies.nginx(tmp_path, nodes)
+    try:
+        base = f'http://{proxy.host}:{proxy.port}/curlew'
+        with shown(browser, f'{base}/reference#znode_put') as tab:
+            tab.wait('document.querySelector(".curl")')
+            line = tab.run('document.querySelector(".curl pre").textContent')
+            assert tab.run('performance.getEntriesByType("resource").map((entry) => entry.name)') == [f'{base}/openapi.json']
+        assert line == f"curl -X PUT -d hello '{base}/v1/znodes/app/config?parents'"
+    finally:
+        proxy.stop()
+
+
+def test_links_and_the_filter_lead_to_entries(browser, nodes):
+    visible = '[...document.querySelectorAll(".entry")].filter((entry) => entry.checkVisibility()).map((entry) => entry.id)'
+    with shown(browser, f'http://{nodes[0].host}:{nodes[0].port}/reference#znode_put') as tab:
+        tab.wait('document.querySelector("#znode_put[open] .curl")')
+        assert '"<mzxid>"' in tab.run('document.querySelector("#znode_put").textContent')  # text, not a tag
+        tab.run('document.querySelector("#filter").focus()')
+        tab.type('Release LOCK')
+        assert tab.run(visible) == ['lock_delete']
+        tab.type(' nothing')
+        assert 'No operation or schema matches.' in tab.text()
+        tab.run('document.querySelector("#znode_put [href=\'#Stat\']").click()')
+        tab.wait('document.querySelector("#Stat").innerText.includes("numChildren")')
+        tab.resize(360, 700)
+        assert tab.run('document.documentElement.scrollWidth') <= 360
