@@ -144,7 +144,9 @@ def by_debian_package(shell, directory):
     for name in ('debian', 'clients/python', 'examples/python', 'docs'):
         shutil.copytree(SOURCE / name, source / name, ignore=shutil.ignore_patterns('__pycache__'))
     (source / 'debian/changelog').write_text('curlew (1) unstable; urgency=medium\n\n  * Test.\n\n -- Test <test@localhost>  Thu, 01 Jan 2026 00:00:00 +0000\n')
-    execute(shell, [('(cd source && dpkg-buildpackage --build=all --no-sign --no-check-builddeps) && dpkg -x python3-curlew_1_all.deb root', None)])
+    (directory / 'python3.{1}'.format(*sys.version_info)).symlink_to('/bin/false')  # as if the user had another Python in PATH
+    execute(shell, [(f'(cd source && PATH={directory}:$PATH dpkg-buildpackage --build=all --no-sign --no-check-builddeps)', None),
+                    ('dpkg -x python3-curlew_1_all.deb root', None)])
     shell.run(f'export PYTHONPATH={directory}/root/usr/lib/python3/dist-packages')
 
 
