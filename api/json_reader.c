@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <json.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +32,31 @@ struct scan {
     bool after_comma;         // the last token is a comma
     bool last_string_has_nul; // the string just scanned has a \u0000
     const char *wrong;
+    char too_deep[80]; // `wrong` may point to it
 };
+
+// Returns the length of a byte order mark at the start (RFC 8259 section 8.1), or 0.
+static size_t mark_length(const void *text, size_t length)
+{
+    return length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+}
+
+bool json_is_space(char c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+struct json_string_value json_trim(const void *text, size_t length)
+{
+    const char *start = (const char *)text + mark_length(text, length);
+    const char *end = (const char *)text + length;
+
+    while (end > start && json_is_space(end[-1]))
+        end--;
+    while (start < end && json_is_space(*start))
+        start++;
+    return (struct json_string_value){start, (size_t)(end - start)};
+}
 
 static bool is_digit(const struct scan *scan)
 {
@@ -166,8 +191,12 @@ static void scan_structure(struct scan *scan, char c)
     scan->at++;
     if (c == '{' || c == '[') {
         scan->depth++;
-        if (scan->depth > scan->limits->depth)
-            scan->wrong = "objects and arrays are nested too deeply";
+        if (scan->depth > scan->limits->depth) {
+            snprintf(scan->too_deep, sizeof scan->too_deep,
+                     "objects and arrays are nested too deeply; the limit is %" PRIu32 " levels",
+                     scan->limits->depth);
+            scan->wrong = scan->too_deep;
+        }
         if (++scan->containers > scan->limits->containers)
             scan->wrong = scan->limits->too_many;
     } else if ((c == '}' || c == ']') && scan->depth > 0) {
@@ -190,7 +219,7 @@ static void scan_token(struct scan *scan)
         scan->after_comma = c == ',';
         return;
     }
-    if (c != '\0' && strchr(" \t\r\n", c) != NULL) {
+    if (json_is_space(c)) {
         scan->at++;
         return;
     }
@@ -248,15 +277,13 @@ enum error json_parse(const void *text, size_t length, const struct json_limits 
                       struct json_document **document, struct problem *problem)
 {
     struct json_object *root = NULL;
+    size_t mark = mark_length(text, length);
 
     *document = NULL;
-    if (length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
-        // Byte order mark (RFC 8259 section 8.1).
-        text = (const char *)text + 3;
-        length -= 3;
-    }
-    if (length == 0)
+    if (length == mark)
         return problem_set(problem, ERROR_BAD_JSON, "the body is empty; it must be JSON");
+    text = (const char *)text + mark;
+    length -= mark;
     struct scan scan = {
         .start = text, .at = text, .end = (const char *)text + length, .limits = limits};
     if (length >= INT_MAX || !utf8_valid(text, length))
@@ -267,7 +294,7 @@ enum error json_parse(const void *text, size_t length, const struct json_limits 
         return problem_set(problem, ERROR_BAD_JSON, "at byte %zu of the JSON text: %s",
                            (size_t)(scan.at - scan.start), scan.wrong);
     enum error error = build(&scan, &root, problem);
-    if (error == ERROR_OK && count_members(root) != scan.members)
+    if (error == ERROR_OK && !scan.limits->duplicates && count_members(root) != scan.members)
         error = problem_set(problem, ERROR_BAD_JSON, "an object has two members of the same name");
     if (error != ERROR_OK) {
         json_object_put(root);

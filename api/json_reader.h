@@ -21,6 +21,7 @@ struct json_limits {
     uint32_t scalars;     // all other values, and member names
     const char *too_many; // the error text if `containers` or `scalars` is exceeded
     bool exact;           // refuse integers beyond 64 bits, which would change when written back
+    bool duplicates;      // allow members of the same name; the tree has the last one
 };
 
 // Parses a whole text. Every error is BAD_JSON with a detail.
@@ -47,6 +48,10 @@ struct json_string_value {
     const char *text; // may hold NUL
     size_t length;
 };
+bool json_is_space(char c);
+// Returns the text without a byte order mark, and without white space at both ends. `text` must not
+// be NULL.
+struct json_string_value json_trim(const void *text, size_t length);
 bool json_string_is(const struct json_string_value *value, const char *text);
 enum error json_get_string(struct json_object *object, const char *name, bool nullable,
                            const char *where, struct json_string_value *value,

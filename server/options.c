@@ -156,7 +156,8 @@ static const struct option_row rows[] = {
         "503 and events omit values; default: an eighth of the process's memory limit, from 4MiB "
         "to 1GiB"),
     ROW("max-json-depth", OPTION_COUNT, max_json_depth, "8", 3, 64, "N",
-        "maximum nesting depth of a JSON body; deeper ones get 400"),
+        "maximum nesting depth of a JSON body; deeper ones get 400. The limit of a merge with "
+        "PATCH is always 64"),
     ROW("max-multi-ops", OPTION_COUNT, max_multi_ops, "1000", 1, COMMAND_OPS_MAX, "N",
         "maximum number of operations in a multi; more get 400"),
     ROW("max-transaction-nodes", OPTION_COUNT, max_transaction_nodes, "10000", 1, 100000, "N",

@@ -189,13 +189,9 @@ static enum error prepare(const struct request *request, struct view *view, stru
         node = NULL;
     if (!conditions_hold(op, node))
         return refuse_conditions(op, node, problem);
-    error = json_merge(value, patch, limits->json_depth, merged, problem);
+    error = json_merge(value, patch, limits->body_bytes, merged, problem);
     if (error != ERROR_OK)
         return error;
-    if (merged->length > limits->body_bytes)
-        return problem_set(problem, ERROR_BODY_TOO_LARGE,
-                           "the merged value has %zu bytes, the limit is %u (--max-body-bytes)",
-                           merged->length, limits->body_bytes);
     bind_to(op, node);
     op->data = merged->data;
     op->data_length = merged->length;

@@ -83,6 +83,22 @@ def test_members_are_merged(api, top):
     assert api.data(top + '/new') == b'{"a":1}'
 
 
+def test_a_merge_into_a_deep_document_changes_only_its_own_bytes(api, top):
+    def document(leaf):
+        return b'{"a":' * 63 + leaf + b'}' * 63 + b'\n'
+
+    api.put(top, document(b'{"b": 1.50, "c": 1}'))
+    expect(patch(api, top, document(b'{"c":2}')), 200)
+    assert api.data(top) == document(b'{"b": 1.50, "c": 2}')
+    assert 'the limit is 64 levels' in expect(patch(api, top, document(b'{"c":[]}')), 400, 'bad-json').json['detail']
+
+
+def test_a_merge_does_not_replace_a_counter(api, top):
+    api.put(top, '41')
+    assert '?add=' in expect(merge(api, top, {'add': 1}), 422, 'wrong-value').json['detail']
+    assert api.data(top) == b'41'
+
+
 def test_no_change_is_lost(daemon, api, top):
     api.put(top, '{}')
 
