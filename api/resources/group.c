@@ -23,6 +23,14 @@ struct group {
     enum error error; // from reading a member
 };
 
+// Returns a member's value without the bytes that echo or an editor puts around it.
+static struct json_string_value value_of(const struct znode *node)
+{
+    size_t length = node->stat.data_length;
+
+    return json_trim(length > 0 ? (const char *)node->data : "", length);
+}
+
 // ---- Prometheus ---------------------------------------------------------------------------------
 
 // A member's value: either an address, or a JSON object with "address" and optionally "port".
@@ -85,18 +93,19 @@ static void write_service(struct group *group, const struct znode *node)
     const struct json_limits limits = {.depth = VALUE_DEPTH,
                                        .containers = VALUE_CONTAINERS,
                                        .scalars = VALUE_SCALARS,
-                                       .too_many = "it has too many members"};
+                                       .too_many = "it has too many members",
+                                       .duplicates = true};
     struct service_value value = {.json = group->json};
     struct json_document *document = NULL;
     struct problem ignored = {0};
-    size_t length = node->stat.data_length;
+    struct json_string_value stored = value_of(node);
 
-    bool object = length > 0 && node->data[0] == '{' &&
-                  json_parse(node->data, length, &limits, &document, &ignored) == ERROR_OK;
+    bool object = stored.length > 0 && stored.text[0] == '{' &&
+                  json_parse(stored.text, stored.length, &limits, &document, &ignored) == ERROR_OK;
     if (object)
         json_each_plain(json_root(document), take_address, &value);
     else
-        value.address = (struct json_string_value){(const char *)node->data, length};
+        value.address = stored;
     if (value.address.length > 0) {
         json_open(group->json, '{');
         write_target(group->json, &value.address, &value.port);
@@ -118,6 +127,20 @@ static bool skip_child(struct group *group)
     return ++group->others <= OTHERS_MAX;
 }
 
+// Each member has one line, so line ends inside its value become spaces.
+static void write_line(struct buffer *into, const struct znode *node)
+{
+    struct json_string_value stored = value_of(node);
+    size_t start = into->length;
+
+    buffer_append(into, stored.text, stored.length);
+    for (size_t i = start; i < into->length; i++) {
+        if (into->data[i] == '\r' || into->data[i] == '\n')
+            into->data[i] = ' ';
+    }
+    buffer_u8(into, '\n');
+}
+
 // Reads the value only if the child is a member, because other children may be large.
 static bool write_member(void *context, const struct znode *child)
 {
@@ -136,8 +159,7 @@ static bool write_member(void *context, const struct znode *child)
     if (group->error != ERROR_OK)
         return false;
     if (group->json == NULL) {
-        buffer_append(&reply->body, node.data, node.stat.data_length);
-        buffer_u8(&reply->body, '\n');
+        write_line(&reply->body, &node);
     } else if (group->prometheus) {
         write_service(group, &node);
     } else {

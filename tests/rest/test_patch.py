@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PATCH: atomic additions to numbers and merges into JSON values, from many clients."""
+"""PATCH: atomic additions to numbers and merges into JSON values, from many clients. Also the lists of a group, which
+interpret values too."""
 import concurrent.futures
 import json
 
@@ -169,3 +170,15 @@ def test_a_merge_whose_result_is_too_large_is_413(start):
     expect(merge(api, '/a', {'a': 'x' * 600}), 201)
     expect(merge(api, '/a', {'b': 'x' * 600}), 413, 'body-too-large')
     assert b'"b"' not in api.data('/a')
+
+
+# ---- The values of a group -----------------------------------------------------------------------
+
+def test_a_group_reads_addresses_as_echo_jq_and_editors_save_them(api, top):
+    group = '/v1/groups' + top
+    session = Session(api, 60000)
+    api.put(top)
+    for value in b'a:1\n', b'\xef\xbb\xbfb:2\r\n', b'\xef\xbb\xbf\n{\n"address": "c",\n"port": 3\n}\n', b'\n':
+        expect(api.request('POST', f'/v1/znodes{top}/m?sequential&ephemeral', value, session.headers), 201)
+    assert [each['targets'] for each in expect(api.request('GET', group + '?view=prometheus'), 200).json] == [['a:1'], ['b:2'], ['c:3']]
+    assert expect(api.request('GET', group + '?raw'), 200).body == b'a:1\nb:2\n{ "address": "c", "port": 3 }\n\n'
