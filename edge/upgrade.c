@@ -84,16 +84,6 @@ bool upgrade_is_possible(const struct node_status *status, const struct format_r
 
 // ---- The state of an upgrade --------------------------------------------------------------------
 
-static bool has_older_member(const struct node_status *status, uint32_t format)
-{
-    for (size_t i = 0; i < status->member_count; i++) {
-        uint32_t newest = status->members[i].release.newest;
-        if (newest != 0 && newest < format)
-            return true;
-    }
-    return false;
-}
-
 // Returns the member that is last to agree to an automatic switch. *wait_ms is the time until it
 // does; UINT64_MAX: never.
 static uint16_t find_slowest(const struct node_status *status, uint32_t format, uint64_t *wait_ms)
@@ -146,30 +136,35 @@ static void hold(const struct node_status *status, uint16_t holder, struct upgra
 
 void upgrade_describe(const struct node_status *status, uint32_t frozen, struct upgrade *upgrade)
 {
-    bool preview = frozen <= status->format;
-    const struct format_request wish = {.format = preview ? FORMAT_NEWEST : frozen};
+    const struct format_request wish = {.format = frozen};
     char why[UPGRADE_DETAIL_MAX];
     uint64_t wait_ms;
 
     *upgrade = (struct upgrade){.state = UPGRADE_FINISHED};
-    if (status->format >= FORMAT_NEWEST) {
-        write_detail(upgrade->detail, "the cluster uses format %u, the newest of this release",
-                     status->format);
+    if (status->format >= frozen) {
+        write_detail(upgrade->detail, "the cluster uses format %u, %s", status->format,
+                     status->format > frozen ? "a preview, whose data later releases may not open"
+                                             : "the newest of this release");
         return;
     }
-    upgrade->next = wish.format;
-    uint16_t slowest = find_slowest(status, wish.format, &wait_ms);
-    // If no upgrade is planned, do not report a node that is down as blocking one.
-    bool planned = !preview || has_older_member(status, wish.format);
-    if (planned && !upgrade_is_possible(status, &wish, why)) {
+    upgrade->next = frozen;
+    uint16_t slowest = find_slowest(status, frozen, &wait_ms);
+    if (!upgrade_is_possible(status, &wish, why)) {
         upgrade->state = UPGRADE_WAITING;
         write_detail(upgrade->detail, "the cluster uses format %u and cannot switch to %u yet: %s",
-                     status->format, wish.format, why);
-    } else if (preview || wait_ms == UINT64_MAX) {
-        hold(status, preview ? 0 : slowest, upgrade);
+                     status->format, frozen, why);
+    } else if (wait_ms == UINT64_MAX) {
+        hold(status, slowest, upgrade);
     } else {
         schedule(status, wait_ms, upgrade);
     }
+}
+
+void upgrade_describe_preview(const struct node_status *status, uint32_t preview,
+                              struct upgrade *upgrade)
+{
+    *upgrade = (struct upgrade){.next = preview};
+    hold(status, 0, upgrade);
 }
 
 // ---- States that differ -------------------------------------------------------------------------

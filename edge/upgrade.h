@@ -20,7 +20,7 @@ bool upgrade_is_possible(const struct node_status *status, const struct format_r
                          char why[UPGRADE_DETAIL_MAX]);
 
 enum upgrade_state {
-    UPGRADE_FINISHED,  // this program knows no later format
+    UPGRADE_FINISHED,  // this program knows no later frozen format
     UPGRADE_WAITING,   // a member prevents the switch
     UPGRADE_HELD,      // only an operator's request switches
     UPGRADE_SCHEDULED, // the cluster switches in `switch_in_ms`
@@ -34,7 +34,12 @@ struct upgrade {
 };
 
 // Describes the state of the upgrade by rule 3. `frozen` is this program's format_frozen().
+// It never proposes a preview, because a script that finishes upgrades would switch to it.
 void upgrade_describe(const struct node_status *status, uint32_t frozen, struct upgrade *upgrade);
+// Describes the switch to a preview, for an operator who has named it. Requires a known format
+// above the active one.
+void upgrade_describe_preview(const struct node_status *status, uint32_t preview,
+                              struct upgrade *upgrade);
 
 // Returns whether a member's state differs from this node's. If so, `text` names that member and,
 // if enough nodes agree, the node that is probably wrong.

@@ -15,7 +15,9 @@ enum {
     SETTLE_MS = 1500, // time for all members to hear from one that has just started
 };
 
-void format_write(struct json_writer *json, const struct node_status *status)
+// `asked` is the format that the request names, or 0.
+static void write_upgrade(struct json_writer *json, const struct node_status *status,
+                          uint32_t asked)
 {
     static const char *const states[] = {[UPGRADE_FINISHED] = "finished",
                                          [UPGRADE_WAITING] = "waiting",
@@ -23,7 +25,10 @@ void format_write(struct json_writer *json, const struct node_status *status)
                                          [UPGRADE_SCHEDULED] = "scheduled"};
     struct upgrade upgrade;
 
-    upgrade_describe(status, format_frozen(), &upgrade);
+    if (asked > format_frozen() && asked > status->format)
+        upgrade_describe_preview(status, asked, &upgrade);
+    else
+        upgrade_describe(status, format_frozen(), &upgrade);
     json_open(json, '{');
     json_member_number(json, "format", status->format);
     json_member_string(json, "state", states[upgrade.state]);
@@ -36,11 +41,16 @@ void format_write(struct json_writer *json, const struct node_status *status)
     json_close(json, '}');
 }
 
-static void reply_format(struct request *request, const struct node_status *status)
+void format_write(struct json_writer *json, const struct node_status *status)
+{
+    write_upgrade(json, status, 0);
+}
+
+static void reply_format(struct request *request, const struct node_status *status, uint32_t asked)
 {
     struct json_writer json = reply_json(request, 200);
 
-    format_write(&json, status);
+    write_upgrade(&json, status, asked);
     json_end(&json);
 }
 
@@ -52,7 +62,7 @@ static void answer_get(struct request *request, struct view *view)
     request->service->backend.status(request->service->backend.context, &status);
     if (format > status.format) // the apply thread updates the status only after its commit
         status.format = format;
-    reply_format(request, &status);
+    reply_format(request, &status, 0);
 }
 
 void format_get(struct request *request)
@@ -155,7 +165,7 @@ static void ask_leader(struct request *request)
     }
     bool possible = upgrade_is_possible(&status, wish, why) && status.leader != 0;
     if (wish->format == status.format || (possible && request->query.value[QUERY_DRY])) {
-        reply_format(request, &status);
+        reply_format(request, &status, wish->format);
     } else if (switching->sent) {
         problem_set(
             &problem, ERROR_OUTCOME_UNKNOWN,

@@ -24,9 +24,11 @@ enum {
     // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (lock_entries.h).
     // - After member number 65535 come unused numbers, then those of former spares (members.h).
     FORMAT_19 = 19,
+    // A preview.
+    FORMAT_20 = 20,
 
     FORMAT_FIRST = FORMAT_18,
-    FORMAT_NEWEST = FORMAT_19, // the newest one that this program can execute
+    FORMAT_NEWEST = FORMAT_20, // the newest one that this program can execute
 };
 
 static inline bool format_is_known(uint32_t format)
@@ -41,7 +43,7 @@ uint32_t format_frozen(void);
 // Returns the first release that knew a format. Requires a format below FORMAT_NEWEST.
 static inline const char *format_release(uint32_t format)
 {
-    static const char *const releases[FORMAT_NEWEST - FORMAT_FIRST] = {"0.2.0"};
+    static const char *const releases[FORMAT_NEWEST - FORMAT_FIRST] = {"0.2.0", "0.3.0"};
 
     return releases[format - FORMAT_FIRST];
 }

@@ -29,13 +29,13 @@ def test_a_new_node_can_hold_the_switch_back(api):
     upgrade = expect(api.request('GET', FORMAT), 200).json
     assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
     cluster = expect(api.request('GET', '/v1/cluster'), 200).json
-    assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 19)
+    assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 20)
     assert expect(api.request('PUT', FORMAT, b'{"format":18}'), 200).json == upgrade
     assert expect(api.request('PUT', FORMAT + '?dry', b'{"format":19}'), 200).json == upgrade
 
 
 @pytest.mark.parametrize('body', [
-    b'', b'19', b'{}', b'{"format":17}', b'{"format":20}', b'{"format":4294967315}', b'{"format":"19"}', b'{"format":19.0}',
+    b'', b'19', b'{}', b'{"format":17}', b'{"format":21}', b'{"format":4294967315}', b'{"format":"19"}', b'{"format":19.0}',
     b'{"format":19,"force":true}', b'{"format":19,"without":3}', b'{"format":19,"without":["n3"]}', b'{"format":19,"without":[0]}',
     b'{"format":19,"without":[65537]}', b'{"format":19,"without":null}', json.dumps({'format': 19, 'without': [1] * 13}).encode()])
 def test_a_wrong_body_changes_nothing(api, body):
@@ -63,3 +63,14 @@ def test_the_switch_survives_a_crash_and_cannot_be_undone(start):
     assert expect(api.request('GET', FORMAT), 200).json['format'] == 19
     assert 'cannot go back to 18' in expect(api.request('PUT', FORMAT, b'{"format":18}'), 400, 'bad-arguments').json['detail']
     assert expect(api.request('PUT', '/v1/znodes/a', b'2'), 200).json['stat']['mzxid'] == zxid + 1
+
+
+def test_only_a_request_that_names_the_preview_shows_it_and_switches_to_it(start):
+    node = start('--way-back', '1ms')
+    api = Client(node.port)
+    assert expect(api.request('PUT', FORMAT + '?dry', b'{"format":19}'), 200).json['next_format'] is None
+    upgrade = expect(api.request('PUT', FORMAT + '?dry', b'{"format":20}'), 200).json
+    assert upgrade == {'format': 19, 'state': 'held', 'next_format': 20, 'switch_in_ms': None, 'preview': True, 'detail': upgrade['detail']}
+    assert 'a node can go back to 0.3.0' in upgrade['detail']
+    upgrade = expect(api.request('PUT', FORMAT, b'{"format":20}'), 200).json
+    assert upgrade == {'format': 20, 'state': 'finished', 'next_format': None, 'switch_in_ms': None, 'preview': True, 'detail': upgrade['detail']}

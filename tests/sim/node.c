@@ -282,7 +282,7 @@ static void send_reports(struct node *node)
         .executed = node->status.applied,
         .round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns),
         .gate = replica_gate(node->replica),
-        .has_window = world->swarm.locks_last || releases_knows(node, FORMAT_NEWEST)};
+        .has_window = world->swarm.locks_last || releases_knows(node, FORMAT_19)};
 
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         struct node *peer = &world->nodes[i];

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Both releases run the same code. The old one knows only the first format: it never switches,
 // refuses peers that have switched, and ends when it meets a later format. The new one has frozen
-// the newest format, and its leader switches by the daemon's rules, as in server/node_upgrade.c.
+// one of the later formats, and its leader switches by the daemon's rules, as in
+// server/node_upgrade.c.
 //
 // The scenario depends only on the seed's number, so it consumes no choices.
 #include "tests/sim/releases.h"
@@ -33,12 +34,18 @@ static bool operator_asks(const struct world *world)
     return scenario_of(world) != NEVER && world->seed / SCENARIOS % 4 != 0;
 }
 
+// Returns the format of the new release.
+static uint32_t new_format(const struct world *world)
+{
+    return FORMAT_NEWEST - (uint32_t)(world->seed / SCENARIOS / 4 % (FORMAT_NEWEST - FORMAT_FIRST));
+}
+
 static uint32_t newest_of(const struct node *node)
 {
     // Healing upgrades the nodes that a switch has locked out.
     if (node->world->healing && node->world->switches)
-        return FORMAT_NEWEST;
-    return node->world->now_ns < node->old_until_ns ? FORMAT_FIRST : FORMAT_NEWEST;
+        return new_format(node->world);
+    return node->world->now_ns < node->old_until_ns ? FORMAT_FIRST : new_format(node->world);
 }
 
 bool releases_knows(const struct node *node, uint32_t format)
@@ -105,7 +112,7 @@ static void see(struct node *leader, struct node_status *status)
 
 static bool is_due(const struct world *world, const struct node_status *status)
 {
-    struct format_request wish = {.format = FORMAT_NEWEST};
+    struct format_request wish = {.format = new_format(world)};
     char why[UPGRADE_DETAIL_MAX];
     struct upgrade upgrade;
 
@@ -113,7 +120,7 @@ static bool is_due(const struct world *world, const struct node_status *status)
         wish.without[wish.without_count++] = status->members[i].id;
     if (operator_asks(world))
         return upgrade_is_possible(status, &wish, why);
-    upgrade_describe(status, FORMAT_NEWEST, &upgrade);
+    upgrade_describe(status, wish.format, &upgrade);
     return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0;
 }
 
@@ -125,7 +132,7 @@ static void check_switch(struct node *leader, const struct node_status *status)
     for (size_t i = 0; i < status->member_count; i++) {
         const struct member_status *member = &status->members[i];
         bool silent = member->silent_ms != 0;
-        if (silent ? !operator_asks(world) : member->release.newest < FORMAT_NEWEST)
+        if (silent ? !operator_asks(world) : member->release.newest < new_format(world))
             world_fail(world, SIM_CORRECTNESS, "switch", "node %u switches although node %u is %s",
                        leader->id, member->id, silent ? "silent" : "old");
     }
@@ -142,8 +149,8 @@ void releases_tick(struct node *node)
         return;
     check_switch(node, &status);
     node->world->switches = true;
-    world_log(node->world, node, "switches to format %d", FORMAT_NEWEST);
-    replica_switch_format(node->replica, FORMAT_NEWEST, node_time(node));
+    world_log(node->world, node, "switches to format %u", newest_of(node));
+    replica_switch_format(node->replica, newest_of(node), node_time(node));
 }
 
 void releases_executed(struct node *node, uint32_t before, uint32_t after)
@@ -153,7 +160,7 @@ void releases_executed(struct node *node, uint32_t before, uint32_t after)
                    node->id, before, after);
     if (after > before)
         world_count(node->world, COUNT_SWITCHED);
-    if (newest_of(node) < FORMAT_NEWEST)
+    if (newest_of(node) == FORMAT_FIRST)
         world_count(node->world, COUNT_OLD_ENTRIES);
 }
 

@@ -71,7 +71,7 @@ def switch(cluster, end):
     asking.join()
     asked.switch_format(newest)
     for node in cluster:
-        mixed.wait_upgrade(node, 'finished')
+        mixed.wait_upgrade(node, 'finished', f'uses format {newest}')
         yield node
 
 

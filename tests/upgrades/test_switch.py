@@ -82,7 +82,7 @@ def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     cluster = start(new(), old(), new())
     words = 'node 2 runs 0.2.0, which does not know format 19'
     wait_upgrade(cluster[3], 'waiting', words)
-    assert [member['newest_format'] for member in cluster[3].status()['members']] == [19, 18, 19]
+    assert [member['newest_format'] for member in cluster[3].status()['members']] == [20, 18, 20]
     assert words in refusal(cluster[3], without=[2])
     curlew = Curlew(mixed.url(cluster[3]), home=tmp_path)
     assert words in curlew.run('status').stdout.decode() and words in curlew.run('upgrade', '--dry-run', '19').stderr
@@ -352,7 +352,7 @@ def test_the_cluster_switches_when_way_back_has_passed_on_every_node(start, tmp_
 def test_a_preview_format_becomes_active_only_on_request(start, tmp_path):
     cluster = start(new(), variant(), new(), environ={'CURLEW_WAY_BACK': '1ms', 'PREVIEW': '1'})
     wait_upgrade(cluster[1], 'held', 'node 2 holds the switch back')
-    assert wait_upgrade(cluster[2], 'held', 'it is a preview')['preview']
+    wait_upgrade(cluster[2], 'finished', 'uses format 18')
     assert 'format 19 is a preview' in Curlew(mixed.url(cluster[2]), home=tmp_path).run('upgrade', '--dry-run', '19').stderr
     cluster[1].switch_format()
 

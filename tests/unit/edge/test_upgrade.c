@@ -94,18 +94,18 @@ static void an_empty_cluster_waits_only_for_a_hold(void **state)
     expect_state(&status, FORMAT_19, UPGRADE_HELD, "node 2 holds the switch back");
 }
 
-static void a_preview_is_never_scheduled(void **state)
+static void a_preview_is_never_proposed(void **state)
 {
     struct node_status status = ready();
 
     (void)state;
-    expect_state(&status, FORMAT_18, UPGRADE_HELD, "it is a preview");
     status.members[2].release.frozen = FORMAT_18;
     expect_state(&status, FORMAT_19, UPGRADE_HELD, "node 3 holds");
+    status.format = FORMAT_19; // no member knows the preview, and one is down
     status.members[2].silent_ms = 5000;
-    expect_state(&status, FORMAT_18, UPGRADE_HELD, "it is a preview");
-    status.format = FORMAT_NEWEST;
-    expect_state(&status, FORMAT_18, UPGRADE_FINISHED, "the newest of this release");
+    expect_state(&status, FORMAT_19, UPGRADE_FINISHED, "format 19, the newest of this release");
+    status.format = FORMAT_20;
+    expect_state(&status, FORMAT_19, UPGRADE_FINISHED, "format 20, a preview");
 }
 
 static void expect_difference(const struct node_status *status, const char *words)
@@ -138,7 +138,7 @@ int main(void)
         cmocka_unit_test(only_a_silent_member_can_be_left_out),
         cmocka_unit_test(the_member_that_started_last_sets_the_time),
         cmocka_unit_test(an_empty_cluster_waits_only_for_a_hold),
-        cmocka_unit_test(a_preview_is_never_scheduled),
+        cmocka_unit_test(a_preview_is_never_proposed),
         cmocka_unit_test(a_majority_identifies_the_node_that_differs),
     };
 
