@@ -12,6 +12,7 @@
 #include "edge/upgrade.h"
 #include "storage/state/path.h"
 #include "storage/state/quota.h"
+#include "storage/state/sum.h"
 
 enum { SHOWN_BYTES = 300 };
 
@@ -300,6 +301,37 @@ void result_add_owner(const struct request *request, struct problem *problem)
     session_id_write(owner, node.stat.owner);
     problem_set(problem, problem->error, "%.*s exists already, as an ephemeral znode of session %s",
                 shown_of(problem->path_length), problem->path, owner);
+}
+
+// Returns whether the value is a counter in format 20, but not in the view's format.
+static bool is_padded(struct view *view, const struct problem *problem, struct sum_counter *counter)
+{
+    struct znode node;
+
+    return view_get(view, problem->path, problem->path_length, true, &node) == ERROR_OK &&
+           !sum_parse_counter(node.data, node.stat.data_length, view_position(view)->format,
+                              counter) &&
+           sum_parse_counter(node.data, node.stat.data_length, FORMAT_20, counter);
+}
+
+// The result does not contain the value, so read it from the state, which may have changed since.
+void result_name_padding(const struct request *request, struct problem *problem)
+{
+    struct live_view live;
+    struct sum_counter counter;
+
+    if (problem->error != ERROR_WRONG_VALUE ||
+        live_acquire(request->service->live, &live) != ERROR_OK)
+        return;
+    view_read_for(live.view, &request->auth.principal);
+    bool padded = is_padded(live.view, problem, &counter);
+    live_release(request->service->live, &live);
+    if (padded)
+        problem_set(problem, problem->error,
+                    "the value of %.*s has a line end, white space or a byte order mark, which a "
+                    "counter cannot have before format 20; store only the number %" PRId64
+                    ", for example with printf instead of echo",
+                    shown_of(problem->path_length), problem->path, counter.number);
 }
 
 // The result names only the operation, so look the quota up in the state. If it has been removed

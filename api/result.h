@@ -23,5 +23,7 @@ void result_explain(struct problem *problem, enum error error, const struct op *
                     const struct op_result *outcome, bool multi);
 // If a create failed because an ephemeral znode exists, adds the session that owns it.
 void result_add_owner(const struct request *request, struct problem *problem);
+// If an addition failed only because of white space around the number: says so, and what to do.
+void result_name_padding(const struct request *request, struct problem *problem);
 // If a quota has refused the command: names the quota, which can be on an ancestor of the path.
 void result_name_quota(const struct request *request, struct problem *problem);

@@ -37,6 +37,7 @@ void znode_explain(struct request *request, struct problem *problem)
 
     result_explain(problem, problem->error, &op, NULL, false);
     result_add_owner(request, problem);
+    result_name_padding(request, problem);
     result_name_quota(request, problem);
     access_explain(request, problem);
 }

@@ -370,22 +370,22 @@ static enum error set_owned(const struct step *step, const struct node *node)
     return error;
 }
 
-// Computes the sum for OP_ADDS. `spot` is NULL for a new znode. A number is always stored inline.
+// Computes the sum for OP_ADDS. `spot` is NULL for a new znode. A counter is always stored inline.
 static enum error add_up(struct step *step, const struct spot *spot)
 {
     const struct op *op = step->op;
-    struct op_result *result = step->result;
-    int64_t value = 0, added;
+    struct sum_counter old = {0};
+    int64_t added, *sum = &step->result->number;
 
     if ((op->flags & OP_ADDS) == 0)
         return ERROR_OK;
-    if (spot != NULL && (spot->inline_data == NULL ||
-                         !sum_parse(spot->inline_data, spot->node.data_length, &value)))
+    if (spot != NULL && !sum_parse_counter(spot->inline_data, spot->node.data_length,
+                                           step->tree->position->format, &old))
         return ERROR_WRONG_VALUE;
-    if (!sum_parse(op->data, op->data_length, &added) || !sum_add(value, added, &result->number))
+    if (!sum_parse(op->data, op->data_length, &added) || !sum_add(old.number, added, sum))
         return ERROR_WRONG_VALUE;
-    snprintf(step->sum, sizeof step->sum, "%" PRId64, result->number);
-    result->flags |= RESULT_HAS_NUMBER;
+    sum_write(&old, *sum, step->sum);
+    step->result->flags |= RESULT_HAS_NUMBER;
     return ERROR_OK;
 }
 

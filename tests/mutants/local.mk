@@ -36,6 +36,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_durable_journal.c \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
+	$(MUTATED)/storage_state_sum.c \
 	$(MUTATED)/storage_state_tree.c
 # Sources of the simulator #include these files, so they are not compiled separately.
 MUTATED_PARTS = $(MUTATED)/edge_hub.c $(MUTATED)/storage_state_history.c $(MUTATED)/storage_state_past.c $(MUTATED)/storage_state_quota.c

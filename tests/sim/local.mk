@@ -20,6 +20,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/main.c \
 	tests/sim/model.c tests/sim/model.h \
 	tests/sim/model_access.c tests/sim/model_access.h \
+	tests/sim/model_counter.c tests/sim/model_counter.h \
 	tests/sim/model_erase.c tests/sim/model_erase.h \
 	tests/sim/model_tenant.c tests/sim/model_tenant.h \
 	tests/sim/network.c tests/sim/network.h \

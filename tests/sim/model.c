@@ -12,8 +12,8 @@
 #include "storage/state/history.h"
 #include "storage/state/path.h"
 #include "storage/state/session.h"
-#include "storage/state/sum.h"
 #include "tests/sim/model_access.h"
+#include "tests/sim/model_counter.h"
 #include "tests/sim/model_erase.h"
 #include "tests/sim/model_tenant.h"
 #include "tests/sim/oracle.h"
@@ -27,8 +27,8 @@ struct model_node {
     uint64_t owner;
     uint64_t order; // position in the order of creation
     uint64_t next;  // lowest number for the next sequential child
-    int64_t sum;    // total of all increments
     uint64_t kept;  // its history is kept after this zxid; 0: not kept
+    struct counter_model counter;
 };
 
 struct model {
@@ -247,19 +247,6 @@ static void set(struct model *model, const struct model_node *node)
     change(model, node, CHANGE_CHANGED);
 }
 
-static void add(const struct model *model, struct model_node *node, const struct op *op,
-                const struct op_result *done)
-{
-    int64_t added;
-
-    ASSERT(sum_parse(op->data, op->data_length, &added));
-    node->sum += added;
-    if (done->number != node->sum)
-        DIFFERS(model,
-                "%s became %" PRId64 " at zxid %" PRIu64 ", but its increments total %" PRId64,
-                node->path, done->number, model->zxid, node->sum);
-}
-
 static void put(struct model *model, const struct op *op, const struct op_result *done)
 {
     bool exists = node_of(model, op->path, op->path_length)->exists;
@@ -271,8 +258,8 @@ static void put(struct model *model, const struct op *op, const struct op_result
         set(model, node_of(model, op->path, op->path_length));
     else
         create(model, op->path, op->path_length, 0, (op->flags & OP_PARENTS) != 0);
-    if ((op->flags & OP_ADDS) != 0)
-        add(model, node_of(model, op->path, op->path_length), op, done);
+    counter_model_put(&node_of(model, op->path, op->path_length)->counter, model->world,
+                      model->format, op, done);
 }
 
 // ---- Sessions -----------------------------------------------------------------------------------
@@ -537,6 +524,7 @@ void model_execute(struct model *model, const struct entry *entry, const uint8_t
     model->silent = false;
     check_fence(model, entry, &command, result);
     check_refusal(model, command, result);
+    counter_model_check(model->world, model->format, result);
     access_model_check(model->access, command, result);
     tenant_model_execute(model->tenants, entry, model->format, command, result);
     if (result->error != ERROR_OK)

@@ -14,6 +14,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/user_client.h"
 #include "tests/sim/session_client.h"
+#include "tests/sim/model_counter.h"
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/tenant.h"
@@ -131,14 +132,27 @@ static struct op keep_history(struct operation *operation, struct text *text)
 }
 
 // Increments a counter that all clients share.
-static struct op add_one(struct text *text)
+static struct op add_one(struct text *text, const char *name)
 {
-    struct op op = make_op(text, OP_PUT, "sum", 0);
+    struct op op = make_op(text, OP_PUT, name, 0);
 
     op.flags = OP_ADDS;
     op.data = (const uint8_t *)"1";
     op.data_length = 1;
     return op;
+}
+
+// Stores a number with a line end and increments it, which succeeds only since format 20. Only its
+// key makes this command unique. The rule does not depend on timing, so few seeds need to try it.
+static uint32_t add_to_line(struct operation *operation, struct op ops[OPS_MAX],
+                            struct text texts[OPS_MAX])
+{
+    operation->keyed = true;
+    ops[0] = make_op(&texts[0], OP_PUT, "line", 0);
+    ops[0].data = (const uint8_t *)COUNTER_LINE;
+    ops[0].data_length = strlen(COUNTER_LINE);
+    ops[1] = add_one(&texts[1], "line");
+    return 2;
 }
 
 static uint32_t make_ops(struct world *world, struct operation *operation, struct op ops[OPS_MAX],
@@ -171,11 +185,13 @@ static uint32_t make_ops(struct world *world, struct operation *operation, struc
         ops[0] = keep_history(operation, &texts[0]);
         return 1;
     }
+    if (kind == 9 && world->workload->numbers % 4 == 1 && world->seed % 8 == 3)
+        return add_to_line(operation, ops, texts);
     ops[0] = make_op(&texts[0], kind == 8 ? OP_DELETE : OP_CHECK, "k", key);
     ops[1] = with_data(world, make_op(&texts[1], OP_PUT, "m", key), &texts[1]);
     ops[2] = with_data(world, make_op(&texts[2], OP_CREATE, "s/m", key), &texts[2]);
     ops[2].flags = OP_SEQUENTIAL | OP_PARENTS;
-    ops[3] = add_one(&texts[3]);
+    ops[3] = add_one(&texts[3], "sum");
     return 4;
 }
 

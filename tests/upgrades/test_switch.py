@@ -11,6 +11,7 @@ import time
 import pytest
 
 import mixed
+import released
 from command import Curlew
 from daemon import environment
 from http_client import znode
@@ -355,6 +356,19 @@ def test_a_preview_format_becomes_active_only_on_request(start, tmp_path):
     wait_upgrade(cluster[2], 'finished', 'uses format 18')
     assert 'format 19 is a preview' in Curlew(mixed.url(cluster[2]), home=tmp_path).run('upgrade', '--dry-run', '19').stderr
     cluster[1].switch_format()
+
+
+def test_a_cluster_with_a_node_of_format_19_is_not_asked_to_switch_to_the_preview(start):
+    cluster = start(new(), released.programs(released.RELEASES[1]) / 'curlewd', new(), environ={})
+    for node in cluster:
+        wait_upgrade(node, 'finished', 'uses format 19')
+    put(cluster[1], '/n', b'41\n')
+    for node in cluster:
+        assert node.ask('PATCH', znode('/n', add=1)).status == 422
+    assert 'node 2 runs 0.3.0, which does not know format 20' in refusal(cluster[1], number=20)
+    restart(cluster[2], new())
+    cluster[1].switch_format(20)
+    assert [node.ask('PATCH', znode('/n', add=1)).json['number'] for node in cluster] == [42, 43, 44]
 
 
 # ---- States that differ ----

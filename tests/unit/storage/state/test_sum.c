@@ -54,6 +54,47 @@ static void adding_to_a_non_number_fails_and_changes_nothing(void **context)
     }
 }
 
+static void since_format_20_a_counter_keeps_the_padding_around_its_number(void **context)
+{
+    static const char *const values[][2] = {
+        {"41\n", "42\n"},
+        {" \t99\r\n", " \t100\r\n"},
+        {"\xef\xbb\xbf-1\r\n",
+         "\xef\xbb\xbf"
+         "0\r\n"},
+        {"\n", "1\n"},
+        {"                -9007199254740991                ",
+         "                -9007199254740990                "},
+    };
+    struct fixture *fixture = *context;
+
+    for (fixture->format = FORMAT_18; fixture->format <= FORMAT_20; fixture->format++) {
+        bool adds = fixture->format == FORMAT_20;
+        for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+            run(fixture, op_put("/n", values[i][0]));
+            assert_int_equal(run(fixture, op_add("/n", "1")), adds ? ERROR_OK : ERROR_WRONG_VALUE);
+            check_value(fixture, "/n", values[i][adds]);
+        }
+    }
+}
+
+static void format_20_allows_no_other_padding(void **context)
+{
+    static const char *const values[] = {
+        "1\n2\n", "- 1", "1\v", " \xef\xbb\xbf", "\xef\xbb", "1                                 "};
+    struct fixture *fixture = *context;
+    char large[5000] = "1"; // not stored inline
+
+    fixture->format = FORMAT_20;
+    memset(large + 1, ' ', sizeof large - 2);
+    run(fixture, op_put("/n", large));
+    assert_int_equal(run(fixture, op_add("/n", "1")), ERROR_WRONG_VALUE);
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        run(fixture, op_put("/n", values[i]));
+        assert_int_equal(run(fixture, op_add("/n", "1")), ERROR_WRONG_VALUE);
+    }
+}
+
 static void sums_stay_within_the_safe_integers_of_json(void **context)
 {
     struct fixture *fixture = *context;
@@ -113,6 +154,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(put_adds_to_a_number),
         TEST(adding_to_a_non_number_fails_and_changes_nothing),
+        TEST(since_format_20_a_counter_keeps_the_padding_around_its_number),
+        TEST(format_20_allows_no_other_padding),
         TEST(sums_stay_within_the_safe_integers_of_json),
         TEST(an_addition_obeys_conditions_and_keys),
         TEST(failed_precondition_is_not_stored_if_the_command_retries),
