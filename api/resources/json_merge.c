@@ -435,11 +435,11 @@ static enum error check_value(struct span value, struct problem *problem)
                            wrong.detail);
     enum json_type type = json_object_get_type(json_root(document));
     json_free(document);
-    if (type == json_type_object || type == json_type_null)
+    if (type != json_type_int)
         return ERROR_OK;
     return problem_set(problem, ERROR_WRONG_VALUE,
-                       "the znode's value is not a JSON object, so a merge would discard it; PUT "
-                       "replaces the whole value, and ?add= adds to a number");
+                       "the znode's value is a whole number, which a merge would discard; ?add= "
+                       "adds to it, and PUT replaces it");
 }
 
 enum error json_merge(struct json_text value, struct json_text patch, size_t most,

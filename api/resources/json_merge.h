@@ -17,8 +17,8 @@ struct json_text {
 // added. Every byte that the patch does not change stays, and new text follows the layout around
 // it.
 //
-// The value must be an object, null, or nothing but white space. The RFC would replace any other
-// value, and lose it. The value may have a name twice, unless the patch has that member too.
+// The value must be JSON, or nothing but white space. Unlike in the RFC, a whole number is refused,
+// because it is a counter. The value may have a name twice, unless the patch has that member too.
 // Errors: BAD_JSON (the patch), WRONG_VALUE (the value), BODY_TOO_LARGE (the result has more than
 // `most` bytes). After an error, `into` is empty.
 enum error json_merge(struct json_text value, struct json_text patch, size_t most,

@@ -114,6 +114,13 @@ def test_a_merge_does_not_replace_a_counter(api, top):
     assert api.data(top) == b'41'
 
 
+@pytest.mark.parametrize('value', ['[1, 2]', '[]', '"text"', 'true', '1.5', 'null'])
+def test_a_merge_replaces_other_values_as_the_rfc_says(api, top, value):
+    api.put(top, value + '\n')
+    expect(merge(api, top, {'a': 1}), 200)
+    assert api.data(top) == b'{"a":1}\n'
+
+
 def test_no_change_is_lost(daemon, api, top):
     api.put(top, '{}')
 

@@ -152,8 +152,6 @@ static void errors_distinguish_a_bad_patch_from_a_bad_value(void **state)
     assert_refused("\xff", "{}", ERROR_WRONG_VALUE, "UTF-8");
     assert_refused("{\"a\":1,\"\\u0061\":2}", "{\"a\":3}", ERROR_WRONG_VALUE, "named \"a\"");
     assert_refused("41\n", "{\"add\":1}", ERROR_WRONG_VALUE, "?add=");
-    assert_refused("[1,2]", "{\"a\":1}", ERROR_WRONG_VALUE, "not a JSON object");
-    assert_refused("\"text\"", "{}", ERROR_WRONG_VALUE, "not a JSON object");
     assert_refused("{}", "{\"a\":18446744073709551616}", ERROR_BAD_JSON, "64 bits");
     assert_refused("{}", "{\"a\":-9223372036854775809}", ERROR_BAD_JSON, "64 bits");
 }
