@@ -561,9 +561,9 @@ paths:
                 voters: 3
                 tolerates: 0
                 members:
-                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 20, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
                 upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: false, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -3547,6 +3547,7 @@ paths:
           in: query
           description: |
             Adds this number to the value. The value must be empty, or a decimal integer from -2^53 + 1 to 2^53 - 1.
+            From format 20 on, up to 32 bytes of white space, including a byte order mark, can surround it. They stay.
           schema: {type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991}
         - name: raw
           in: query
@@ -3764,7 +3765,8 @@ paths:
 
         Without `add`, the node merges the body into the znode's JSON value (RFC 7396). Members that are null are
         removed, objects are merged, and other members are set. No update is lost: if another client writes at the same
-        time, the patch is merged into that client's value.
+        time, the patch is merged into that client's value. Bytes that the patch does not change stay. Value and patch can
+        have 64 levels. The value must not be a whole number, or have a member twice that the patch names.
 
         If the znode does not exist, it is created, as with PUT. If its value cannot be changed in the requested way,
         the reply is `422 wrong-value`.
@@ -5282,10 +5284,9 @@ components:
           type: string
           enum: [finished, waiting, held, scheduled]
           description: |
-            - `finished`: this node knows no later format.
-            - `waiting`: a member runs an older release, does not respond, or has a different state. If the next format is a
-              preview, the cluster is `waiting` only while a member runs an older release.
-            - `held`: the cluster switches only on request, because a node has `--way-back 0s` or the format is a preview.
+            - `finished`: this node knows no later format, except a preview.
+            - `waiting`: a member runs an older release, does not respond, or has a different state.
+            - `held`: the cluster switches only on request, because a node has `--way-back 0s`, or a dry run names a preview.
             - `scheduled`: the cluster switches by itself.
         next_format: {type: [integer, 'null'], format: int64, minimum: 19, description: The format after the switch. Null if the state is `finished`.}
         switch_in_ms: {type: [integer, 'null'], format: int64, minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
