@@ -16,7 +16,7 @@
 #include "cli/target.h"
 #include "cli/subcommands/subcommands.h"
 
-enum { NAME_MAX_BYTES = 512, SUFFIX_MAX = 16, HASTY_NS = 1000000000 };
+enum { NAME_MAX_BYTES = 512, SUFFIX_MAX = 16, JSON_DEPTH_MAX = 256, HASTY_NS = 1000000000 };
 
 struct edit {
     struct call *call;
@@ -48,9 +48,15 @@ static bool write_file(const char *name, const char *mode, const struct buffer *
 
 static bool is_json(const struct buffer *value)
 {
-    struct json_object *object = json_read(value->data, value->length);
-    bool valid = object != NULL;
+    size_t mark = value->length >= 3 && memcmp(value->data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 
+    if (value->length == mark)
+        return false;
+    struct json_tokener *tokener = json_tokener_new_ex(JSON_DEPTH_MAX);
+    struct json_object *object = json_tokener_parse_ex(tokener, (const char *)value->data + mark,
+                                                       (int)(value->length - mark));
+    bool valid = object != NULL;
+    json_tokener_free(tokener);
     json_object_put(object);
     return valid;
 }

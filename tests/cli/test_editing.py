@@ -60,6 +60,16 @@ def test_nothing_is_stored_by_mistake(curlew, editor, api, top, line, status, sa
     assert api.stat(top)['version'] == 0
 
 
+@pytest.mark.parametrize('value', ['\ufeff{"a": 1}', '{"a":' * 64 + '1' + '}' * 64], ids=['mark', 'deep'])
+def test_broken_json_is_noticed_in_unusual_values(curlew, editor, api, top, value):
+    api.put(top, value.encode())
+    editor('sed -i s/1/,/ "$1"')
+    assert 'no longer valid JSON' in curlew.run('edit', top).stderr
+    editor('sed -i s/1/2/ "$1"')
+    curlew('edit', top)
+    assert api.data(top) == value.replace('1', '2').encode()
+
+
 def test_a_file_that_cannot_be_read_back_is_not_deleted(curlew, editor, top, tmp_path):
     curlew('put', top, '{}')
     editor(f'echo "$1" >{tmp_path}/name; rm "$1"; ln -s "$1" "$1"')
