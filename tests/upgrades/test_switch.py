@@ -3,6 +3,7 @@
 it cannot switch."""
 import contextlib
 import json
+import re
 import shutil
 import subprocess
 import threading
@@ -269,8 +270,17 @@ def test_a_new_cluster_switches_immediately_even_if_a_write_comes_first(tmp_path
         for writer in writers:
             writer.join()
         for node in cluster:
-            wait_upgrade(node, 'finished')
+            cluster.wait(lambda: upgrade_state(node) == 'finished' or upgrade_state(node) == 'scheduled' and has_changed_leader(cluster), 'the switch')
         cluster.check_logs()
+
+
+def upgrade_state(node):
+    return (node.status() or {}).get('upgrade', {}).get('state')
+
+
+def has_changed_leader(cluster):
+    """Only the first leader knows that the cluster is new. On a busy machine, another may replace it before the switch."""
+    return len({ballot for node in cluster for ballot in re.findall(r'ballot=(\S+) role=leader', node.log.read_text(errors='replace'))}) > 1
 
 
 def write_at_once(node):
