@@ -1063,6 +1063,12 @@ paths:
           application/json:
             schema: {$ref: '#/components/schemas/MultiRequest'}
             examples:
+              together:
+                summary: Set two values at the same moment
+                value:
+                  ops:
+                    - {op: put, path: /db/host, data: db2, parents: true}
+                    - {op: put, path: /db/port, data: '5432'}
               move:
                 summary: Move a job to another queue, if no other client has made a change
                 value:
@@ -1374,7 +1380,7 @@ paths:
         shell's `read`: spaces while you wait, then the entry's *token* and a line end when you hold the lock, then an
         empty line about every second.
 
-            curl -fsNd "$(hostname)" "$api/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
+            curl -fsNd "$(hostname)" "n1:2181/v1/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
 
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
@@ -1742,7 +1748,7 @@ paths:
         Works like POST on a lock, but members do not wait for each other. The reply starts with the token, followed by
         an empty line about every second. The entry lasts as long as this connection.
 
-            while :; do curl -fsSNd 10.0.0.7:8080 $api/groups/web; sleep 1; done >/dev/null & exec ./server
+            while :; do curl -fsSNd 10.0.0.7:8080 n1:2181/v1/groups/web; sleep 1; done >/dev/null & exec ./server
 
         **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. Renew the
         entry with `group_put`, and leave with `group_delete`.
@@ -1860,7 +1866,7 @@ paths:
         content:
           '*/*':
             schema: {type: string}
-            example: n1
+            example: '10.0.0.7:8081'
       responses:
         '200':
           description: The token of the entry.
@@ -3487,7 +3493,7 @@ paths:
         content:
           '*/*':
             schema: {type: string, format: binary}
-            example: hello
+            example: '{"pool":{"max":10}}'
       responses: &put_responses
         '200':
           description: The value of the existing znode was set.

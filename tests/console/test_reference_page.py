@@ -64,7 +64,8 @@ def test_the_node_understands_the_curl_line_of_every_operation(browser, closed, 
         lines = curl_lines(tab)
     assert lines.keys() == OPERATIONS.keys()
     token, refused = Closed(closed).user('admin', {'/': 'admin'}).token, {}
-    for name in sorted(lines):  # PATCH comes before POST and PUT, whose values are not JSON
+    assert [status_of(lines[name], tmp_path, token) for name in ('znode_put', 'znode_patch', 'znode_post', 'multi_post')] == [201, 200, 201, 200]
+    for name in sorted(lines):
         line = lines[name]
         words = shlex.split(line)
         method = 'HEAD' if '-I' in words else words[words.index('-X') + 1] if '-X' in words else 'GET'
@@ -83,7 +84,7 @@ def test_the_page_and_its_lines_keep_the_prefix_of_a_proxy(browser, nodes, tmp_p
             tab.wait('document.querySelector(".curl")')
             line = tab.run('document.querySelector(".curl pre").textContent')
             assert tab.run('performance.getEntriesByType("resource").map((entry) => entry.name)') == [f'{base}/openapi.json']
-        assert line == f"curl -X PUT -d hello '{base}/v1/znodes/app/config?parents'"
+        assert line == 'curl -X PUT -d \'{"pool":{"max":10}}\' ' + f"'{base}/v1/znodes/app/config?parents'"
     finally:
         proxy.stop()
 
