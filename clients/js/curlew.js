@@ -400,7 +400,7 @@ class Nodes {
 	 */
 	async call(request, signal, timeoutMs = this.timeoutMs) {
 		const tour = new Tour(this, timeoutMs), writes = !['GET', 'HEAD'].includes(request.method);
-		let deadline = now() + timeoutMs, unknown = false, problem = {}, reason = '';
+		let deadline = now() + timeoutMs + waitOf(request), unknown = false, problem = {}, reason = '';
 		do {
 			signal?.throwIfAborted();
 			const exchange = new Exchange(tour.url, this.token);
@@ -427,6 +427,15 @@ class Nodes {
 }
 
 /**
+ * Returns for how many milliseconds a long poll may be silent.
+ * @param {Request} request
+ */
+function waitOf({method, target}) {
+	const [, number, unit] = (method === 'GET' && /[?&]wait=(\d+)(ms|s|m|h)(&|$)/.exec(target)) || [];
+	return Math.min(Number(number ?? 0) * ({s: 1000, m: 60000, h: 3600000}[unit ?? ''] ?? 1), 3600000);
+}
+
+/**
  * Whether a refusal is the stored result of all attempts.
  * @param {Request} request @param {CurlewError} error
  */
@@ -444,7 +453,7 @@ async function attempt(exchange, request, patience, deadline, signal) {
 	const expect = (/** @type {number} */ ms) => exchange.expect(Math.min(ms, deadline - now()));
 	signal?.addEventListener('abort', exchange.close);
 	try {
-		expect(/[?&]wait=/.test(request.target) ? Infinity : patience + (request.body?.length ?? 0) / 500);
+		expect(waitOf(request) + patience + (request.body?.length ?? 0) / 500);
 		const {headers} = await exchange.send(request, Math.min(patience, deadline - now()));
 		const text = await exchange.text(() => expect(patience));
 		if (text === '') return null;
@@ -555,6 +564,7 @@ class Writer {
 		if (!Array.isArray(ops)) throw new TypeError('a transaction takes an array of operations');
 		const values = ops.map(op => {
 			encodePath(op.path);
+			if (op.op === 'children') throw new TypeError('a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)');
 			if (!['put', 'create', 'set'].includes(op.op)) return null;
 			return toBytes(op.op === 'create' || op.encoding ? dataOf(op) : op.data);
 		});

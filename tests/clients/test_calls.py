@@ -3,7 +3,7 @@
 import pytest
 
 from client import expect, wait_until
-from entries import LEASE_S, NEVER_S
+from entries import LEASE_S, NEVER_S, outlast
 from network import locking, read
 from trio import ROOT_TOKEN
 
@@ -92,6 +92,7 @@ def test_bad_paths_and_values_are_refused_before_anything_is_sent(connect, netwo
     for value in [5, True, {'a': 1}, [1]]:
         assert client.fails('put', top, value).type == 'TypeError'
         assert client.fails('transaction', [{'op': 'put', 'path': top, 'data': value}]).type == 'TypeError'
+    assert client.fails('transaction', [{'op': 'children', 'path': top}]).type == 'TypeError'
     assert network.exchanges == []
 
 
@@ -112,6 +113,13 @@ def test_absent_znodes_and_conditions(connect, api, top):
     assert client.fails('create', top + '/b', '', ephemeral=True).type == 'session-required'
     assert client.fails('delete', top).type == 'not-empty'
     assert client.delete(top, recursive=True) is True and api.stat(top) is None
+
+
+def test_a_long_poll_may_wait_for_longer_than_the_timeout(connect, api, top):
+    poll = connect(timeout=LEASE_S).start('request', 'GET', f'/v1/znodes{top}?raw&wait=5m&since={api.get(top).zxid}')
+    outlast(LEASE_S)
+    api.put(top, 'new')
+    assert poll.result() == 'new'
 
 
 def test_a_transaction_is_whole(connect, api, top):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import http.client
 import json
-import math
 import re
 from typing import Any, Callable, Iterator, Mapping, Optional
 
@@ -34,6 +33,7 @@ class Request:
     body: bytes | None = None
     headers: Mapping[str, str] = dataclasses.field(default_factory=dict)  # with names in lower case
     once: bool = False  # a second application would do harm, because the route takes no key
+    wait: float = 0  # for how long a long poll may be silent
 
 
 def is_refusal(error: BaseException) -> bool:
@@ -93,8 +93,7 @@ class Exchange:
 
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
-        is_slow = request.once or "?wait=" in request.target or "&wait=" in request.target
-        response = self.send(request, patience, deadline, math.inf if is_slow else patience)
+        response = self.send(request, patience, deadline, patience + request.wait)
         body = read_body(response)
         is_json = response.headers.get("content-type", "").startswith("application/json")
         value = None if not body else json.loads(body) if is_json else body.decode(errors="replace")

@@ -56,7 +56,7 @@ class Nodes:
         """Repeats a request until a node decides it, or the time runs out (rules 2 and 4). Returns the reply, and when
         its attempt was sent."""
         tour = Tour(self, timeout or self.timeout)
-        deadline = now() + tour.timeout
+        deadline = now() + tour.timeout + request.wait
         outcome: Outcome = "not_applied"
         problem: Json = {}
         while True:

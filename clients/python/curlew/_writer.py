@@ -35,6 +35,8 @@ def _value_of(op: Json) -> bytes | None:
     if not isinstance(op, Mapping):
         raise TypeError("a transaction takes a list of dicts")
     encode_path(op.get("path"))
+    if op.get("op") == "children":
+        raise TypeError('a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)')
     if op.get("op") not in ("put", "create", "set"):
         return None
     return data_of(op) if op["op"] == "create" or "encoding" in op else to_bytes(op.get("data"))
@@ -44,6 +46,11 @@ def _encode_op(op: Json, value: bytes | None) -> Json:
     if value is None:
         return dict(op)
     return {**({} if op["op"] == "set" else {"parents": True}), **op, "data": base64.b64encode(value).decode(), "encoding": "base64"}
+
+
+def _wait_of(target: str) -> float:
+    found = re.search(r"[?&]wait=([0-9]{1,7})(ms|s|m|h)(&|\Z)", target)
+    return min(int(found[1]) * {"ms": 0.001, "s": 1, "m": 60, "h": 3600}[found[2]], 3600) if found else 0
 
 
 def _check_headers(headers: Mapping[str, str]) -> dict[str, str]:
@@ -100,7 +107,7 @@ class Writer(Closable):
         if method == "GET":
             if body is not None:
                 raise TypeError("GET takes no body")
-            return self._send(Request(method, target, None, fields))
+            return self._send(Request(method, target, None, fields, wait=_wait_of(target)))
         once = bool(TAKES_NO_KEY.match(f"{method} {target}"))
         if not once:
             fields.setdefault("idempotency-key", new_key())
