@@ -3785,7 +3785,7 @@ paths:
     post:
       operationId: znode_post
       x-needs: write
-      x-curl: [parents]
+      x-curl: [sequential, parents]
       tags: [znodes]
       summary: Create a znode
       description: |
