@@ -3,6 +3,8 @@
 import concurrent.futures
 import contextlib
 import gc
+import http.client
+import itertools
 import math
 import os
 import pickle
@@ -106,6 +108,12 @@ def test_an_iteration_skips_to_the_newest_snapshot_and_ends_with_close(client, t
     assert (watch.snapshot.state, watch.snapshot.znodes) == ('stale', {top: last})
 
 
+def test_a_watch_that_the_program_has_dropped_ends(client, network, top):
+    assert client.watch(top).snapshot.state == 'live'
+    client.put(top, '')
+    wait_until(lambda: not any(stream.open for stream in network.seen(watching)), what='the end of the stream')
+
+
 def test_a_watch_that_cannot_begin_raises_and_leaves_no_stream(network, top):
     with curlew.Client(network.urls, token='not-the-token-of-any-user-at-all') as client:
         assert failure(client.watch, top).type == 'unauthenticated'
@@ -191,11 +199,47 @@ except (KeyboardInterrupt, RuntimeError):
         wait_until(lambda: entries(api, top) == [lock.fence], what='the end of the entry')
 
 
-def test_errors_and_znodes_can_go_to_another_process(client, top):
+@pytest.mark.parametrize('name, args', [('lock', ()), ('join', ('a:1',))])
+def test_an_interrupt_at_any_step_leaves_no_entry(client, api, top, name, args):
+    """The steps are the calls of the client's own functions. The last round is not interrupted."""
+    def interrupt(frame, _event, _argument):
+        if frame.f_globals['__name__'].startswith('curlew.') and next(calls) == step:
+            raise KeyboardInterrupt
+        return on_return if frame.f_code.co_name == 'spawn' else None
+
+    def on_return(_frame, event, _argument):
+        if event == 'return' and next(calls) == step:
+            raise KeyboardInterrupt
+        return on_return
+
+    others = set(threading.enumerate())
+    for step in itertools.count():
+        calls = itertools.count()
+        with contextlib.suppress(KeyboardInterrupt):
+            sys.settrace(interrupt)
+            made = getattr(client, name)(top, *args)
+            sys.settrace(None)
+            break
+        wait_until(lambda: not any(thread.name in ('curlew-entry', 'curlew-member') for thread in set(threading.enumerate()) - others),
+                   what='the end of the entry')
+    made.close()
+    assert step > 10 and entries(api, top) == []
+
+
+def test_no_reply_is_left_to_its_finalizer(client, top, monkeypatch):
+    """Python drops a KeyboardInterrupt that arrives in a finalizer."""
+    finalized = []
+    monkeypatch.setattr(http.client.HTTPResponse, '__del__', lambda response: finalized.append(response.closed))
+    assert client.get(top) is None and client.put(top, '')
+    gc.collect()
+    assert finalized.count(True) >= 2
+
+
+def test_errors_and_snapshots_can_go_to_another_process(client, top):
     znode = client.create(top, '\ufeff{"a": 1}\n')
     error = failure(client.create, top)
-    copied_znode, copied = pickle.loads(pickle.dumps((znode, error)))
-    assert copied_znode == znode and znode.json() == {'a': 1}
+    snapshot, copied = pickle.loads(pickle.dumps((client.watch(top).snapshot, error)))
+    assert snapshot.znodes == {top: znode} and znode.json() == {'a': 1}
     assert (copied.type, copied.outcome, copied.problem, str(copied)) == ('node-exists', 'not_applied', error.problem, str(error))
 
 

@@ -10,6 +10,7 @@ import os
 import re
 import time
 import urllib.parse
+import weakref
 from ssl import SSLContext
 from typing import Any, Callable, Sequence
 
@@ -17,9 +18,9 @@ from ._entry import Entry, Subject
 from ._exchange import JSON_LINES, Request, TokenSource
 from ._lease import Lease, Member
 from ._nodes import Nodes, jitter
-from ._process import log, now
+from ._process import T, log, no_fork, now
 from ._values import Error, Znode, check_seconds, closed_error, data_of, encode_path, is_loss, make_znode, to_bytes
-from ._watch import Watch
+from ._watch import Follower, Watch
 from ._wire import default_context, to_url
 from ._writer import Writer, new_key
 
@@ -76,8 +77,9 @@ class Client(Writer):
         self._timeout_ms = round(check_seconds("timeout", timeout, 0.5, 86400) * 1000)
         self._nodes = Nodes(addresses, _token_source(token), self._timeout_ms / 1000, context)
         self._grace = f"grace={self._timeout_ms}ms" if linger else "grace=0s"
-        self._entries: set[Entry] = set()
-        self._watches: set[Watch] = set()
+        # Their threads keep these alive. `no_fork` protects both sets.
+        self._entries: weakref.WeakSet[Entry] = weakref.WeakSet()
+        self._followers: weakref.WeakSet[Follower] = weakref.WeakSet()
 
     def __repr__(self) -> str:
         return f"<curlew.Client {','.join(address.url for address in self._nodes.addresses)}>"
@@ -110,48 +112,50 @@ class Client(Writer):
 
     def watch(self, path: str) -> Watch:
         """Loads a subtree, and keeps the copy current. Returns when it is live."""
-        watch = Watch(self._nodes, path, self._watches.discard)
-        self._watches.add(watch)
+        follower = Follower(self._nodes, path)
+        watch = Watch(follower)
         try:
+            with no_fork:
+                self._followers.add(follower)
             if self._nodes.closed:
                 raise closed_error()
-            watch._await_live()
+            follower.await_live()
         except BaseException:
-            watch.close()
+            follower.close()
             raise
         return watch
 
     def lock(self, path: str, *, label: str = "", wait: float | None = None) -> Lease:
         """Waits for a lock, also through outages. After `wait` seconds it raises `lock-held`. It is not reentrant."""
         seconds = math.inf if wait is None else check_seconds("wait", wait, 0, math.inf)
-        entry = self._acquire(lambda: self._queue_subject("locks", path, label), seconds)
-        return Lease(entry, {"curlew-lock": str(entry.id)}, int(str(entry.id)))
+        return self._acquire(lambda: self._queue_subject("locks", path, to_bytes(label, "label")), seconds,
+                             lambda entry: Lease(entry, {"curlew-lock": str(entry.id)}, int(str(entry.id))))
 
     def session(self) -> Lease:
         """Opens a session, which can create ephemeral znodes."""
-        entry = self._acquire(self._session_subject, 0)
-        return Lease(entry, entry.subject.headers, None)
+        return self._acquire(self._session_subject, 0, lambda entry: Lease(entry, entry.subject.headers, None))
 
     def join(self, path: str, address: str) -> Member:
         """Joins a group, and stays in it until `close`."""
-        subject = functools.partial(self._queue_subject, "groups", path, address)
-        return Member(path, self._acquire(subject, 0), lambda: self._enter(subject()))
+        subject = functools.partial(self._queue_subject, "groups", path, to_bytes(address, "address"))
+        return self._acquire(subject, 0, lambda entry: Member(path, entry, lambda: self._start(Entry(self._nodes, subject()))))
 
     def close(self) -> None:
         """Ends all watches, leases and members. Calls that have begun go on. Never raises."""
         self._nodes.close()
-        for watch in list(self._watches):
-            watch.close()
-        entries = list(self._entries)
+        with no_fork:
+            followers, entries = list(self._followers), list(self._entries)
+        for follower in followers:
+            follower.close()
         for entry in entries:
             entry.close("the client was closed")
         until = now() + self._nodes.timeout
         for entry in entries:
             entry.await_removal(until)
 
-    def _queue_subject(self, kind: str, path: str, label: str) -> Subject:
+    def _queue_subject(self, kind: str, path: str, label: bytes) -> Subject:
         base = f"/v1/{kind}{encode_path(path)}"
-        stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._grace}", to_bytes(label),
+        stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._grace}", label,
                          {"accept": JSON_LINES, "idempotency-key": new_key()})
         return Subject(stream, base + "?token=", {}, None, "lock-lost", leased=kind == "locks")
 
@@ -162,23 +166,24 @@ class Client(Writer):
         stream = Request("GET", f"/v1/sessions/{reply['id']}/stream?{self._grace}", None, {**proof, "accept": JSON_LINES})
         return Subject(stream, "/v1/sessions/", proof, reply["id"], "session-expired", leased=True)
 
-    def _enter(self, subject: Subject) -> Entry | None:
-        """Returns None if the client is closed."""
-        entry = Entry(self._nodes, subject, self._entries.discard)
-        self._entries.add(entry)  # first, so that a concurrent `close` finds it
+    def _start(self, entry: Entry) -> Entry:
+        with no_fork:
+            self._entries.add(entry)  # first, so that a concurrent `close` finds it
         if self._nodes.closed:
             entry.close()
-        entry.start()
-        return None if entry.closed else entry
+        else:
+            entry.start()
+        return entry
 
-    def _acquire(self, subject: Callable[[], Subject], seconds: float) -> Entry:
-        """Makes entries until one has begun (rule 8)."""
+    def _acquire(self, subject: Callable[[], Subject], seconds: float, wrap: Callable[[Entry], T]) -> T:
+        """Makes entries until one has begun (rule 8). KeyboardInterrupt can come at any step, and must leave none."""
         attempt = _Attempt(seconds, self._nodes.timeout)
-        while entry := self._enter(subject()):
+        while not self._nodes.closed:
+            entry = Entry(self._nodes, subject())
             try:
-                if attempt.await_begin(entry):
-                    return entry
-            except BaseException:  # also KeyboardInterrupt
+                if attempt.await_begin(self._start(entry)):
+                    return wrap(entry)
+            except BaseException:
                 entry.close()
                 entry.await_removal(now() + 1)  # in an outage, the removal goes on in the background
                 raise

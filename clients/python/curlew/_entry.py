@@ -10,7 +10,7 @@ import dataclasses
 import http.client
 import math
 import threading
-from typing import Callable, Mapping
+from typing import Mapping
 
 from ._exchange import FAILURES, Exchange, Request, is_refusal, read_events
 from ._nodes import Nodes, Tour
@@ -36,7 +36,7 @@ class Subject:
 
 
 class Entry(ForkAware):
-    def __init__(self, nodes: Nodes, subject: Subject, on_gone: Callable[[Entry], None]):
+    def __init__(self, nodes: Nodes, subject: Subject):
         self.nodes, self.subject, self.id = nodes, subject, subject.id
         self.changed = threading.Condition()
         self.error: Error | None = None  # why it has ended
@@ -44,8 +44,7 @@ class Entry(ForkAware):
         self.has_waited = False  # a node has said that other clients come first
         self.begun = False  # a renewal has confirmed the grant
         self.trouble = "no node answers"  # why the last stream failed
-        self._on_gone = on_gone
-        self._gone = False
+        self._running = False
         self._streams: dict[Exchange, float] = {}  # the open ones, and when each counts as silent
         self._passive = self._reconnects = True
         self._may_exist = self._granted = False
@@ -54,11 +53,10 @@ class Entry(ForkAware):
         track(self)
 
     def start(self) -> None:
-        spawn("renew", self._keep_renewing)
         spawn("entry", self._run)
 
     def _forked(self) -> None:
-        self.changed, self._gone = threading.Condition(), True
+        self.changed, self._running = threading.Condition(), False
         self.lose("it belongs to the parent process")
 
     @property
@@ -97,7 +95,7 @@ class Entry(ForkAware):
         """Does not wait after a loss, because the program must learn of it immediately."""
         until = until or now() + self.nodes.timeout
         with self.changed:
-            while self.closed and not self._gone and now() < until:
+            while self.closed and self._running and now() < until:
                 self.wait(until)
 
     @property
@@ -110,6 +108,8 @@ class Entry(ForkAware):
     def _run(self) -> None:
         try:
             with self.changed:
+                self._running = True
+                spawn("renew", self._keep_renewing)
                 self._keep_stream()
                 self.sleep(math.inf)
                 self._close_streams()
@@ -117,9 +117,8 @@ class Entry(ForkAware):
                 self._delete(self.id)
         finally:
             with self.changed:
-                self._gone = True
+                self._running = False
                 self.lose("its thread has failed")
-            self._on_gone(self)
 
     def _keep_stream(self) -> None:
         """Opens another stream whenever all are broken or silent."""

@@ -80,7 +80,8 @@ class Exchange:
         response = wire.exchange(head.encode("ascii") + body)
         if (200 <= response.status < 300 or response.status == 304) and "x-node" in response.headers:
             return response
-        raise self._failure(response)
+        with response:
+            raise self._failure(response)
 
     def _failure(self, response: http.client.HTTPResponse) -> Exception:
         problem = json.loads(read_body(response) or "{}") if "json" in response.headers.get("content-type", "") else {}
@@ -93,8 +94,9 @@ class Exchange:
 
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
-        response = self.send(request, patience, deadline, patience + request.wait)
-        body = read_body(response)
+        # The finalizer of a reply that is still open would swallow a KeyboardInterrupt.
+        with self.send(request, patience, deadline, patience + request.wait) as response:
+            body = read_body(response)
         is_json = response.headers.get("content-type", "").startswith("application/json")
         value = None if not body else json.loads(body) if is_json else body.decode(errors="replace")
         self.is_reusable = not response.will_close

@@ -75,8 +75,7 @@ class Lease(Writer):
 class Member(Closable, ForkAware):
     """A member of a group, which joins again whenever its entry ends."""
 
-    def __init__(self, path: str, entry: Entry, enter: Callable[[], Entry | None]):
-        """`enter` returns None if the client is closed."""
+    def __init__(self, path: str, entry: Entry, enter: Callable[[], Entry]):
         self._path, self._entry, self._enter = path, entry, enter
         self._closed = False
         self._changed = threading.Condition()
@@ -90,6 +89,8 @@ class Member(Closable, ForkAware):
         reported = None
         while True:
             self._entry.sleep(math.inf)
+            if self._entry.closed:
+                return
             error = self._entry.error
             if self._entry.begun:
                 reported = None
@@ -98,10 +99,9 @@ class Member(Closable, ForkAware):
                 log.warning("cannot join %s again, and keeps trying: %s", self._path, error)
             with self._changed:
                 self._changed.wait_for(lambda: self._closed, jitter() / 10 if is_loss(error) else REFUSED_SECONDS)
-                entry = None if self._closed else self._enter()
-                if entry is None:
+                if self._closed:
                     return
-                self._entry = entry
+                self._entry = self._enter()
 
     def close(self) -> None:
         """Leaves the group. Never raises."""

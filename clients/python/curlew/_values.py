@@ -70,12 +70,12 @@ def make_znode(path: str, data: bytes, stat: Json) -> Znode:
     return Znode(path, data, stat["mzxid"], stat["mtime"])
 
 
-def to_bytes(data: object) -> bytes:
+def to_bytes(data: object, name: str = "data") -> bytes:
     if isinstance(data, str):
         return data.encode()
     if isinstance(data, (bytes, bytearray, memoryview)):
         return bytes(data)
-    raise TypeError(f"data must be str or bytes, not {type(data).__name__}; use str() or json.dumps()")
+    raise TypeError(f"{name} must be str or bytes, not {type(data).__name__}; use str() or json.dumps()")
 
 
 def data_of(holder: Json) -> bytes:

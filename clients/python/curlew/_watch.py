@@ -9,7 +9,8 @@ import math
 import re
 import threading
 import types
-from typing import Callable, Iterator, Literal, Mapping
+import weakref
+from typing import Any, Iterator, Literal, Mapping
 
 from ._entry import SILENCE_SECONDS
 from ._exchange import FAILURES, JSON_LINES, Exchange, Request, is_refusal, read_events
@@ -38,6 +39,9 @@ class Snapshot:
     error: Error | None
     """Why the watch is refused."""
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Snapshot, (self.state, dict(self.znodes), self.members, self.error)  # the read-only view cannot be pickled
+
 
 class Copy:
     """The znodes of a subtree, and which of them are members."""
@@ -62,11 +66,35 @@ class Copy:
         return tuple(self.znodes[path].text for path in sorted(self._ages, key=lambda path: (self._ages[path], path)))
 
 
-class Watch(Closable, ForkAware):
-    """Keeps a copy of a subtree current. Iterating yields the current snapshot, then always the newest, until `close`."""
+class Watch(Closable):
+    """A live copy of a subtree. Iterating yields the current snapshot, then always the newest, until `close`."""
 
-    def __init__(self, nodes: Nodes, path: str, on_close: Callable[[Watch], None]):
-        self._nodes, self._path, self._on_close = nodes, path, on_close
+    def __init__(self, follower: Follower):
+        self._follower = follower
+        follower.owner = weakref.ref(self)
+
+    @property
+    def snapshot(self) -> Snapshot:
+        """The newest snapshot. It is replaced only when something differs."""
+        return self._follower.snapshot
+
+    def __iter__(self) -> Iterator[Snapshot]:
+        snapshot = None
+        while snapshot := self._follower.await_other(snapshot):
+            yield snapshot
+
+    def close(self) -> None:
+        """Ends the stream and all iterations. The last snapshot stays, as `stale`."""
+        self._follower.close()
+
+
+class Follower(ForkAware):
+    """Keeps the copy of a Watch current. It ends when the program has dropped the Watch."""
+
+    owner: weakref.ref[Watch]
+
+    def __init__(self, nodes: Nodes, path: str):
+        self._nodes, self._path = nodes, path
         self._target = f"/v1/watch?recursive&data&path={encode_path(path)}"
         self._copy = Copy(path)
         self._position: str | None = None  # the id at which the copy is complete
@@ -85,7 +113,7 @@ class Watch(Closable, ForkAware):
         self._position, self._live_until = None, 0.0
         self._running = self._touched = False
 
-    def _await_live(self) -> None:
+    def await_live(self) -> None:
         """Raises if the copy is not live within the timeout."""
         until = now() + self._nodes.timeout
         with self._changed:
@@ -100,7 +128,6 @@ class Watch(Closable, ForkAware):
 
     @property
     def snapshot(self) -> Snapshot:
-        """The newest snapshot. It is replaced only when something differs."""
         with self._changed:
             if not self._running and not self._closed:
                 self._running = True
@@ -115,24 +142,19 @@ class Watch(Closable, ForkAware):
             self._touched = False
             return self._snapshot
 
-    def __iter__(self) -> Iterator[Snapshot]:
-        last = None
-        while True:
-            with self._changed:
-                while (newest := self.snapshot) is last and not self._closed:
-                    wait(self._changed, self._live_until if newest.state == "live" else math.inf)
-                if self._closed:
-                    return
-            yield (last := newest)
+    def await_other(self, last: Snapshot | None) -> Snapshot | None:
+        """Returns None after `close`."""
+        with self._changed:
+            while (newest := self.snapshot) is last and not self._closed:
+                wait(self._changed, self._live_until if newest.state == "live" else math.inf)
+            return None if self._closed else newest
 
     def close(self) -> None:
-        """Ends the stream and all iterations. The last snapshot stays, as `stale`."""
         with self._changed:
             self._closed, self._live_until = True, 0
             self._changed.notify_all()
             if self._wire:
                 self._wire.abort()
-        self._on_close(self)
 
     # ---- The thread ----
 
@@ -140,7 +162,7 @@ class Watch(Closable, ForkAware):
         tour = Tour(self._nodes, min(self._nodes.timeout, LIVE_SECONDS))
         while True:
             with self._changed:
-                if self._closed:
+                if self._closed or self.owner() is None:
                     return
                 wire = self._wire = Wire(tour.address)
             refusal = None
@@ -173,6 +195,8 @@ class Watch(Closable, ForkAware):
         exchange.wire.deadline = now() + SILENCE_SECONDS
         pending: list[Json] = []  # the changes since the last id
         for event in read_events(response):
+            if self.owner() is None:
+                return
             name = event.get("event")
             if name == "reset" or event.get("data_omitted") or name == "problem" and event["status"] < 408:
                 self._position = None
