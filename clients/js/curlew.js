@@ -597,6 +597,8 @@ class Writer {
 		}
 		const once = TAKES_NO_KEY.test(`${method} ${target}`);
 		if (!once) headers['idempotency-key'] ??= newKey();
+		const fence = environment.CURLEW_FENCE; // under `curlew lock`
+		if (fence && !target.startsWith('/v1/locks/')) headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
 		const isJson = Array.isArray(body) || body?.constructor === Object;
 		const bytes = body === null ? undefined : toBytes(isJson ? JSON.stringify(body) : /** @type {Data} */ (body));
 		return this.#send({method, target, headers, once, body: bytes});

@@ -143,3 +143,16 @@ def test_the_environment_gives_the_addresses_and_the_token(program, network, tmp
     token.write_text(ROOT_TOKEN + '\n')
     assert client.get(top) is None
     assert network.seen(read)[0].node == 1
+
+
+def test_writes_under_curlew_lock_are_fenced(program, network, api, top):
+    token = int(expect(api.request('POST', f'/v1/locks{top}/outer?ttl=1h', b''), 200).body)
+    client = program(CURLEW_FENCE=str(token)).client(network.urls, token=ROOT_TOKEN, timeout=NEVER_S)
+    writers = [client, client.lock(top + '/inner'), client.session()]
+    for writer in writers:
+        writer.put(top, 'held')
+    expect(api.request('DELETE', f'/v1/locks{top}/outer?token={token}'), 204)
+    assert [writer.fails('put', top, 'late').type for writer in writers] == ['lock-lost'] * 3
+    assert client.get(top)['text'] == 'held' and writers[1].held()
+    client.close()
+    assert api.children(top + '/inner') == []

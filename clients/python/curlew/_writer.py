@@ -111,6 +111,8 @@ class Writer(Closable):
         once = bool(TAKES_NO_KEY.match(f"{method} {target}"))
         if not once:
             fields.setdefault("idempotency-key", new_key())
+        if (fence := os.environ.get("CURLEW_FENCE")) and not target.startswith("/v1/locks/"):  # under `curlew lock`
+            fields |= _check_headers({"curlew-lock": ",".join(filter(None, [fence, fields.get("curlew-lock")]))})
         if isinstance(body, (dict, list)):
             body = json.dumps(body, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
         return self._send(Request(method, target, None if body is None else to_bytes(body), fields, once))
