@@ -368,8 +368,8 @@ WHOLE = {
         'enum error error = read_changes(watch, view, &full);',
         'enum error error = MUTANT && listing ? ERROR_OK : read_changes(watch, view, &full);'),
     'hub_forgets_parents': (
-        'if (length > 1)\n        hub_keys_find(keys, HUB_CHILDREN',
-        'if (length > (MUTANT ? 3 : 1))\n        hub_keys_find(keys, HUB_CHILDREN'),
+        'if (length > 1)\n        hub_keys_find(keys, changed',
+        'if (length > (MUTANT ? 3 : 1))\n        hub_keys_find(keys, changed'),
     'promise_to_a_lower_ballot': (
         'void paxos__on_prepare(struct paxos *paxos, const struct paxos_message *message)\n{\n    if (',
         'void paxos__on_prepare(struct paxos *paxos, const struct paxos_message *message)\n{\n    if (!MUTANT && '),
