@@ -27,9 +27,9 @@ def reader(packages, tmp_path):
 
 def test_every_page_with_examples_has_a_test():
     """The exceptions are the examples for Kubernetes, which Debian does not have, and those that run tests.
-    test_takeover.py covers from-zookeeper.md."""
+    test_takeover.py covers from-zookeeper.md, and test_python_programs.py covers clients.md."""
     assert {name for name in PAGES if examples(page(name), 'bash')} == {
-        'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/deployment.md', 'docs/from-zookeeper.md', 'docs/testing.md'}
+        'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/clients.md', 'docs/deployment.md', 'docs/from-zookeeper.md', 'docs/testing.md'}
     assert blocks('docs/deployment.md') == blocks('docs/deployment.md', 'Kubernetes')
     assert [block for block in blocks('README.md') if block not in blocks(INSTALL)] == [('./dev run', None)]
 
