@@ -35,7 +35,7 @@ class Snapshot:
     znodes: Mapping[str, Znode]
     """By full path. The subtree may be absent."""
     members: tuple[str, ...]
-    """The texts of the ephemeral children, oldest first: a group's addresses, or the leader and those who wait."""
+    """The texts of the ephemeral children, oldest first: a group's addresses, or the leader and the waiting clients."""
     error: Error | None
     """Why the watch is refused."""
 
