@@ -17,6 +17,7 @@
 
 enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
 enum { DEADLINE_SLACK_NS = 100 * 1000000 };
+enum { PAUSE_PER_CHILD_NS = 1000000, PAUSED_CHILDREN_MAX = 1000 };
 
 struct poll {
     struct hub_wait wait;
@@ -30,7 +31,10 @@ struct poll {
     bool behind;     // the last check stopped before the end of the history
     bool last_check; // timed out, or the server is stopping: do not wait for more changes
     unsigned reasons;
+    uint64_t deadline_ns; // of the poll; a wait may end earlier
     struct entry_values values;
+    uint64_t compare_ns; // the pause between two comparisons of the values ends then
+    bool postponed;      // the last check fell into that pause
 };
 
 // ---- Checking for a change ---------------------------------------------------------------------
@@ -83,6 +87,22 @@ static uint64_t newest(const struct poll *poll, const struct stat_fields *stat)
     return poll->subject == POLL_NODE ? stat->mzxid : stat->pzxid;
 }
 
+// A comparison reads all children, and each renewal with a `ttl` asks for one. Without a pause, the
+// cost of a poll would grow with the square of their number.
+static enum error values_differ(struct poll *poll, struct view *view, uint64_t children,
+                                bool *differs)
+{
+    uint64_t now_ns = clock_monotonic_ns();
+
+    poll->postponed = now_ns < poll->compare_ns && !poll->last_check;
+    if (poll->postponed)
+        return ERROR_OK;
+    if (children > PAUSED_CHILDREN_MAX)
+        children = PAUSED_CHILDREN_MAX;
+    poll->compare_ns = now_ns + children * PAUSE_PER_CHILD_NS;
+    return entry_values_differ(&poll->values, poll->request, view, poll->since, differs);
+}
+
 static enum error check_for_change(struct poll *poll, struct view *view, bool *differs)
 {
     const struct request *request = poll->request;
@@ -99,7 +119,7 @@ static enum error check_for_change(struct poll *poll, struct view *view, bool *d
     else if (error == ERROR_OK && newest(poll, &node.stat) > poll->since)
         *differs = true;
     else if (error == ERROR_OK && poll->subject == POLL_ENTRIES)
-        error = entry_values_differ(&poll->values, request, view, poll->since, differs);
+        error = values_differ(poll, view, node.stat.num_children, differs);
     if (!poll->behind)
         poll->looked = view_position(view)->zxid;
     return error;
@@ -129,7 +149,7 @@ static void finish_barrier(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
     uint64_t now_ns = clock_monotonic_ns();
-    bool has_time = !request->poll->last_check && now_ns < request->poll->wait.deadline_ns;
+    bool has_time = !request->poll->last_check && now_ns < request->poll->deadline_ns;
 
     if (problem.error == ERROR_OK)
         read_again(request, answer_or_wait);
@@ -154,6 +174,8 @@ static void finish(struct request *request)
     unsigned reasons = poll->reasons;
 
     poll->reasons = 0;
+    if (poll->wait.deadline_ns < poll->deadline_ns) // only the pause has ended
+        reasons &= ~(unsigned)HUB_DEADLINE;
     if (poll->wait.clear > poll->looked)
         poll->looked = poll->wait.clear;
     if ((reasons & HUB_GONE) != 0) {
@@ -168,6 +190,26 @@ static void finish(struct request *request)
     }
 }
 
+static void add_key(struct poll *poll, enum hub_kind kind)
+{
+    poll->keys[poll->wait.key_count++] = (struct hub_key){
+        .path = request_path(poll->request), .length = poll->request->path_length, .kind = kind};
+}
+
+// A poll that has postponed a comparison wakes at the end of its pause, and for no value before it.
+static void choose_wakes(struct poll *poll)
+{
+    poll->wait.key_count = 0;
+    add_key(poll, poll->subject == POLL_NODE ? HUB_NODE : HUB_PRESENCE);
+    if (poll->subject != POLL_NODE)
+        add_key(poll, HUB_CHILDREN);
+    if (poll->subject == POLL_ENTRIES && !poll->postponed)
+        add_key(poll, HUB_CHILD_VALUES);
+    poll->wait.deadline_ns = poll->deadline_ns;
+    if (poll->postponed && poll->compare_ns < poll->deadline_ns)
+        poll->wait.deadline_ns = poll->compare_ns;
+}
+
 // Parks the request until the hub wakes it. It parks first, because the hub may wake it
 // immediately. Under constant writes the hub may refuse every wait, so the deadline is checked here
 // too.
@@ -177,6 +219,7 @@ static void wait(struct poll *poll)
     struct service *service = request->service;
     struct problem problem = {.error = ERROR_DRAINING};
 
+    choose_wakes(poll);
     request->finish = finish;
     request->gone = gone;
     if (!service->park(request)) {
@@ -195,12 +238,6 @@ static void wait(struct poll *poll)
 }
 
 // ---- The poll ----------------------------------------------------------------------------------
-
-static void add_key(struct poll *poll, enum hub_kind kind)
-{
-    poll->keys[poll->wait.key_count++] = (struct hub_key){
-        .path = request_path(poll->request), .length = poll->request->path_length, .kind = kind};
-}
 
 enum error poll_check_cluster(const struct request *request, struct problem *problem)
 {
@@ -224,12 +261,7 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     poll->since = poll->looked = request->query.since.zxid;
     poll->last_check = wait_ns == 0;
     poll->wait.keys = poll->keys;
-    add_key(poll, subject == POLL_NODE ? HUB_NODE : HUB_PRESENCE);
-    if (subject != POLL_NODE)
-        add_key(poll, HUB_CHILDREN);
-    if (subject == POLL_ENTRIES)
-        add_key(poll, HUB_CHILD_VALUES);
-    poll->wait.deadline_ns = clock_monotonic_ns() + wait_ns;
+    poll->deadline_ns = clock_monotonic_ns() + wait_ns;
     poll->wait.wake = wake;
     request->poll = poll;
     check_after_barrier(request);

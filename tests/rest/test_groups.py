@@ -79,6 +79,20 @@ def test_a_new_value_ends_a_poll_and_a_renewal_does_not(api, top, kind):
     expect(api.request('GET', f'{target}?wait=0s&since={reply.result().zxid}'), 204)
 
 
+def test_the_poll_of_a_large_group_misses_no_address_in_its_pauses(start):
+    """With 1,000 children, a poll pauses for 1 s after each comparison."""
+    api, target = Client(start().port), '/v1/groups/web'
+    token = enter(api, target, 'old:1')
+    for first in range(0, 1000, 100):
+        expect(api.multi(*({'op': 'create', 'path': f'/web/{number}'} for number in range(first, first + 100))), 200)
+    since = api.request('GET', target).zxid
+    with waiting(api.port, f'{target}?raw&wait=5m&since={since}') as reply:
+        expect(api.request('PUT', f'{target}?token={token}', b''), 200)
+        assert not concurrent.futures.wait([reply], timeout=1.2).done  # the end of a pause does not end the poll
+        expect(api.request('PUT', f'{target}?token={token}', b'new:1'), 200)
+        assert expect(reply.result(), 200).body == b'new:1\n'
+
+
 def test_one_new_address_among_renewals_ends_a_poll(api, top):
     target = '/v1/groups' + top
     tokens = [enter(api, target, f'old:{number}') for number in range(5)]
