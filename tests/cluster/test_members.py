@@ -46,7 +46,7 @@ def why(node):
 
 def invite(first_member, node):
     invited = first_member.ask('POST', MEMBERS, json.dumps({'peer': node.peer}).encode())
-    assert (invited.status, invited.json['peer']) == (201, node.peer)
+    assert (invited.status, invited.json.get('peer')) == (201, node.peer), invited.body
 
 
 def let_in(cluster, first_member, node, number=8):

@@ -61,6 +61,12 @@ def await_gone(cluster, asked, *nodes):
         cluster.wait(lambda: (reply := asked.ask('GET', name_of(node))) and reply.status == 404, f'{node} has left', 60)
 
 
+def await_missed(cluster, asked, node):
+    """Waits until `asked` does not count the node as ready. Before that, it refuses to invite the address."""
+    cluster.wait(lambda: all(each['reason'] for each in asked.status()['members'] if each['peer'] == node.peer),
+                 f'{asked} misses {node}', 60)
+
+
 def want(asked, node, role):
     return asked.ask('PUT', name_of(node), json.dumps({'role': role}).encode())
 
@@ -388,6 +394,7 @@ def test_cluster_survives_lost_directories_and_killed_nodes(make_cluster, seed):
             crowd.workload.wait_progress(left)
             time.sleep(chance.uniform(0, 8))
         cluster.wait(lambda: lost.peer not in voters(left[0]), f'{lost} is replaced', 60)
+        await_missed(cluster, left[0], lost)
         join(cluster, left[0], lost.number)
     crowd.finish()
 
