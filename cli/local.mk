@@ -2,46 +2,39 @@
 # paths.
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
-	cli/acl.c cli/acl.h \
-	cli/agent.c cli/agent.h \
-	cli/arguments.c cli/arguments.h \
-	cli/call.c cli/call.h \
-	cli/client.c cli/client.h \
-	cli/complete.c cli/complete.h \
-	cli/copy.c cli/copy.h \
-	cli/copy_files.h cli/copy_names.c cli/copy_read.c cli/copy_write.c \
-	cli/copy_lines.h cli/copy_lines.c cli/copy_foreign.c \
-	cli/curl_line.c cli/curl_line.h \
-	cli/ensemble.c cli/ensemble.h \
-	cli/ensemble_copy.c \
-	cli/exchange.c cli/exchange.h \
-	cli/descendants.c cli/descendants.h \
-	cli/foreground.c cli/foreground.h \
-	cli/grants.c cli/grants.h \
-	cli/guarded.c cli/guarded.h \
-	cli/health.c cli/health.h \
-	cli/json.c cli/json.h \
-	cli/kept_file.c cli/kept_file.h \
-	cli/lines.h \
 	cli/main.c \
-	cli/membership.c cli/membership.h \
-	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
-	cli/notify.c cli/notify.h \
-	cli/outage.c cli/outage.h \
-	cli/output.c cli/output.h \
-	cli/pages.c cli/pages.h \
-	cli/lock_entry.c cli/lock_entry.h \
-	cli/plan.c cli/plan.h \
-	cli/problem.c cli/problem.h \
-	cli/process.c cli/process.h \
-	cli/settings.c cli/settings.h \
-	cli/source.c cli/source.h \
-	cli/stream.c cli/stream.h \
-	cli/target.c cli/target.h \
-	cli/token_source.c cli/token_source.h \
+	cli/client/call.c cli/client/call.h \
+	cli/client/client.c cli/client/client.h \
+	cli/client/curl_line.c cli/client/curl_line.h \
+	cli/client/exchange.c cli/client/exchange.h \
+	cli/client/grants.c cli/client/grants.h \
+	cli/client/outage.c cli/client/outage.h \
+	cli/client/pages.c cli/client/pages.h \
+	cli/client/problem.c cli/client/problem.h \
+	cli/client/settings.c cli/client/settings.h \
+	cli/client/stream.c cli/client/stream.h \
+	cli/client/target.c cli/client/target.h \
+	cli/client/token_source.c cli/client/token_source.h \
+	cli/copy/acl.c cli/copy/acl.h \
+	cli/copy/copy.c cli/copy/copy.h \
+	cli/copy/copy_files.h cli/copy/copy_names.c cli/copy/copy_read.c cli/copy/copy_write.c \
+	cli/copy/copy_lines.h cli/copy/copy_lines.c cli/copy/copy_foreign.c \
+	cli/copy/ensemble.c cli/copy/ensemble.h \
+	cli/copy/ensemble_copy.c \
+	cli/copy/merge.c cli/copy/merge.h cli/copy/merge_cluster.c cli/copy/merge_ensemble.c \
+	cli/copy/plan.c cli/copy/plan.h \
+	cli/jobs/agent.c cli/jobs/agent.h \
+	cli/jobs/descendants.c cli/jobs/descendants.h \
+	cli/jobs/foreground.c cli/jobs/foreground.h \
+	cli/jobs/guarded.c cli/jobs/guarded.h \
+	cli/jobs/health.c cli/jobs/health.h \
+	cli/jobs/kept_file.c cli/jobs/kept_file.h \
+	cli/jobs/lock_entry.c cli/jobs/lock_entry.h \
+	cli/jobs/membership.c cli/jobs/membership.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \
 	cli/subcommands/changes.c cli/subcommands/changes.h \
+	cli/subcommands/complete.c cli/subcommands/complete.h \
 	cli/subcommands/diff.c \
 	cli/subcommands/edit.c \
 	cli/subcommands/export.c \
@@ -59,16 +52,23 @@ curlew_SOURCES = \
 	cli/subcommands/rm.c \
 	cli/subcommands/sessions.c \
 	cli/subcommands/status.c \
+	cli/subcommands/subcommands.c cli/subcommands/subcommands.h \
 	cli/subcommands/token.c \
 	cli/subcommands/tree.c \
-	cli/subcommands/unlock.c \
 	cli/subcommands/undo.c \
+	cli/subcommands/unlock.c \
 	cli/subcommands/upgrade.c \
 	cli/subcommands/user.c \
 	cli/subcommands/watch.c \
 	cli/subcommands/who.c cli/subcommands/who.h \
 	cli/subcommands/whoami.c \
-	cli/subcommands/subcommands.c cli/subcommands/subcommands.h
+	cli/text/arguments.c cli/text/arguments.h \
+	cli/text/json.c cli/text/json.h \
+	cli/text/lines.h \
+	cli/text/notify.c cli/text/notify.h \
+	cli/text/output.c cli/text/output.h \
+	cli/text/process.c cli/text/process.h \
+	cli/text/source.c cli/text/source.h
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
 dist_man_MANS += cli/curlew.1

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/call.h"
-#include "cli/complete.h"
+#include "cli/client/call.h"
+#include "cli/subcommands/complete.h"
 #include "cli/subcommands/subcommands.h"
 #include "config.h"
 

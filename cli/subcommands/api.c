@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/source.h"
+#include "cli/text/source.h"
 #include "cli/subcommands/subcommands.h"
 
 #define SNAPSHOT "/v1/snapshot"

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "cli/stream.h"
-#include "cli/target.h"
+#include "cli/client/stream.h"
+#include "cli/client/target.h"
 
 enum { UNKNOWN_COLUMNS = 200, VALUE_COLUMNS_MIN = 16 };
 

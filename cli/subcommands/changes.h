@@ -3,8 +3,8 @@
 // watch`.
 #pragma once
 
-#include "cli/call.h"
-#include "cli/json.h"
+#include "cli/client/call.h"
+#include "cli/text/json.h"
 
 // Returns the mark for a kind of event, such as "+" for "created", or NULL if such events are not
 // shown.

@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "cli/copy_files.h"
-#include "cli/copy_lines.h"
-#include "cli/ensemble.h"
-#include "cli/process.h"
+#include "cli/copy/copy_files.h"
+#include "cli/copy/copy_lines.h"
+#include "cli/copy/ensemble.h"
+#include "cli/text/process.h"
 #include "cli/subcommands/subcommands.h"
 
 #define FILE_URL "file://"

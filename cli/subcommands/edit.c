@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/process.h"
-#include "cli/source.h"
-#include "cli/target.h"
+#include "cli/text/process.h"
+#include "cli/text/source.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 enum { NAME_MAX_BYTES = 512, SUFFIX_MAX = 16, JSON_DEPTH_MAX = 256, HASTY_NS = 1000000000 };

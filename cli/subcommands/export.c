@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/copy_files.h"
-#include "cli/copy_lines.h"
-#include "cli/merge.h"
+#include "cli/copy/copy_files.h"
+#include "cli/copy/copy_lines.h"
+#include "cli/copy/merge.h"
 #include "cli/subcommands/subcommands.h"
 
 static bool is_lasting(const struct item *item)

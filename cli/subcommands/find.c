@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "base/utf8.h"
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/hit.h"
 #include "cli/subcommands/subcommands.h"
 #include "storage/state/path.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew get: prints the value of a znode, byte for byte.
-#include "cli/target.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 enum status subcommand_get(struct call *call)

@@ -3,7 +3,7 @@
 // pages are read first.
 #include <string.h>
 
-#include "cli/pages.h"
+#include "cli/client/pages.h"
 #include "cli/subcommands/subcommands.h"
 
 static const char *const headings[] = {"group", "members", NULL};

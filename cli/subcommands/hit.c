@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "cli/target.h"
+#include "cli/client/target.h"
 
 #define COLOUR_MATCH "1;31"
 

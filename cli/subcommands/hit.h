@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/needle.h"
-#include "cli/json.h"
-#include "cli/output.h"
+#include "cli/text/json.h"
+#include "cli/text/output.h"
 
 // `node` is an item of a listing with the parameter `contains`, and `wanted` is that parameter's
 // text.

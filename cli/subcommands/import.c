@@ -4,9 +4,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cli/copy_files.h"
-#include "cli/copy_lines.h"
-#include "cli/merge.h"
+#include "cli/copy/copy_files.h"
+#include "cli/copy/copy_lines.h"
+#include "cli/copy/merge.h"
 #include "cli/subcommands/subcommands.h"
 
 static enum status load(const struct merge *merge, struct copy *copy)

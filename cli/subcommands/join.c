@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/guarded.h"
-#include "cli/health.h"
-#include "cli/membership.h"
-#include "cli/process.h"
-#include "cli/target.h"
+#include "cli/jobs/guarded.h"
+#include "cli/jobs/health.h"
+#include "cli/jobs/membership.h"
+#include "cli/text/process.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 #include "storage/state/format.h"
 #include "storage/state/path.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/foreground.h"
-#include "cli/guarded.h"
+#include "cli/jobs/foreground.h"
+#include "cli/jobs/guarded.h"
 #include "cli/subcommands/who.h"
 #include "cli/subcommands/subcommands.h"
 

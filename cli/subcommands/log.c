@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/target.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 #define MEMBERS "/v1/cluster/members"

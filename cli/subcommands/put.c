@@ -7,8 +7,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "cli/source.h"
-#include "cli/target.h"
+#include "cli/text/source.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 #define NEW "If-None-Match: *"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 enum { ANY_VERSION = -1, COUNTED_MAX = 10000, PIECE = 1000 };

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 static const char *const headings[] = {"session", "name",    "address", "since",

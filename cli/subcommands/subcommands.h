@@ -3,7 +3,7 @@
 // subcommands.c.
 #pragma once
 
-#include "cli/call.h"
+#include "cli/client/call.h"
 
 struct json_object;
 

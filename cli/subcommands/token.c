@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/grants.h"
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/grants.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 static const char *const headings[] = {"token", "user", "made", "ends", "label", NULL};

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "cli/pages.h"
-#include "cli/target.h"
+#include "cli/client/pages.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 enum { INDENT = 2, PIPED_BYTES_MAX = 100 };

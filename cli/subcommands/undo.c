@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/target.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
 

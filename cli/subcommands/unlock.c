@@ -3,7 +3,7 @@
 // later holder. It finds them in the lock's queue, which does not list the members of a group.
 #include <inttypes.h>
 
-#include "cli/target.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/who.h"
 #include "cli/subcommands/subcommands.h"
 

@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "cli/grants.h"
-#include "cli/pages.h"
-#include "cli/source.h"
-#include "cli/target.h"
+#include "cli/client/grants.h"
+#include "cli/client/pages.h"
+#include "cli/text/source.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 static const char *const headings[] = {"user", "tokens", "changed", "grants", NULL};

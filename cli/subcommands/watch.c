@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/agent.h"
-#include "cli/stream.h"
-#include "cli/target.h"
+#include "cli/jobs/agent.h"
+#include "cli/client/stream.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
 

@@ -2,8 +2,8 @@
 // Reads and prints the entries of locks and groups, for `who` and `unlock`.
 #pragma once
 
-#include "cli/call.h"
-#include "cli/json.h"
+#include "cli/client/call.h"
+#include "cli/text/json.h"
 
 // Reads the entries at `path`. `resource` is /v1/locks or /v1/groups. The caller releases *list
 // with json_object_put.

@@ -2,8 +2,8 @@
 // curlew whoami: shows the current user and its permissions.
 #include <stdio.h>
 
-#include "cli/grants.h"
-#include "cli/target.h"
+#include "cli/client/grants.h"
+#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
 static void print_identity(struct json_object *identity)

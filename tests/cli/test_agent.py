@@ -103,7 +103,7 @@ def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
     curlew('put', top, 'one')
     service.watch(top, '--', 'sh', '-c', 'cat >>seen; echo >>seen; false')
     service.await_error('exited with status 1')
-    time.sleep(6)  # longer than the 5 s before a first retry (FIRST_RETRY_MS in cli/agent.c)
+    time.sleep(6)  # longer than the 5 s before a first retry (FIRST_RETRY_MS in cli/jobs/agent.c)
     curlew('put', top, 'two')
     wait_until(lambda: 'two' in lines_of(service.home / 'seen'))
     assert lines_of(service.home / 'seen') == ['one', 'two']

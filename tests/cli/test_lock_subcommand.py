@@ -191,7 +191,7 @@ def test_command_of_a_suspended_curlew_is_killed_in_time(curlew, top, runner):
 
 def test_suspended_curlew_loses_its_lock(curlew, top):
     """The kernel keeps the TCP connection of a stopped curlew alive, so the service cannot free the lock. The second
-    guard (cli/guarded.c) therefore resumes curlew after it has killed the command."""
+    guard (cli/jobs/guarded.c) therefore resumes curlew after it has killed the command."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
     assert process.stdout.readline() == b'in\n'
     process.send_signal(signal.SIGSTOP)

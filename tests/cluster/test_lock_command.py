@@ -105,7 +105,7 @@ def send(pid, number):
 
 
 def hurt_a_process(workers, chance, over):
-    """Kills or stops `curlew`, its second guard (a process; see cli/guarded.c) or the command. At most one of them
+    """Kills or stops `curlew`, its second guard (a process; see cli/jobs/guarded.c) or the command. At most one of them
     is hit in a round, because the others must then protect the lock. A `curlew` that still waits for the lock may
     get SIGTERM instead."""
     over.wait(chance.uniform(0, 0.3 * workers[0].timeout_s))

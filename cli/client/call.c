@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header.
+#include "cli/client/call.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+enum {
+    WAIT_MS = 10000,
+    LINE_BYTES = 4096,
+    CHECK_INTERVAL_US = 50000,
+    RERUN_MS = 1000,
+    RERUN_MAX_MS = 30000
+};
+#define MS_NS 1000000ull
+
+int64_t call_start_left_ms(const struct call *call)
+{
+    int64_t most_ms = call->common.wait_ms;
+
+    if (most_ms < 0)
+        most_ms = isatty(STDERR_FILENO) == 1 ? 0 : INT64_MAX;
+    if (most_ms > call->start_most_ms)
+        most_ms = call->start_most_ms;
+    return most_ms - (int64_t)((clock_monotonic_ns() - call->began_ns) / MS_NS);
+}
+
+static bool is_agent(const struct call *call)
+{
+    const char *name = call->subcommand->name;
+
+    return !call->common.dry_run &&
+           (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 || strcmp(name, "join") == 0);
+}
+
+// Rereads a token file every second, or reruns a token command with doubling pauses. Returns false
+// if time runs out.
+static bool wait_for_token(struct call *call)
+{
+    struct token_source *source = call->settings.source;
+    uint64_t pause_ms = RERUN_MS, due_ns = clock_monotonic_ns() + pause_ms * MS_NS;
+
+    while (!settings_take_token(&call->settings)) {
+        if (call_start_left_ms(call) <= 0)
+            return false;
+        usleep(CHECK_INTERVAL_US);
+        if (clock_monotonic_ns() < due_ns || !token_source_renew(source, due_ns))
+            continue;
+        if (token_source_origin(source) == TOKEN_COMMAND)
+            pause_ms = 2 * pause_ms < RERUN_MAX_MS ? 2 * pause_ms : RERUN_MAX_MS;
+        due_ns = clock_monotonic_ns() + pause_ms * MS_NS;
+    }
+    return true;
+}
+
+// An agent may start before its token exists.
+static bool load_settings(struct call *call)
+{
+    struct failure failure = {0};
+
+    enum error error = settings_load(call->cluster, &call->settings, &failure);
+    if (error == ERROR_OK)
+        return true;
+    bool waits = error == ERROR_UNAUTHENTICATED && is_agent(call) && call_start_left_ms(call) > 0;
+    fprintf(stderr, "curlew: %s%s\n", failure.text, waits ? "; waiting for a token" : "");
+    if (!waits)
+        return false;
+    bool found = wait_for_token(call);
+    notify("%s", found ? "found a token" : "there is still no token");
+    return found;
+}
+
+static int count_after_dashes(char *const *arguments)
+{
+    int count = 0;
+
+    while (*arguments != NULL && strcmp(*arguments++, "--") != 0)
+        continue;
+    while (arguments[count] != NULL)
+        count++;
+    return count;
+}
+
+bool call_parse(struct call *call, const struct argument *rows, int least, int most,
+                enum status *status)
+{
+    call->began_ns = clock_monotonic_ns();
+    call->start_most_ms = INT64_MAX;
+    call->after_dashes = count_after_dashes(call->arguments); // before getopt reorders them
+    call->common = (struct common){.wait_ms = -1};
+    enum argument_end end = arguments_take(call->subcommand, call->arguments, rows, &call->common,
+                                           &call->operands, least, most);
+    *status = end == ARGUMENTS_WRONG ? STATUS_USAGE : STATUS_DONE;
+    return end == ARGUMENTS_OK;
+}
+
+bool call_prepare(struct call *call)
+{
+    const struct common *common = &call->common;
+    int64_t wait_ms = common->wait_ms < 0 ? WAIT_MS : common->wait_ms;
+
+    if (!load_settings(call))
+        return false;
+    // At a terminal and without --wait, fail immediately if no node is reachable. In a script,
+    // retry, so that it survives a restart of the nodes.
+    const struct client_options options = {
+        .wait_ms = wait_ms < UINT_MAX ? (unsigned)wait_ms : UINT_MAX,
+        .retry_connect = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
+        .agent = is_agent(call),
+        .show_requests = common->show_requests};
+    client_init(&call->client, &call->settings, &options);
+    return true;
+}
+
+bool call_begin(struct call *call, const struct argument *rows, int least, int most,
+                enum status *status)
+{
+    if (!call_parse(call, rows, least, most, status))
+        return false;
+    if (call_prepare(call))
+        return true;
+    *status = STATUS_USAGE;
+    return false;
+}
+
+void call_end(struct call *call)
+{
+    client_deinit(&call->client);
+    settings_deinit(&call->settings);
+}
+
+enum status call_fail(const struct call *call, const struct request *request,
+                      const struct reply *reply)
+{
+    return problem_report(&call->client, request, reply, call->common.json, call->common.verbose);
+}
+
+enum status call_send(struct call *call, const struct request *request, struct reply *reply)
+{
+    return client_send(&call->client, request, reply) ? STATUS_DONE
+                                                      : call_fail(call, request, reply);
+}
+
+bool call_send_to_any_release(struct call *call, const struct request *request, struct reply *reply)
+{
+    for (unsigned tried = 1; !client_send(&call->client, request, reply); tried++) {
+        // A new request has a new key, so it would repeat a change that is in doubt.
+        if (tried >= call->settings.node_count || call->client.in_doubt ||
+            strcmp(problem_slug(reply).text, "bad-query") != 0)
+            return false;
+        client_next_node(&call->client);
+    }
+    return true;
+}
+
+enum status call_fetch(struct call *call, const char *method, const char *target,
+                       struct json_object **answer)
+{
+    const struct request request = {.method = method, .target = target};
+    struct reply reply = {0};
+
+    enum status status = call_send(call, &request, &reply);
+    *answer = json_read(reply.body.data, reply.body.length);
+    reply_deinit(&reply);
+    return status;
+}
+
+// Opens the terminal for a prompt; returns NULL if there is to be no prompt. Prompts do not use
+// standard input, which may be a pipe with data. If standard error is not a terminal, as in scripts
+// that capture it, only the setting `confirm` causes a prompt.
+static FILE *open_terminal(const struct call *call, bool ask)
+{
+    bool asks = call->settings.confirm || (ask && isatty(STDERR_FILENO) == 1);
+
+    if (!asks || call->common.yes)
+        return NULL;
+    FILE *terminal = fopen("/dev/tty", "r+e");
+    if (terminal != NULL || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1)
+        return terminal;
+    return fdopen(dup(STDERR_FILENO), "r+"); // no controlling terminal, as after `su -c`
+}
+
+bool call_asks(const struct call *call, bool ask)
+{
+    FILE *terminal = open_terminal(call, ask);
+    bool asks = terminal != NULL;
+
+    if (asks)
+        fclose(terminal);
+    return call->common.dry_run || asks;
+}
+
+enum status call_declined(const struct call *call)
+{
+    return call->common.dry_run ? STATUS_DONE : STATUS_NO;
+}
+
+bool call_permits(struct call *call, bool ask, const char *format, ...)
+{
+    bool dry = call->common.dry_run;
+    FILE *to = dry ? stdout : open_terminal(call, ask);
+    char line[LINE_BYTES];
+    va_list arguments;
+
+    if (to == NULL)
+        return true;
+    fputs(dry ? "would " : "curlew: ", to);
+    va_start(arguments, format);
+    vfprintf(to, format, arguments);
+    va_end(arguments);
+    fputs(dry ? "\n" : "? [y/N] ", to);
+    if (dry)
+        return false;
+    fflush(to);
+    bool yes = read(fileno(to), line, sizeof line) > 0 && (line[0] == 'y' || line[0] == 'Y');
+    fclose(to);
+    call->began_ns = clock_monotonic_ns();
+    return yes;
+}

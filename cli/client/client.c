@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header.
+#include "cli/client/client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/random.h"
+#include "cli/client/curl_line.h"
+#include "cli/text/json.h"
+
+enum {
+    CONNECT_MS = 1000, // connect timeout while other nodes remain
+    HOLD_S = 2,        // how long a node without a leader may hold a request, if others remain
+    HOLD_MAX_S = 60,
+    SLACK_MS = 1000, // added to that time to get the reply timeout
+    FENCE_MAX = 512,
+    PAUSE_MS = 100,       // between two rounds over all nodes
+    LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
+    LONG_PAUSE_MS = 1000,
+    LIMITED_PAUSE_MS = 250, // after a 429 without Retry-After
+    LIMITED_PAUSE_MAX_MS = 30000,
+    CHECK_INTERVAL_MS = 20, // interval for checking `stop` during a pause
+};
+#define MS_NS 1000000ull
+
+void client_init(struct client *client, const struct settings *settings,
+                 const struct client_options *options)
+{
+    *client = (struct client){
+        .settings = settings, .options = *options, .exchange = exchange_new(settings)};
+}
+
+void client_deinit(struct client *client)
+{
+    exchange_free(client->exchange);
+    client->exchange = NULL;
+    explicit_bzero(client->token, sizeof client->token);
+}
+
+void client_next_node(struct client *client)
+{
+    client->at = (client->at + 1) % client->settings->node_count;
+}
+
+bool request_changes(const struct request *request)
+{
+    return strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0;
+}
+
+// Returns whether the request gets an Idempotency-Key. Changes of sessions, users and tokens, and
+// logins, get none: some of their replies contain a secret, which the service would have to store.
+// They are simply repeated.
+static bool takes_key(const struct request *request)
+{
+    static const char *const keyless[] = {"/v1/sessions", "/v1/users", "/v1/tokens", "/v1/login"};
+
+    for (size_t i = 0; i < sizeof keyless / sizeof keyless[0]; i++) {
+        if (strncmp(request->target, keyless[i], strlen(keyless[i])) == 0)
+            return false;
+    }
+    return request_changes(request);
+}
+
+// ---- One attempt --------------------------------------------------------------------------------
+
+static unsigned at_most(uint64_t value, unsigned most)
+{
+    return value < most ? (unsigned)value : most;
+}
+
+static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
+
+static void copy_cluster_id(const struct reply *reply, char id[CLUSTER_ID_MAX])
+{
+    struct json_object *cluster = json_read(reply->body.data, reply->body.length);
+
+    snprintf(id, CLUSTER_ID_MAX, "%s", json_text(cluster, "cluster_id"));
+    json_object_put(cluster);
+}
+
+// A node with an empty data directory reports an id of zeros until it has joined. That counts as no
+// reply, because writes under a lock carry its token only if the ids match.
+static void require_cluster_id(struct reply *reply)
+{
+    char id[CLUSTER_ID_MAX];
+
+    copy_cluster_id(reply, id);
+    if (id[strspn(id, "0")] != '\0')
+        return;
+    reply->status = 0;
+    snprintf(reply->trouble, sizeof reply->trouble, "it is not in a cluster yet");
+}
+
+static void attempt_node(struct client *client, const struct request *request, unsigned node,
+                         bool others_left, uint64_t left_ms, struct reply *reply)
+{
+    struct attempt attempt = {.node = client->settings->nodes[node],
+                              .stop = client->options.stop,
+                              .token = client->token,
+                              .key = client->key[0] != '\0' ? client->key : NULL};
+    bool misconfigured = reply->misconfigured;
+    char reason[TROUBLE_MAX];
+
+    snprintf(reason, sizeof reason, "%s", reply->trouble);
+    attempt.connect_ms = at_most(left_ms + 1, others_left ? CONNECT_MS : UINT32_MAX);
+    attempt.hold_s = at_most((left_ms + 999) / 1000, others_left ? HOLD_S : HOLD_MAX_S);
+    attempt.silence_ms = attempt.hold_s * 1000 + SLACK_MS;
+    if (others_left && client->options.node_ms != 0) {
+        attempt.connect_ms = at_most(attempt.connect_ms, client->options.node_ms);
+        attempt.silence_ms = at_most(attempt.silence_ms, client->options.node_ms);
+    }
+    exchange_run(client->exchange, request, &attempt, reply);
+    if (request == &about_cluster && reply->status == 200)
+        require_cluster_id(reply);
+    // The last attempt may have too little time to find the cause, so report the previous cause.
+    // This has no reliable test: it depends on how many milliseconds are left for that attempt.
+    bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
+    if (hurried && reply->status == 0 && !reply->arrived && reason[0] != '\0') {
+        snprintf(reply->trouble, sizeof reply->trouble, "%s", reason);
+        reply->misconfigured = misconfigured;
+    }
+}
+
+static void show(const struct client *client, const struct request *request, unsigned node)
+{
+    if (client->options.show_requests)
+        curl_line_print(client->settings, client->settings->nodes[node], request, stderr);
+}
+
+static bool is_done(const struct reply *reply)
+{
+    return reply->status >= 200 && reply->status < 300 && reply->whole;
+}
+
+// ---- Tokens and limits --------------------------------------------------------------------------
+
+static bool is_stopped(const struct client *client)
+{
+    return client->options.stop != NULL && atomic_load(client->options.stop);
+}
+
+// Sleeps for `ms`. Returns false if the client was stopped.
+static bool pause_for(const struct client *client, unsigned ms)
+{
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * (long)MS_NS};
+    uint64_t until_ns = clock_monotonic_ns() + ms * MS_NS;
+
+    while (!is_stopped(client) && clock_monotonic_ns() < until_ns)
+        nanosleep(&look, NULL);
+    return !is_stopped(client);
+}
+
+// Pauses after a 429. Returns false immediately if no time would be left for another attempt. The
+// jitter spreads out clients that were refused together.
+static bool wait_out_limit(const struct client *client, const struct reply *reply,
+                           uint64_t until_ns)
+{
+    uint64_t asked_ms =
+        reply->retry_after_s != 0 ? reply->retry_after_s * 1000ull : LIMITED_PAUSE_MS;
+    unsigned ms = at_most(asked_ms, at_most(client->options.wait_ms / 4, LIMITED_PAUSE_MAX_MS));
+
+    ms += (unsigned)(random_u64() % (ms / 2 + 1));
+    return clock_monotonic_ns() + (ms + PAUSE_MS) * MS_NS < until_ns && pause_for(client, ms);
+}
+
+// Copies the source's newest token. Returns whether it differs from the previous one.
+static bool take_token(struct client *client)
+{
+    char newest[SECRET_MAX_BYTES] = "";
+
+    if (client->settings->source != NULL)
+        token_source_copy(client->settings->source, newest);
+    bool differs = strcmp(newest, client->token) != 0;
+    memcpy(client->token, newest, sizeof newest);
+    explicit_bzero(newest, sizeof newest);
+    return differs;
+}
+
+// Whether the request renews or removes an entry of a lock or group.
+static bool names_entry(const struct request *request)
+{
+    return (strncmp(request->target, "/v1/locks/", 10) == 0 ||
+            strncmp(request->target, "/v1/groups/", 11) == 0) &&
+           strcmp(request->method, "POST") != 0;
+}
+
+// Returns whether retries must keep the current token. Idempotency-Keys are per user, and a new
+// token may belong to another user, so a change in doubt could be applied twice. Requests for a
+// lock or group entry are exempt. So is the entry's stream, whose reader detects a second entry.
+static bool keeps_token(const struct client *client, const struct request *request)
+{
+    bool is_stream = request->key != NULL && request->sink != NULL;
+
+    return client->in_doubt && takes_key(request) && !is_stream && !names_entry(request);
+}
+
+// Rereads the token after a 401. Returns whether the new one differs from the refused one.
+static bool renew_token(struct client *client, const struct request *request, uint64_t until_ns)
+{
+    struct token_source *source = client->settings->source;
+    uint64_t refused_ns = clock_monotonic_ns();
+
+    if (source == NULL || keeps_token(client, request))
+        return false;
+    while (!take_token(client)) { // another thread may have renewed it
+        if (token_source_renew(source, refused_ns) || clock_monotonic_ns() >= until_ns ||
+            !pause_for(client, CHECK_INTERVAL_MS))
+            return take_token(client);
+    }
+    return true;
+}
+
+bool client_send_to(struct client *client, unsigned node, const struct request *request,
+                    struct reply *reply)
+{
+    uint64_t until_ns = clock_monotonic_ns() + client->options.wait_ms * MS_NS;
+
+    client->key[0] = '\0';
+    take_token(client);
+    show(client, request, node);
+    do
+        attempt_node(client, request, node, true, client->options.wait_ms, reply);
+    while (reply->status == 429 && wait_out_limit(client, reply, until_ns));
+    return is_done(reply);
+}
+
+// ---- Until the outcome is known -----------------------------------------------------------------
+
+// Returns whether this reply settles a change whose earlier attempt is in doubt. It does if the
+// node has looked for the Idempotency-Key, as before a 2xx, 404, 409 or 412, and before the 422 of
+// a delete that is too large. Other refusals may come from a proxy, or from a node with other
+// limits, an older release or an older format.
+static bool is_stored_outcome(const struct request *request, const struct reply *reply)
+{
+    long status = reply->status;
+
+    if (status < 300)
+        return true;
+    struct json_object *problem = json_read(reply->body.data, reply->body.length);
+    const char *slug = strrchr(json_text(problem, "type"), '/');
+    bool executed = slug != NULL && strcmp(slug, "/upgrade-unfinished") != 0;
+    json_object_put(problem);
+    return executed && (status == 404 || status == 409 || status == 412 ||
+                        (status == 422 && strcmp(request->method, "DELETE") == 0));
+}
+
+// Returns whether the reply is final. A 502 comes from a proxy whose node does not answer. A 507
+// concerns the disk of one node, so another node may accept the write.
+static bool is_settled(const struct client *client, const struct request *request,
+                       const struct reply *reply)
+{
+    bool full = reply->status == 507 && client->settings->node_count > 1;
+
+    if (reply->delivered)
+        return true;
+    if (reply->status == 0 || (reply->status >= 502 && reply->status <= 504) || full)
+        return false;
+    return !client->in_doubt || is_stored_outcome(request, reply);
+}
+
+static void note_doubt(struct client *client, const struct request *request,
+                       const struct reply *reply)
+{
+    bool silent = reply->status == 0 && reply->arrived;
+    bool unknown = reply->status == 500 || reply->status == 502 || reply->status == 504;
+
+    if (request_changes(request) && (silent || unknown))
+        client->in_doubt = true;
+}
+
+enum round {
+    ROUND_SETTLED,     // the reply is the outcome
+    ROUND_OPEN,        // no node has reported an outcome
+    ROUND_UNREACHABLE, // no node accepted a connection
+    ROUND_LIMITED,     // the reply is a 429
+    ROUND_NO_TOKEN,    // the reply is a 401
+};
+
+// Tries each node at most once.
+static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
+                            struct reply *reply)
+{
+    unsigned count = client->settings->node_count, first = client->at;
+    enum round round = ROUND_UNREACHABLE;
+    bool full = true;
+
+    for (unsigned i = 0; i < count; i++) {
+        uint64_t now = clock_monotonic_ns();
+        client->at = (first + i) % count;
+        attempt_node(client, request, client->at, i + 1 < count,
+                     now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
+        if (reply->status != 0 || reply->arrived)
+            round = ROUND_OPEN;
+        full &= reply->status == 507;
+        client->in_doubt |= reply->resent && request_changes(request);
+        if (reply->status == 429 || reply->status == 401)
+            return reply->status == 429 ? ROUND_LIMITED : ROUND_NO_TOKEN;
+        if (is_settled(client, request, reply))
+            return ROUND_SETTLED;
+        note_doubt(client, request, reply);
+        if (clock_monotonic_ns() >= until_ns || is_stopped(client)) {
+            client_next_node(client); // this node may hang on the next request too
+            return round;
+        }
+    }
+    client->at = first;
+    return full && !client->in_doubt ? ROUND_SETTLED : round; // a 507 from all nodes is final
+}
+
+// Pauses before the next round. Returns false if there is to be no further round.
+static bool wait_for_round(struct client *client, enum round round, const struct reply *reply,
+                           uint64_t began_ns)
+{
+    uint64_t now = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+
+    if (round == ROUND_LIMITED || round == ROUND_NO_TOKEN)
+        client_next_node(client); // each node has its own limits
+    bool hopeless =
+        client->options.agent && reply->misconfigured && client->settings->node_count == 1;
+    if (!client->in_doubt && (client->in_outage || hopeless || round == ROUND_NO_TOKEN))
+        return false;
+    if (round == ROUND_LIMITED)
+        return wait_out_limit(client, reply, until_ns);
+    if (now >= until_ns || (round == ROUND_UNREACHABLE && !client->options.retry_connect))
+        return false;
+    return pause_for(client, now - began_ns < LONG_WAIT_MS * MS_NS ? PAUSE_MS : LONG_PAUSE_MS);
+}
+
+static bool send_until_known(struct client *client, const struct request *request,
+                             struct reply *reply)
+{
+    uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+    bool renewed = false;
+    enum round round;
+
+    client->in_doubt = false;
+    client->key[0] = '\0';
+    if (request->key != NULL)
+        snprintf(client->key, KEY_MAX, "%s", request->key);
+    else if (takes_key(request))
+        snprintf(client->key, KEY_MAX, "%016" PRIx64 "%016" PRIx64, random_u64(), random_u64());
+    take_token(client);
+    show(client, request, client->at);
+    while ((round = ask_round(client, request, until_ns, reply)) != ROUND_SETTLED) {
+        // A second 401 is final, because a token command may print a new, invalid token each time.
+        // Only a change in doubt keeps trying.
+        bool renews = round == ROUND_NO_TOKEN && (!renewed || client->in_doubt) &&
+                      renew_token(client, request, until_ns);
+        if ((!renews || renewed) && !wait_for_round(client, round, reply, began_ns))
+            return false;
+        renewed |= renews;
+    }
+    // Without a key, the retry of a delete cannot tell whether an earlier attempt has done it.
+    client->in_doubt &=
+        client->key[0] == '\0' && reply->status == 404 && strcmp(request->method, "DELETE") == 0;
+    return is_done(reply);
+}
+
+// ---- Fencing under `curlew lock` ----------------------------------------------------------------
+
+// Returns whether the request must carry the tokens of $CURLEW_FENCE. A lock entry is renewed and
+// released even if the enclosing locks are lost.
+static bool is_fenced(const struct request *request)
+{
+    const char *tokens = getenv("CURLEW_FENCE");
+    bool own = names_entry(request) && strncmp(request->target, "/v1/locks/", 10) == 0;
+
+    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
+}
+
+bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply)
+{
+    if (!send_until_known(client, &about_cluster, reply))
+        return false;
+    copy_cluster_id(reply, id);
+    return true;
+}
+
+// Sets client->fence by comparing the cluster's id with the start of $CURLEW_LOCK. Returns false if
+// the request for the id fails.
+static bool resolve_fence(struct client *client, struct reply *reply)
+{
+    const char *lock = getenv("CURLEW_LOCK");
+    char id[CLUSTER_ID_MAX];
+
+    if (client->fence != FENCE_UNKNOWN)
+        return true;
+    if (!client_read_cluster_id(client, id, reply))
+        return false;
+    client->fence = lock != NULL && strncmp(lock, id, strlen(id)) == 0 ? FENCE_OURS : FENCE_OTHER;
+    return true;
+}
+
+static void add_header(struct request *request, const char *header)
+{
+    unsigned count = 0;
+
+    while (request->headers[count] != NULL)
+        count++;
+    ASSERT(count + 1 < REQUEST_HEADERS_MAX);
+    request->headers[count] = header;
+}
+
+bool client_send(struct client *client, const struct request *request, struct reply *reply)
+{
+    struct request fenced = *request;
+    char header[FENCE_MAX];
+
+    if (!is_fenced(request))
+        return send_until_known(client, request, reply);
+    if (!resolve_fence(client, reply))
+        return false;
+    snprintf(header, sizeof header, "Curlew-Lock: %s", getenv("CURLEW_FENCE"));
+    if (client->fence == FENCE_OURS)
+        add_header(&fenced, header);
+    return send_until_known(client, &fenced, reply);
+}

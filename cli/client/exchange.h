@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sends one request to one node and receives its reply. This is the only user of libcurl, which
+// handles proxies, certificates and name resolution.
+#pragma once
+
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "cli/client/settings.h"
+
+enum { REQUEST_HEADERS_MAX = 5, ETAG_MAX = 64, ZXID_MAX = 24, TROUBLE_MAX = 512 };
+#define SILENCE_FOREVER UINT_MAX
+
+struct request {
+    const char *method;
+    const char *target; // percent-encoded, with its query
+    const void *body;   // NULL: none
+    size_t length;
+    const char *key;                          // Idempotency-Key to reuse; NULL: generate one
+    const char *headers[REQUEST_HEADERS_MAX]; // such as "If-Match: *"; NULL-terminated
+    // If set, receives the body of a 2xx reply as it arrives, instead of reply.body. It returns
+    // false to end the transfer.
+    bool (*sink)(void *context, const void *data, size_t length);
+    void *context;
+    bool secret;         // --curl must not print the body
+    unsigned silence_ms; // idle timeout for the reply; 0: that of the attempt
+    bool prompt;         // the reply starts promptly: silence_ms applies only after that
+};
+
+struct reply {
+    const char *node;   // the node's URL
+    long status;        // 0: there was no reply
+    struct buffer body; // empty if a sink took it; followed by a NUL
+    char etag[ETAG_MAX];
+    char zxid[ZXID_MAX];    // the header X-Zxid; "": none
+    unsigned retry_after_s; // the header Retry-After; 0: none
+    bool arrived;           // the node may have received the request
+    bool resent;        // libcurl sent it again, because a reused connection ended without a reply
+    bool delivered;     // a sink took some of the reply
+    bool whole;         // the reply was complete
+    bool misconfigured; // the URL or a certificate caused the failure
+    char trouble[TROUBLE_MAX]; // why the reply is missing or incomplete
+};
+
+// The parameters and timeouts of one attempt.
+struct attempt {
+    const char *node;        // the node's URL
+    const char *key;         // Idempotency-Key; NULL: none
+    const char *token;       // the user's token; "": none
+    unsigned connect_ms;     // connect timeout
+    unsigned silence_ms;     // idle timeout
+    const atomic_bool *stop; // cancels the attempt within a second; may be NULL
+    unsigned hold_s;         // how long a node without a leader may hold the request
+};
+
+struct exchange;
+
+// The settings are borrowed for the life of the exchange.
+struct exchange *exchange_new(const struct settings *settings);
+void exchange_free(struct exchange *exchange);
+// Runs the request and fills in `reply`. It must be zeroed, or hold an earlier reply, which is
+// freed.
+void exchange_run(struct exchange *exchange, const struct request *request,
+                  const struct attempt *attempt, struct reply *reply);
+// Returns the socket of the newest connection, or -1 if that is closed. It is close-on-exec.
+int exchange_socket(const struct exchange *exchange);
+// Returns the name of the environment variable that sets a proxy for this URL, or NULL. Does not
+// check no_proxy.
+const char *exchange_proxy(const char *url);
+void reply_deinit(struct reply *reply);

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// The cluster's addresses and credentials. They come from the environment or, for `@NAME`, from
+// that section of ~/.config/curlew/config. Secrets come only from files and commands.
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/failure.h"
+#include "cli/client/token_source.h"
+
+enum { SETTINGS_NODES_MAX = 16 };
+
+struct settings {
+    char *nodes[SETTINGS_NODES_MAX]; // URLs without a trailing slash, in the order to try
+    unsigned node_count;
+    char *authority;   // PEM file of the trusted CAs; NULL: the system's
+    char *certificate; // client certificate, and its key below (PEM files); NULL: none
+    char *key;
+    char *token;                 // the first token read; NULL: none
+    struct token_source *source; // has the newest token; NULL: none
+    bool confirm;                // ask at a terminal before each change
+};
+
+// Loads the settings of the cluster `name`, or those of the environment if it is NULL.
+// Errors, with a text in `failure`: USAGE; UNAUTHENTICATED if only the token is missing, and its
+// source may have one later.
+enum error settings_load(const char *name, struct settings *settings, struct failure *failure);
+// Sets `token` from the source. Returns whether there is one.
+bool settings_take_token(struct settings *settings);
+// Prints "@NAME", one per line, for each cluster whose name starts with `begin`.
+void settings_list(const char *begin);
+void settings_deinit(struct settings *settings);

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+// The line of a parent states its number of children, so a reader detects a missing line anywhere.
+// The root's number includes /zookeeper, which exports leave out.
+#include "cli/copy/copy_lines.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/utf8.h"
+#include "cli/text/source.h"
+#include "cli/client/target.h"
+
+#define UNREADABLE "has a value that cannot be read"
+#define NO_ZNODE                                                                                   \
+    "is not a znode. Expected a line like {\"path\":\"/app/name\",\"data\":\"text\"}, or an "      \
+    "export of Consul or etcd"
+
+enum { ATTEMPTS = 3, SILENCE_MS = 12000 };
+
+// ---- One line -----------------------------------------------------------------------------------
+
+struct json_object *copy_line_of(const struct item *item, const char *path)
+{
+    struct json_object *line = json_object_new_object();
+
+    json_add_text(line, "path", path);
+    if (item->null)
+        json_object_object_add(line, "data", NULL);
+    else if (item->valued)
+        json_add_value(line, &item->value);
+    if (item->left_out != NULL)
+        json_add_flag(line, item->live ? "ephemeral" : "denied");
+    if (item->container)
+        json_add_flag(line, "container");
+    if (item->ttl_ms > 0)
+        json_add_number(line, "ttl_ms", item->ttl_ms);
+    if (item->sequence > 0)
+        json_add_number(line, "next_sequence", item->sequence);
+    if (item->acl != NULL)
+        json_object_object_add(line, "acl", json_object_get(item->acl));
+    return line;
+}
+
+// A line without `data`, as `curlew tree -j` prints them, says nothing about the value.
+const char *copy_take_line(struct item *item, struct json_object *line)
+{
+    struct json_object *stat = json_member(line, "stat");
+    const char *ttl = json_text(line, "ttl_ms");
+
+    item->live = json_flag(line, "ephemeral") || !json_is_null(stat, "ephemeralOwner");
+    if (item->live || json_flag(line, "denied"))
+        item->left_out = item->live ? "it is ephemeral" : "access to it was denied";
+    json_object_put(item->acl);
+    item->acl = json_object_get(json_member(line, "acl"));
+    item->stamp = json_number(stat, "mzxid");
+    item->aversion = json_number(stat, "aversion");
+    item->announced = json_number(stat, "numChildren");
+    item->sequence = json_number(line, "next_sequence");
+    item->ttl_ms = json_number(line, "ttl_ms");
+    item->container = json_flag(line, "container");
+    if (ttl[strspn(ttl, "0123456789")] != '\0') // json-c would read "10m" as 10
+        return "has an invalid ttl_ms";
+    if (json_object_object_get_ex(line, "data", NULL))
+        item->valued = item->exact = item->typed = true;
+    else
+        return json_flag(line, "data_omitted") ? UNREADABLE : NULL;
+    if (!json_value(line, &item->value))
+        return UNREADABLE;
+    item->null = json_is_null(line, "data") && item->value.length == 0;
+    bool is_text = strcmp(json_text(line, "encoding"), "utf8") == 0;
+    return is_text && !utf8_valid(item->value.data, item->value.length) ? "is not UTF-8" : NULL;
+}
+
+// ---- All lines ----------------------------------------------------------------------------------
+
+static void count_children(struct copy *copy, const char *top)
+{
+    for (size_t i = 0; i < copy->count; i++) {
+        struct item *parent = copy_parent(copy, copy->items[i].path);
+        copy->items[i].children = i == 0 && top[0] == '\0' && !copy_find(copy, "/zookeeper");
+        if (parent != NULL)
+            parent->children++;
+    }
+}
+
+void copy_print(struct copy *copy, const char *top)
+{
+    struct buffer path = {0};
+
+    count_children(copy, top);
+    for (size_t i = 0; i < copy->count; i++) {
+        const struct item *item = &copy->items[i];
+        struct json_object *line = copy_line_of(item, copy_path(&path, top, item->path));
+        if (i == 0 || item->children > 0) {
+            json_object_object_add(line, "stat", json_object_new_object());
+            json_add_number(json_member(line, "stat"), "numChildren", item->children);
+        }
+        json_print(line);
+        json_object_put(line);
+    }
+    buffer_deinit(&path);
+}
+
+struct reading {
+    struct copy *copy;
+    char *top;    // the path of the first line; NULL before it
+    bool counted; // the first line states its number of children
+    bool foreign;
+    const char *target; // the destination of the copy; "": unknown
+};
+
+// Adds one JSON value to the copy. Rejects the API's pages and problem objects, although they also
+// have a `path`.
+static const char *take_value(void *context, struct json_object *line)
+{
+    struct reading *reading = context;
+    const char *path = json_text(line, "path");
+    bool foreign = json_object_is_type(line, json_type_array) || !json_is_null(line, "kvs");
+
+    reading->foreign |= foreign;
+    if (foreign && reading->top == NULL)
+        return copy_take_foreign(reading->copy, line);
+    if (reading->foreign || path[0] != '/' || json_has_nul(line, "path") ||
+        !json_is_null(line, "nodes") || !json_is_null(line, "request_id") ||
+        (!json_is_null(line, "value") && json_is_null(line, "data")))
+        return NO_ZNODE;
+    path += path[1] == '\0';
+    if (reading->top == NULL) {
+        reading->top = memory_string(path);
+        reading->counted = !json_is_null(json_member(line, "stat"), "numChildren");
+        if (reading->target[0] != '\0' && copy_is_below(path, reading->target) &&
+            strcmp(path, reading->target) != 0)
+            notify("the first line is the top of the copy, so %s becomes %s", brief(path).text,
+                   reading->target);
+    }
+    if (!copy_is_below(path, reading->top))
+        return "is not below the znode of the first line, which is the top of the copy";
+    struct item *item = copy_put(reading->copy, path + strlen(reading->top));
+    reading->copy->last = reading->counted ? NULL : item->path;
+    if (json_object_object_get_ex(line, "data", NULL)) // an earlier line may have the same path
+        buffer_clear(&item->value);
+    return item->path[0] == '\0' && json_flag(line, "denied") ? UNREADABLE
+                                                              : copy_take_line(item, line);
+}
+
+static enum status read_lines(const struct buffer *text, const char *target, struct copy *copy)
+{
+    struct reading reading = {.copy = copy, .target = target};
+    bool read = json_read_each(text, NULL, NO_ZNODE, take_value, &reading);
+
+    if (read && reading.top != NULL)
+        count_children(copy, reading.top);
+    for (size_t i = 0; read && i < copy->count && copy->lack == NULL; i++) {
+        const struct item *item = &copy->items[i];
+        int64_t own = i == 0 && reading.top != NULL && reading.top[0] == '\0'; // 1 for /zookeeper
+        if (item->children < item->announced)
+            copy->lack = memory_format("%s%s has %" PRId64 " children, but the input has %" PRId64,
+                                       reading.top, own ? "/" : item->path, item->announced - own,
+                                       item->children - own);
+    }
+    free(reading.top);
+    return read ? STATUS_DONE : STATUS_OUTPUT;
+}
+
+enum status copy_read_input(const char *target, struct copy *copy)
+{
+    struct buffer text = {0};
+    enum status status = source_read_lines(&text) ? read_lines(&text, target, copy) : STATUS_OUTPUT;
+
+    buffer_deinit(&text);
+    return status;
+}
+
+// ---- From a cluster -----------------------------------------------------------------------------
+
+static bool take_bytes(void *text, const void *data, size_t length)
+{
+    buffer_append(text, data, length);
+    return true;
+}
+
+// Parses the export and checks that it is complete, because a proxy can make a truncated reply look
+// complete.
+static enum status take_export(const struct buffer *text, const char *top, struct copy *copy)
+{
+    bool whole = read_lines(text, "", copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
+
+    for (size_t i = 0; i < copy->count && whole; i++)
+        whole = copy_is_safe_path(copy->items[i].path);
+    if (!whole)
+        return complain(STATUS_UNAVAILABLE, "the node has sent a truncated or malformed export");
+    copy->items[0].typed = top[strspn(top, "/")] != '\0'; // the root cannot be recreated
+    copy->has_lists = copy->all_lists = true;
+    return STATUS_DONE;
+}
+
+enum status copy_load(struct call *call, const char *top, struct copy *copy)
+{
+    struct buffer target = {0}, text = {0};
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+
+    target_path(&target, "/v1/znodes", top);
+    buffer_text(&target, "?view=tree&detail=data");
+    const struct request request = {.method = "GET",
+                                    .target = target_text(&target),
+                                    .headers = {"Accept: application/x-ndjson"},
+                                    .sink = take_bytes,
+                                    .context = &text,
+                                    .silence_ms = SILENCE_MS,
+                                    .prompt = true};
+    bool done = client_send(&call->client, &request, &reply);
+    for (unsigned attempt = 1; !done && reply.delivered && attempt < ATTEMPTS; attempt++) {
+        buffer_clear(&text);
+        client_next_node(&call->client);
+        done = client_send(&call->client, &request, &reply);
+    }
+    if (done)
+        status = take_export(&text, top, copy);
+    else if (strcmp(problem_slug(&reply).text, "no-node") != 0)
+        status = call_fail(call, &request, &reply);
+    reply_deinit(&reply);
+    buffer_deinit(&text);
+    buffer_deinit(&target);
+    return status;
+}
