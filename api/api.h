@@ -14,7 +14,7 @@
 #include "storage/state/live.h"
 
 // Limits of the HTTP API. Those that all protocols share are in edge/frontend.h. Each limit is an
-// option of the daemon; server/options.c has the names, defaults and bounds.
+// option of the daemon; server/config/options.c has the names, defaults and bounds.
 struct api_limits {
     uint32_t workers;                // HTTP threads, >= 2
     uint32_t stream_workers;         // HTTP threads for streams and long polls, >= 1

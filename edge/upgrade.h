@@ -8,7 +8,7 @@
 // 2. An operator can request a switch at any time, and can leave out members that do not respond.
 // 3. Otherwise the cluster switches to a frozen format once each member has run for its --way-back.
 //    A cluster in which nothing was written switches immediately, and so does a new one under its
-//    first leader (server/node_upgrade.c). One member with --way-back 0s prevents all of this.
+//    first leader (server/node/node_upgrade.c). One member with --way-back 0s prevents all of this.
 #pragma once
 
 #include "edge/status.h"

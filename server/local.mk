@@ -1,31 +1,6 @@
 # server/: the daemon, with its options, the core loop, the driver and their threads.
 noinst_LIBRARIES += server/libserver.a
 server_libserver_a_SOURCES = \
-	server/bind_times.c server/bind_times.h \
-	server/certificates.c server/certificates.h \
-	server/access_setup.c server/access_setup.h \
-	server/fatal.c server/fatal.h \
-	server/health.c server/health.h \
-	server/limits.c server/limits.h \
-	server/memory_limit.c server/memory_limit.h \
-	server/database_space.c server/database_space.h \
-	server/no_space.c server/no_space.h \
-	server/node_room.c \
-	server/client_url.c server/client_url.h \
-	server/names.c server/names.h \
-	server/node.c server/node.h \
-	server/node_apply.c \
-	server/node_backend.c \
-	server/node_parts.h \
-	server/node_loop.c \
-	server/node_metrics.c server/node_metrics.h \
-	server/node_network.c \
-	server/node_peers.c \
-	server/node_ports.c \
-	server/node_upgrade.c \
-	server/options.c server/options.h \
-	server/prefault.c server/prefault.h \
-	server/task.c server/task.h \
 	server/adopt/adopt.c server/adopt/adopt.h \
 	server/adopt/digest.c server/adopt/digest.h \
 	server/adopt/draft.c server/adopt/draft.h \
@@ -37,8 +12,8 @@ server_libserver_a_SOURCES = \
 	server/adopt/snapshot.c server/adopt/snapshot.h \
 	server/adopt/survey.c server/adopt/survey.h \
 	server/adopt/txn_log.c server/adopt/txn_log.h \
-	server/backup/choice.c server/backup/choice.h \
 	server/backup/check.c server/backup/check.h \
+	server/backup/choice.c server/backup/choice.h \
 	server/backup/export.c server/backup/export.h \
 	server/backup/new_cluster.c server/backup/new_cluster.h \
 	server/backup/restore.c server/backup/restore.h \
@@ -46,53 +21,76 @@ server_libserver_a_SOURCES = \
 	server/backup/source.c server/backup/source.h \
 	server/backup/survivor.c server/backup/survivor.h \
 	server/backup/survivors.c server/backup/survivors.h \
-	server/catchup/catchup_thread.c server/catchup/catchup_thread.h \
 	server/catchup/catchup_tasks.c server/catchup/catchup_tasks.h \
+	server/catchup/catchup_thread.c server/catchup/catchup_thread.h \
 	server/catchup/growth.c server/catchup/growth.h \
 	server/catchup/installer.c server/catchup/installer.h \
 	server/catchup/maintenance.c server/catchup/maintenance.h \
-	server/catchup/space.c server/catchup/space.h \
 	server/catchup/piece.c server/catchup/piece.h \
 	server/catchup/recovery.c server/catchup/recovery.h \
 	server/catchup/retention.c server/catchup/retention.h \
+	server/catchup/space.c server/catchup/space.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
-	server/members/digests.c server/members/digests.h \
-	server/members/directory.c server/members/directory.h \
+	server/config/client_url.c server/config/client_url.h \
+	server/config/limits.c server/config/limits.h \
+	server/config/names.c server/config/names.h \
+	server/config/options.c server/config/options.h \
+	server/config/peer_list.c server/config/peer_list.h \
+	server/host/database_space.c server/host/database_space.h \
+	server/host/fatal.c server/host/fatal.h \
+	server/host/memory_limit.c server/host/memory_limit.h \
+	server/host/no_space.c server/host/no_space.h \
+	server/members/addresses.c server/members/addresses.h \
 	server/members/bootstrap.c server/members/bootstrap.h \
 	server/members/bootstrap_rules.c server/members/bootstrap_rules.h \
+	server/members/directory.c server/members/directory.h \
 	server/members/fullness.c server/members/fullness.h \
 	server/members/handover.c server/members/handover.h \
 	server/members/joining.c server/members/joining.h \
+	server/members/last_run.c server/members/last_run.h \
 	server/members/network.c server/members/network.h \
 	server/members/node_status.c server/members/node_status.h \
-	server/members/peer_list.c server/members/peer_list.h \
-	server/members/addresses.c server/members/addresses.h \
-	server/members/last_run.c server/members/last_run.h \
 	server/members/registration.c server/members/registration.h \
-	server/members/report.c server/members/report.h \
 	server/members/start_status.c server/members/start_status.h \
-	server/members/voter_rules.c server/members/voter_rules.h \
 	server/members/voter_change.c server/members/voter_change.h \
+	server/members/voter_rules.c server/members/voter_rules.h \
+	server/node/access_setup.c server/node/access_setup.h \
+	server/node/bind_times.c server/node/bind_times.h \
+	server/node/certificates.c server/node/certificates.h \
+	server/node/node.c server/node/node.h \
+	server/node/node_apply.c \
+	server/node/node_backend.c \
+	server/node/node_loop.c \
+	server/node/node_metrics.c server/node/node_metrics.h \
+	server/node/node_network.c \
+	server/node/node_parts.h \
+	server/node/node_peers.c \
+	server/node/node_ports.c \
+	server/node/node_room.c \
+	server/node/node_upgrade.c \
+	server/node/prefault.c server/node/prefault.h \
+	server/replication/backlog.c server/replication/backlog.h \
+	server/replication/bulk_queue.c server/replication/bulk_queue.h \
+	server/replication/bulk_window.c server/replication/bulk_window.h \
 	server/replication/core_loop.c server/replication/core_loop.h \
+	server/replication/digests.c server/replication/digests.h \
 	server/replication/fitness.c server/replication/fitness.h \
 	server/replication/flush_group.c server/replication/flush_group.h \
-	server/replication/held_learn.c server/replication/held_learn.h \
-	server/replication/in_flight.c server/replication/in_flight.h \
 	server/replication/forward.c server/replication/forward.h \
 	server/replication/forwarded.c server/replication/forwarded.h \
+	server/replication/held_learn.c server/replication/held_learn.h \
+	server/replication/in_flight.c server/replication/in_flight.h \
 	server/replication/journal_writer.c server/replication/journal_writer.h \
 	server/replication/pace.c server/replication/pace.h \
 	server/replication/pending.c server/replication/pending.h \
 	server/replication/read_queue.c server/replication/read_queue.h \
-	server/replication/backlog.c server/replication/backlog.h \
-	server/replication/bulk_queue.c server/replication/bulk_queue.h \
-	server/replication/bulk_window.c server/replication/bulk_window.h \
 	server/replication/recent_changes.c server/replication/recent_changes.h \
-	server/replication/shortcut.c server/replication/shortcut.h \
-	server/replication/replica_parts.h server/replication/replica_step.c \
 	server/replication/replica.c server/replication/replica.h \
+	server/replication/replica_parts.h server/replication/replica_step.c \
+	server/replication/report.c server/replication/report.h \
 	server/replication/round.c server/replication/round.h \
+	server/replication/shortcut.c server/replication/shortcut.h \
 	server/replication/waiters.c server/replication/waiters.h \
 	server/sessions/departures.c server/sessions/departures.h \
 	server/sessions/heard_time.c server/sessions/heard_time.h \
@@ -100,7 +98,9 @@ server_libserver_a_SOURCES = \
 	server/sessions/renewals.c server/sessions/renewals.h \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_expiry.c server/sessions/session_expiry.h \
-	server/sessions/touch_frame.c server/sessions/touch_frame.h
+	server/sessions/touch_frame.c server/sessions/touch_frame.h \
+	server/tools/health.c server/tools/health.h \
+	server/tools/task.c server/tools/task.h
 
 bin_PROGRAMS += curlewd
 curlewd_SOURCES = server/main.c

@@ -15,12 +15,12 @@
 #include "base/log.h"
 #include "config.h"
 #include "server/backup/check.h"
-#include "server/fatal.h"
-#include "server/limits.h"
-#include "server/no_space.h"
-#include "server/node.h"
-#include "server/options.h"
-#include "server/task.h"
+#include "server/host/fatal.h"
+#include "server/config/limits.h"
+#include "server/host/no_space.h"
+#include "server/node/node.h"
+#include "server/config/options.h"
+#include "server/tools/task.h"
 
 enum { EXIT_CANNOT_START = 78 };
 

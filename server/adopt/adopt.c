@@ -16,7 +16,7 @@
 #include "server/backup/check.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/scratch.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
 

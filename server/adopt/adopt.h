@@ -4,7 +4,7 @@
 // failure. ZooKeeper's files are only read.
 #pragma once
 
-#include "server/options.h"
+#include "server/config/options.h"
 
 enum { ADOPT_SERVERS_MAX = 16 };
 

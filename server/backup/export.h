@@ -4,7 +4,7 @@
 // back.
 #pragma once
 
-#include "server/options.h"
+#include "server/config/options.h"
 
 // Prints the subtree `path` (NULL: everything) of the backup `name` ("-": standard input). Returns
 // the exit status.

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"

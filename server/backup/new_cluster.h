@@ -5,7 +5,7 @@
 #pragma once
 
 #include "paxos/types.h"
-#include "server/options.h"
+#include "server/config/options.h"
 #include "storage/durable/disk.h"
 #include "storage/state/state.h"
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "paxos/types.h"
-#include "server/options.h"
+#include "server/config/options.h"
 
 struct restore_source {
     const char *names[PAXOS_NODES_MAX]; // a backup ("-": standard input), or data directories

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "base/bytes.h"
-#include "server/database_space.h"
+#include "server/host/database_space.h"
 
 enum { LOCKED_TRIES = 500, LOCKED_PAUSE_NS = 10000000 };
 

@@ -17,8 +17,8 @@
 #include "base/memory.h"
 #include "server/catchup/growth.h"
 #include "server/catchup/retention.h"
-#include "server/fatal.h"
-#include "server/database_space.h"
+#include "server/host/fatal.h"
+#include "server/host/database_space.h"
 #include "storage/durable/checkpoint_transfer.h"
 
 enum {

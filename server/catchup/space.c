@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "server/fatal.h"
+#include "server/host/fatal.h"
 
 enum {
     NEAR_RESERVES = 8,        // space is "near" with fewer reserves left than this

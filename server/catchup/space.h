@@ -9,7 +9,7 @@
 // Thread: maintenance.
 #pragma once
 
-#include "server/database_space.h"
+#include "server/host/database_space.h"
 #include "storage/durable/journal.h"
 
 enum { JOURNAL_SPARES = 2 };

@@ -6,7 +6,7 @@
 // they announce one.
 #pragma once
 
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/state/members.h"
 
 // The sources of this node's own address, in order of precedence: `given`, its entry in `list`, the

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rules for creating a cluster from new nodes: how a node judges another's hello, and the
 // bootstrap record (struct bootstrap_record), the only frame that they exchange. There are no
-// sockets or files here: server/members/bootstrap.c and server/node_network.c do the I/O.
+// sockets or files here: server/members/bootstrap.c and server/node/node_network.c do the I/O.
 //
 // All listed nodes must be connected, new, and started with the same list. Then the one with the
 // lowest id creates the record (cluster id, every node and its incarnation), stores it and sends it
@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/failure.h"
 #include "paxos/net/peers.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 
 struct members;
 

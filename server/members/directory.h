@@ -3,7 +3,7 @@
 // its number from --id or the host name; the stored number of any other must agree with them.
 #pragma once
 
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/durable/disk.h"
 #include "storage/durable/identity.h"
 

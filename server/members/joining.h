@@ -4,7 +4,7 @@
 
 #include "base/failure.h"
 #include "paxos/net/peers.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/state/members.h"
 
 // Formats the address from the hello as the member rows store it. Returns false if it is not valid.

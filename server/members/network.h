@@ -3,7 +3,7 @@
 #pragma once
 
 #include "paxos/net/peers.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 
 struct network_settings {
     const struct peer_list *list; // borrowed

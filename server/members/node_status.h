@@ -16,7 +16,7 @@ struct node_facts {
     bool draining;
     bool alone; // no node can join
     bool disk_full;
-    bool waits_for_space;      // see server/no_space.h
+    bool waits_for_space;      // see server/host/no_space.h
     bool damaged;              // a damaged file was found
     bool closed;               // clients need a token on this node
     uint64_t disk_free_bytes;  // UINT64_MAX: unknown

@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "server/fatal.h"
+#include "server/host/fatal.h"
 #include "storage/durable/identity.h"
 #include "storage/state/live.h"
 

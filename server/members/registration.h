@@ -5,7 +5,7 @@
 #pragma once
 
 #include "edge/submission.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 #include "storage/state/live.h"
 #include "storage/state/members.h"
 

@@ -6,7 +6,7 @@
 #include <pthread.h>
 
 #include "edge/status.h"
-#include "server/members/peer_list.h"
+#include "server/config/peer_list.h"
 
 struct start_status {
     uint16_t node;

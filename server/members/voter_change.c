@@ -14,7 +14,7 @@
 #include "base/condition.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "server/fatal.h"
+#include "server/host/fatal.h"
 #include "server/members/voter_rules.h"
 #include "storage/state/members.h"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The interface between the core loop and other threads: an inbox for their events, and the status
-// that the loop publishes. The loop itself is in server/node_loop.c, because it calls most parts of
-// a node.
+// that the loop publishes. The loop itself is in server/node/node_loop.c, because it calls most
+// parts of a node.
 #pragma once
 
 #include "paxos/net/peers.h"
-#include "server/members/report.h"
+#include "server/replication/report.h"
 #include "server/replication/replica.h"
 
 struct core_loop;

@@ -14,7 +14,7 @@ enum frame_kind {
     FRAME_RANGE = 5, // the requested bytes
     // Used by server/members/bootstrap_rules.c.
     FRAME_BOOTSTRAP_RECORD = 6, // the members of the new cluster
-    // Used by server/members/report.c.
+    // Used by server/replication/report.c.
     FRAME_REPORT = 7, // the sender's status
     // Used by server/sessions/touch_frame.c.
     FRAME_TOUCH = 8,   // sessions whose clients the sender has heard from

@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
-#include "server/fatal.h"
+#include "server/host/fatal.h"
 #include "server/replication/flush_group.h"
 
 struct journal_writer {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Clients that wait until this node has reached a zxid, or until the leader has done what they
 // requested: handed over leadership, or switched the format. Nodes report these requests to each
-// other (server/members/report.h), so a client can ask any node.
+// other (server/replication/report.h), so a client can ask any node.
 #pragma once
 
 #include <pthread.h>

@@ -5,7 +5,7 @@
 // The writer changes pages directly in the map (MDB_WRITEMAP) instead of writing each with a system
 // call, which halves the cost of execution. The two risks are handled elsewhere. If a stray pointer
 // damages a page, the digest check fails when a checkpoint is written. If the file system is full,
-// the writer gets a SIGBUS and waits (server/no_space.h).
+// the writer gets a SIGBUS and waits (server/host/no_space.h).
 //
 // Readahead is off because writes grow the file: each new page would wait for up to 8 MiB of zeros
 // after it.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Startup of a node whose database is large enough for its pages to be prefaulted (server/prefault.h)."""
+"""Startup of a node whose database is large enough for its pages to be prefaulted (server/node/prefault.h)."""
 import pytest
 
 from client import Client, expect

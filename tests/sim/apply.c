@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the apply thread (server/node_apply.c). It executes several entries in one transaction,
-// and delivers the results after the commit.
+// Simulates the apply thread (server/node/node_apply.c). It executes several entries in one
+// transaction, and delivers the results after the commit.
 #include <stdlib.h>
 
 #include "base/assert.h"

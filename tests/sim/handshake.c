@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes check each other's identity before they accept messages, as in server/node_network.c. After
-// a disk is replaced with an empty or older one, every peer that has met the node must refuse it.
+// Nodes check each other's identity before they accept messages, as in server/node/node_network.c.
+// After a disk is replaced with an empty or older one, every peer that has met the node must refuse
+// it.
 #include <inttypes.h>
 #include <string.h>
 

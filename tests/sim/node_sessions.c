@@ -17,8 +17,8 @@
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
 
-// As in server/node.c, a leader's session clock stops if no quorum has followed it for the longer
-// of these two times.
+// As in server/node/node.c, a leader's session clock stops if no quorum has followed it for the
+// longer of these two times.
 enum { CONTACT_HEARTBEATS = 10, CONTACT_LEAST_MS = 1000 };
 
 // When the node last heard from a session, in running time.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Session expiry in a simulated node: the daemon's code, connected as in server/node_ports.c.
+// Session expiry in a simulated node: the daemon's code, connected as in server/node/node_ports.c.
 //
 // The simulator keeps its own record of when the node heard from each session. With it, the oracle
 // "silence" checks that a leader proposes to end a session only after it has run for the whole

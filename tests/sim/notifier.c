@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connects the API to a node as server/node_backend.c does, as far as watches and locks need it.
-// The disconnect of a lock client is proposed only once. If that fails, its entry expires by its
-// timeout.
+// Connects the API to a node as server/node/node_backend.c does, as far as watches and locks need
+// it. The disconnect of a lock client is proposed only once. If that fails, its entry expires by
+// its timeout.
 #include "tests/sim/notifier.h"
 
 #include <stdlib.h>

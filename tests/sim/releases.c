@@ -2,7 +2,7 @@
 // Both releases run the same code. The old one knows only the first format: it never switches,
 // refuses peers that have switched, and ends when it meets a later format. The new one has frozen
 // one of the later formats, and its leader switches by the daemon's rules, as in
-// server/node_upgrade.c.
+// server/node/node_upgrade.c.
 //
 // The scenario depends only on the seed's number, so it consumes no choices.
 #include "tests/sim/releases.h"

@@ -9,6 +9,6 @@
 void membership_start(struct node *node);
 void membership_stop(struct node *node);
 // Call after the state has changed. If the node has left the cluster, its driver is retired and
-// answers the pending requests, as in server/node_apply.c.
+// answers the pending requests, as in server/node/node_apply.c.
 void voter_changes_executed(struct node *node);
 void voter_changes_on_look(struct world *world, struct event *event);

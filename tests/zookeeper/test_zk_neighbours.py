@@ -67,7 +67,7 @@ def container(tmp_path):
 
 def tells_neighbours():
     """Returns whether the daemon can distinguish clients by address on this machine (see
-    `address_shows_local_clients` in server/access_setup.c)."""
+    `address_shows_local_clients` in server/node/access_setup.c)."""
     mapped_to = pathlib.Path('/proc/self/uid_map').read_text(encoding='ascii').split()[1]
     return mapped_to == '0' and not re.search('linuxkit|microsoft|orbstack', os.uname().release, re.I)
 

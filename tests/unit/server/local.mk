@@ -1,15 +1,15 @@
 # Unit tests of server/.
-check_PROGRAMS += tests/unit/server/test_options tests/unit/server/replication/test_replica
-tests_unit_server_test_options_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/config/test_options tests/unit/server/replication/test_replica
+tests_unit_server_config_test_options_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 REPLICA_FIXTURE = tests/unit/server/replication/replica_fixture.c tests/unit/server/replication/replica_fixture.h
 tests_unit_server_replication_test_replica_SOURCES = tests/unit/server/replication/test_replica.c $(REPLICA_FIXTURE)
 tests_unit_server_replication_test_replica_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-check_PROGRAMS += tests/unit/server/test_access_setup
-tests_unit_server_test_access_setup_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/node/test_access_setup
+tests_unit_server_node_test_access_setup_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/test_prefault
-tests_unit_server_test_prefault_SOURCES = tests/unit/server/test_prefault.c $(STATE_FIXTURE)
-tests_unit_server_test_prefault_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/node/test_prefault
+tests_unit_server_node_test_prefault_SOURCES = tests/unit/server/node/test_prefault.c $(STATE_FIXTURE)
+tests_unit_server_node_test_prefault_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/replication/test_round
 tests_unit_server_replication_test_round_SOURCES = tests/unit/server/replication/test_round.c $(REPLICA_FIXTURE)
@@ -55,8 +55,8 @@ check_PROGRAMS += tests/unit/server/catchup/test_installer
 tests_unit_server_catchup_test_installer_SOURCES = tests/unit/server/catchup/test_installer.c $(STATE_FIXTURE)
 tests_unit_server_catchup_test_installer_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_peer_list tests/unit/server/members/test_bootstrap_rules
-tests_unit_server_members_test_peer_list_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/config/test_peer_list tests/unit/server/members/test_bootstrap_rules
+tests_unit_server_config_test_peer_list_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 tests_unit_server_members_test_bootstrap_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_directory
@@ -65,8 +65,8 @@ check_PROGRAMS += tests/unit/server/members/test_bootstrap
 tests_unit_server_members_test_bootstrap_SOURCES = tests/unit/server/members/test_bootstrap.c $(PEERS_FIXTURE)
 tests_unit_server_members_test_bootstrap_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_digests
-tests_unit_server_members_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/replication/test_digests
+tests_unit_server_replication_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_fullness
 tests_unit_server_members_test_fullness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
@@ -113,14 +113,14 @@ tests_unit_server_sessions_test_session_expiry_SOURCES = tests/unit/server/sessi
 	$(STATE_FIXTURE)
 tests_unit_server_sessions_test_session_expiry_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_report
-tests_unit_server_members_test_report_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/replication/test_report
+tests_unit_server_replication_test_report_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_node_status
 tests_unit_server_members_test_node_status_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/test_bind_times
-tests_unit_server_test_bind_times_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/node/test_bind_times
+tests_unit_server_node_test_bind_times_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/sessions/test_departures
 tests_unit_server_sessions_test_departures_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
@@ -131,8 +131,8 @@ tests_unit_server_sessions_test_heard_time_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/replication/test_fitness
 tests_unit_server_replication_test_fitness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/test_memory_limit
-tests_unit_server_test_memory_limit_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/host/test_memory_limit
+tests_unit_server_host_test_memory_limit_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/backup/test_choice
 tests_unit_server_backup_test_choice_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

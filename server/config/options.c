@@ -1,0 +1,715 @@
+// SPDX-License-Identifier: Apache-2.0
+// The table of options. To add an option, add a field to struct options and a row here. Parsing,
+// the environment variable, bounds and --help follow from the row.
+#include "server/config/options.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "edge/listen_address.h"
+#include "server/config/client_url.h"
+#include "server/config/names.h"
+#include "server/config/peer_list.h"
+#include "storage/state/session.h"
+
+enum option_type {
+    OPTION_TEXT,     // const char *
+    OPTION_LIST,     // struct option_list
+    OPTION_COUNT,    // uint64_t
+    OPTION_BYTES,    // uint64_t; "64MiB", "1GiB", "4096"
+    OPTION_DURATION, // uint64_t, milliseconds; "500ms", "10s", "5m", "1h"
+    OPTION_FLAG,     // bool, no value
+};
+
+struct option_row {
+    const char *name;
+    enum option_type type;
+    size_t offset;
+    const char *preset; // the default, written as a user would write it
+    uint64_t minimum;
+    uint64_t maximum;
+    const char *value; // placeholder in --help
+    const char *help;
+};
+
+#define PREFIX "CURLEW_" // of environment variables
+#define MIB    (1ull << 20)
+#define GIB    (1ull << 30)
+#define ROW(name, type, field, preset, minimum, maximum, value, help)                              \
+    {                                                                                              \
+        name, type, offsetof(struct options, field), preset, minimum, maximum, value, help         \
+    }
+
+static const struct option_row rows[] = {
+    ROW("data-dir", OPTION_TEXT, data_dir, "./data", 0, 0, "DIR",
+        "directory for the journal and the checkpoints; keep nothing else in it"),
+    ROW("live-dir", OPTION_TEXT, live_dir, "", 0, 0, "DIR",
+        "directory for the database, which is rebuilt at each start; each node needs its own; "
+        "default: live/ in the data directory"),
+    ROW("listen", OPTION_TEXT, listen, "127.0.0.1:2181", 0, 0, "ADDR:PORT",
+        "address for clients; *:PORT listens on all addresses, and port 0 picks a free port. With "
+        "a name, the node listens on up to 8 of its addresses; with localhost, only on loopback"),
+    ROW("tls-certificate", OPTION_TEXT, tls_certificate, "", 0, 0, "FILE",
+        "PEM certificate, with its chain, for TLS on the client port; clients on other machines "
+        "must then use TLS"),
+    ROW("tls-key", OPTION_TEXT, tls_key, "", 0, 0, "FILE", "PEM private key for --tls-certificate"),
+    ROW("tls-authority", OPTION_TEXT, tls_authority, "", 0, 0, "FILE",
+        "PEM certificates of the CA whose client certificates identify users; must not be the CA "
+        "of the nodes"),
+    ROW("access", OPTION_TEXT, access, "", 0, 0, "open|closed",
+        "open: clients need no token to read and write everything; closed: they need one; default: "
+        "open if only this machine can reach the node, judged by --published, or else by --listen, "
+        "--peers and --peer-address"),
+    ROW("published", OPTION_TEXT, published, "", 0, 0, "ADDR:PORT",
+        "address at which clients reach this node, if it differs from --listen, such as a "
+        "container's published port"),
+    ROW("client-url", OPTION_TEXT, client_url, "", 0, 0, "URL",
+        "URL of this node that /v1/cluster gives to clients; default: from --listen or, if that is "
+        "all addresses, from --published, which in a cluster must name this node's host"),
+    ROW("root-token-file", OPTION_TEXT, root_token_file, "", 0, 0, "FILE",
+        "file with a root token for all nodes, in addition to the one that 'curlewd token' prints; "
+        "reloaded when it changes"),
+    ROW("audit", OPTION_TEXT, audit, "", 0, 0, "FILE",
+        "audit log with one line of JSON for each change and each refused request; - is standard "
+        "output. If the file is moved, a new one is created"),
+    ROW("id", OPTION_COUNT, id, "0", 0, 65535, "N",
+        "number of this node; 0 uses the stored number or, for a new data directory, this host's "
+        "number in --peers. Without --peers it is 1; a host that is not in --peers joins as a new "
+        "member"),
+    ROW("peers", OPTION_TEXT, peers, "", 0, 0, "LIST",
+        "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
+        "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "
+        "entry; default: a cluster of one"),
+    ROW("cluster-name", OPTION_TEXT, cluster_name, "", 0, 0, "NAME[:COLOUR]",
+        "name of the cluster for people, the same on every node: 1 to 40 letters, digits, dots, "
+        "underscores or hyphens. COLOUR marks it in the console: red, orange, yellow, green, blue, "
+        "purple or grey"),
+    ROW("peer-address", OPTION_TEXT, peer_address, "", 0, 0, "HOST:PORT",
+        "address at which other nodes reach this node; without PORT, 2190. A node that is not in "
+        "--peers joins that cluster. Without --peers, other nodes can join only if this is set; "
+        "default: this node's entry in --peers, or else the host name"),
+    ROW("peer-certificate", OPTION_TEXT, peer_certificate, "", 0, 0, "FILE",
+        "PEM certificate of this node, for TLS between nodes"),
+    ROW("peer-key", OPTION_TEXT, peer_key, "", 0, 0, "FILE",
+        "PEM private key for --peer-certificate"),
+    ROW("peer-authority", OPTION_TEXT, peer_authority, "", 0, 0, "FILE",
+        "PEM certificates of the CA that signs the nodes' certificates"),
+    ROW("peer-secret", OPTION_TEXT, peer_secret, "", 0, 0, "FILE",
+        "file with a secret of at least 16 characters with which nodes authenticate each other; a "
+        "node uses the first line and accepts any line"),
+    ROW("heartbeat", OPTION_DURATION, heartbeat_ms, "100ms", 10, 10000, "TIME",
+        "time between heartbeats; a leader that misses about three is replaced"),
+    ROW("replace-after", OPTION_DURATION, replace_after_ms, "10m", 0, 604800000, "TIME",
+        "how long a voter may be unreachable or lag before a spare (a member that does not vote) "
+        "replaces it; 0s: never"),
+    ROW("way-back", OPTION_DURATION, way_back_ms, "72h", 0, 31536000000, "TIME",
+        "how long this node must have run before the cluster switches to a new release's format, "
+        "after which older releases are refused; 0s: only on request"),
+    ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
+        "name that an open node accepts in the Host header, in addition to IP addresses, "
+        "localhost, this host's name and the names in --listen, --published, --client-url and "
+        "--peers; a closed node accepts any name (repeatable)"),
+    ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
+        "origin whose web pages may read and write, even with the console's login (CORS; "
+        "repeatable)"),
+    ROW("cors-token-origin", OPTION_LIST, token_origins, NULL, 0, 0, "ORIGIN",
+        "origin whose web pages may read and write, but get no rights from a cookie or a client "
+        "certificate (CORS; repeatable)"),
+    ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
+        "web console at /console/: on, off, or read-only, which only shows data"),
+    ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
+        "size of the database at which writes are refused; reserves address space, not memory"),
+    ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
+        "space to keep free, in addition to what the journal and the next checkpoint need; with "
+        "less, the node serves only reads and deletes. Also applies to the database, whose file "
+        "system keeps at least the room for the largest delete"),
+    ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
+        1024 * GIB, "BYTES",
+        "write a checkpoint when the journal has grown by this much. After a larger checkpoint, "
+        "wait for its size, or for a million transactions or new znodes (more above 1 GB)"),
+    ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
+        "number of threads for HTTP requests. ZooKeeper's clients get as many again; without this "
+        "option they get one if the node may run on at most two processors"),
+    ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
+        "number of threads that serve streams and long polls"),
+    ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
+        "maximum number of client connections; more get 503; default: 10000, or as many as fit "
+        "into a quarter of the memory if that is fewer"),
+    ROW("max-connections-per-address", OPTION_COUNT, max_connections_per_address, "10000", 1,
+        1000000, "N", "maximum number of connections from one IP address; more get 429"),
+    ROW("max-url-bytes", OPTION_BYTES, max_url_bytes, "8KiB", 256, 64 << 10, "BYTES",
+        "maximum length of a URL's path and query; longer ones get 414"),
+    ROW("max-header-bytes", OPTION_BYTES, max_header_bytes, "12KiB", 1024, 64 << 10, "BYTES",
+        "maximum size of request line and headers; larger ones get 431"),
+    ROW("max-body-bytes", OPTION_BYTES, max_body_bytes, "1000000", 1024, 2 * MIB, "BYTES",
+        "maximum size of a value; larger ones get 413. The body of a multi has room for one such "
+        "value in base64"),
+    ROW("max-bodies-bytes", OPTION_BYTES, max_bodies_bytes, NULL, MIB, 1024 * GIB, "BYTES",
+        "memory for request bodies, unread replies and long reads; when it is full, requests get "
+        "503 and events omit values; default: an eighth of the process's memory limit, from 4MiB "
+        "to 1GiB"),
+    ROW("max-json-depth", OPTION_COUNT, max_json_depth, "8", 3, 64, "N",
+        "maximum nesting depth of a JSON body; deeper ones get 400. The limit of a merge with "
+        "PATCH is always 64"),
+    ROW("max-multi-ops", OPTION_COUNT, max_multi_ops, "1000", 1, COMMAND_OPS_MAX, "N",
+        "maximum number of operations in a multi; more get 400"),
+    ROW("max-transaction-nodes", OPTION_COUNT, max_transaction_nodes, "10000", 1, 100000, "N",
+        "maximum number of znodes that a multi or recursive delete changes, or that a session "
+        "owns; more get 422. Each 16 KiB of a value counts as one more znode"),
+    ROW("max-list-items", OPTION_COUNT, max_list_items, "10000", 1, 100000, "N",
+        "maximum for the limit parameter of a listing"),
+    ROW("max-page-bytes", OPTION_BYTES, max_page_bytes, "4MiB", 4096, 64 * MIB, "BYTES",
+        "a page of a listing ends after the item that reaches this size"),
+    ROW("request-timeout", OPTION_DURATION, request_timeout_ms, "30s", 100, 3600000, "TIME",
+        "time limit for receiving a request; a body that arrives at 4 KiB/s or faster may take "
+        "longer"),
+    ROW("idle-timeout", OPTION_DURATION, idle_timeout_ms, "5m", 1000, 86400000, "TIME",
+        "close a connection that is idle, or whose client does not read, for this long"),
+    ROW("wait-default", OPTION_DURATION, wait_default_ms, "10s", 0, 3600000, "TIME",
+        "how long a request waits while the node starts or there is no leader"),
+    ROW("wait-max", OPTION_DURATION, wait_max_ms, "60s", 0, 3600000, "TIME",
+        "longest wait that a client can request with the header 'Prefer: wait'"),
+    ROW("key-retention", OPTION_DURATION, key_retention_ms, "10m", 1000, 604800000, "TIME",
+        "how long the result of a request with an Idempotency-Key is stored"),
+    ROW("key-capacity", OPTION_COUNT, key_capacity, "1000000", 1, 100000000, "N",
+        "maximum number of stored Idempotency-Key results; more keys get 429"),
+    ROW("container-retention", OPTION_DURATION, container_retention_ms, "1m", 0, 86400000, "TIME",
+        "how long a container znode is kept after its last child is deleted"),
+    ROW("zookeeper-timeout-min", OPTION_DURATION, zookeeper_timeout_min_ms, "4s",
+        SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS, "TIME",
+        "minimum session timeout for ZooKeeper clients (minSessionTimeout)"),
+    ROW("zookeeper-timeout-max", OPTION_DURATION, zookeeper_timeout_max_ms, "40s",
+        SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS, "TIME",
+        "maximum session timeout for ZooKeeper clients (maxSessionTimeout); HBase, for example, "
+        "asks for 90s"),
+    ROW("slow-request", OPTION_DURATION, slow_request_ms, "500ms", 0, 3600000, "TIME",
+        "log requests that take longer than this, with the time of each phase; 0ms: never"),
+    ROW("log-format", OPTION_TEXT, log_format, "logfmt", 0, 0, "FORMAT",
+        "format of the log: logfmt or json"),
+    ROW("log-level", OPTION_TEXT, log_level, "info", 0, 0, "LEVEL",
+        "lowest level to log: debug, info, warning or error"),
+    ROW("help", OPTION_FLAG, help, NULL, 0, 0, NULL, "print this help and exit"),
+    ROW("version", OPTION_FLAG, version, NULL, 0, 0, NULL, "print the version and exit"),
+};
+enum { ROW_COUNT = sizeof rows / sizeof rows[0], NAME_MAX_BYTES = 64 };
+_Static_assert(sizeof rows / sizeof rows[0] <= OPTIONS_MAX,
+               "more options than struct options has room for");
+enum { HELP_COLUMN = 36, HELP_WIDTH = 80, HELP_MAX_BYTES = 512 };
+
+static const struct option_row *find_row(const char *name, size_t length)
+{
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        if (strlen(rows[i].name) == length && memcmp(rows[i].name, name, length) == 0)
+            return &rows[i];
+    }
+    return NULL;
+}
+
+// Returns the option whose name is closest to `name`, or NULL if none is close. `name` is spelt as
+// on the command line, without the leading dashes.
+static const struct option_row *nearest_row(const char *name)
+{
+    const struct option_row *nearest = &rows[0];
+
+    for (size_t i = 1; i < ROW_COUNT; i++) {
+        if (text_distance(name, rows[i].name) < text_distance(name, nearest->name))
+            nearest = &rows[i];
+    }
+    return text_distance(name, nearest->name) > 1 + strlen(nearest->name) / 3 ? NULL : nearest;
+}
+
+static enum error unknown_option(const char *argument, struct failure *failure)
+{
+    char name[NAME_MAX_BYTES + 1];
+
+    snprintf(name, sizeof name, "%s", argument + strspn(argument, "-"));
+    name[strcspn(name, "=")] = '\0';
+    const struct option_row *nearest = nearest_row(name);
+    if (nearest == NULL)
+        return failure_set(failure, ERROR_USAGE, "unknown option %s; --help lists them", argument);
+    return failure_set(failure, ERROR_USAGE, "unknown option %s: did you mean --%s?", argument,
+                       nearest->name);
+}
+
+static const struct text_unit byte_units[] = {
+    {"", 1},    {"B", 1},     {"K", 1024},       {"KiB", 1024},       {"M", MIB}, {"MiB", MIB},
+    {"G", GIB}, {"GiB", GIB}, {"T", 1024 * GIB}, {"TiB", 1024 * GIB}, {NULL, 0}};
+static const struct text_unit count_units[] = {{"", 1}, {NULL, 0}};
+
+static const struct {
+    const struct text_unit *units;
+    const char *example;
+} numbers[] = {
+    [OPTION_COUNT] = {count_units, "a number"},
+    [OPTION_BYTES] = {byte_units, "a size such as 64MiB"},
+    [OPTION_DURATION] = {text_milliseconds, "a duration such as 500ms, 10s, 5m or 1h"},
+};
+
+static enum error set_number(const struct option_row *row, const char *source, const char *text,
+                             uint64_t *field, struct failure *failure)
+{
+    uint64_t number;
+
+    if (!text_amount(text, numbers[row->type].units, &number))
+        return failure_set(failure, ERROR_USAGE, "%s is \"%s\"; it must be %s", source, text,
+                           numbers[row->type].example);
+    if (number < row->minimum || number > row->maximum)
+        return failure_set(
+            failure, ERROR_USAGE, "%s is \"%s\"; it must be between %" PRIu64 " and %" PRIu64 "%s",
+            source, text, row->minimum, row->maximum, row->type == OPTION_DURATION ? " ms" : "");
+    *field = number;
+    return ERROR_OK;
+}
+
+static char *trim(char *text)
+{
+    text += strspn(text, " \t");
+    size_t length = strlen(text);
+    while (length > 0 && strchr(" \t", text[length - 1]) != NULL)
+        length--;
+    text[length] = '\0';
+    return text;
+}
+
+// Splits `text` at commas. Drops empty values and the whitespace around each value.
+static enum error add_values(struct option_list *list, const char *source, const char *text,
+                             struct failure *failure)
+{
+    char *copy = list->text + list->text_length;
+    size_t room = sizeof list->text - list->text_length;
+
+    if (strlen(text) >= room)
+        return failure_set(failure, ERROR_USAGE, "%s is longer than %zu bytes", source,
+                           sizeof list->text - 1);
+    memcpy(copy, text, strlen(text) + 1);
+    list->text_length += strlen(text) + 1;
+    while (copy != NULL) {
+        const char *value = trim(strsep(&copy, ","));
+        if (value[0] == '\0')
+            continue;
+        if (list->count == OPTION_VALUES_MAX)
+            return failure_set(failure, ERROR_USAGE, "%s may be given at most %d times", source,
+                               OPTION_VALUES_MAX);
+        list->values[list->count++] = value;
+    }
+    return ERROR_OK;
+}
+
+// `name` is that of the option or its variable, for error messages.
+static enum error set_value(struct options *options, const struct option_row *row,
+                            enum option_source source, const char *name, const char *text,
+                            struct failure *failure)
+{
+    void *field = (char *)options + row->offset;
+    bool overrides = source != options->sources[row - rows];
+
+    options->sources[row - rows] = source;
+    options->texts[row - rows] = text;
+    switch (row->type) {
+    case OPTION_TEXT:
+        *(const char **)field = text;
+        return ERROR_OK;
+    case OPTION_LIST:
+        if (overrides)
+            *(struct option_list *)field = (struct option_list){0};
+        return add_values(field, name, text, failure);
+    case OPTION_COUNT:
+    case OPTION_BYTES:
+    case OPTION_DURATION:
+        return set_number(row, name, text, field, failure);
+    case OPTION_FLAG:
+        *(bool *)field = true;
+        return ERROR_OK;
+    }
+    UNREACHABLE();
+}
+
+static void environment_name(const struct option_row *row, char into[NAME_MAX_BYTES])
+{
+    snprintf(into, NAME_MAX_BYTES, PREFIX "%s", row->name);
+    for (char *at = into; *at != '\0'; at++)
+        *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
+}
+
+// Sets an option to its default, and then to the value of its environment variable, if any.
+static enum error set_from_environment(struct options *options, const struct option_row *row,
+                                       struct failure *failure)
+{
+    char name[NAME_MAX_BYTES];
+
+    environment_name(row, name);
+    if (row->preset != NULL)
+        ASSERT(set_value(options, row, OPTION_PRESET, name, row->preset, failure) == ERROR_OK);
+    const char *text = row->type == OPTION_FLAG ? NULL : getenv(name);
+    if (text == NULL || text[0] == '\0')
+        return ERROR_OK;
+    return set_value(options, row, OPTION_ENVIRONMENT, name, text, failure);
+}
+
+// Parses "--name value" or "--name=value". Sets `*taken` to the number of arguments used.
+static enum error set_from_argument(struct options *options, char **arguments, int *taken,
+                                    struct failure *failure)
+{
+    const char *name = strcmp(arguments[0], "-h") == 0 ? "--help" : arguments[0];
+    size_t length = strcspn(name, "=");
+    char source[NAME_MAX_BYTES];
+
+    *taken = 1;
+    if (strncmp(name, "--", 2) != 0)
+        return failure_set(failure, ERROR_USAGE,
+                           "unexpected argument \"%s\"; options start with --", name);
+    const struct option_row *row = find_row(name + 2, length - 2);
+    if (row == NULL)
+        return unknown_option(name, failure);
+    snprintf(source, sizeof source, "--%s", row->name);
+    if (row->type == OPTION_FLAG && name[length] == '=')
+        return failure_set(failure, ERROR_USAGE, "%s takes no value", source);
+    if (row->type == OPTION_FLAG)
+        return set_value(options, row, OPTION_COMMAND_LINE, source, "", failure);
+    const char *text = name[length] == '=' ? name + length + 1 : arguments[1];
+    if (text == NULL)
+        return failure_set(failure, ERROR_USAGE, "%s needs a value: %s", source, row->value);
+    *taken = name[length] == '=' ? 1 : 2;
+    return set_value(options, row, OPTION_COMMAND_LINE, source, text, failure);
+}
+
+static enum error check_client_address(const char *name, const char *text, struct failure *failure)
+{
+    struct listen_address ignored;
+
+    if (listen_address_parse(text, &ignored))
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "%s is \"%.300s\"; it must be ADDR:PORT, such as 127.0.0.1:2181, or *:2181 "
+                       "for all addresses",
+                       name, text);
+}
+
+static enum error check_peer_address(const struct options *options, struct failure *failure)
+{
+    const char *address = options->peer_address;
+    struct host_port ignored;
+
+    if (address[0] == '\0')
+        return ERROR_OK;
+    if (!host_port_parse(address, strlen(address), PEER_PORT_DEFAULT, &ignored))
+        return failure_set(
+            failure, ERROR_USAGE,
+            "--peer-address: \"%.300s\" is not an address; give HOST, HOST:PORT or [V6]:PORT",
+            address);
+    return ERROR_OK;
+}
+
+enum console_mode options_console(const struct options *options)
+{
+    if (strcmp(options->console, "read-only") == 0)
+        return CONSOLE_READ_ONLY;
+    return strcmp(options->console, "on") == 0 ? CONSOLE_ON : CONSOLE_OFF;
+}
+
+static enum error check_console(const struct options *options, struct failure *failure)
+{
+    if (options_console(options) != CONSOLE_OFF || strcmp(options->console, "off") == 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE, "--console is \"%s\"; it must be on, off or read-only",
+                       options->console);
+}
+
+static enum error check_timeouts(const struct options *options, struct failure *failure)
+{
+    if (options->zookeeper_timeout_min_ms <= options->zookeeper_timeout_max_ms)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "--zookeeper-timeout-min is longer than --zookeeper-timeout-max");
+}
+
+// An incomplete set of TLS options is an error, so that it cannot silently disable TLS.
+static enum error check_tls(const struct options *options, struct failure *failure)
+{
+    bool certificate = options->peer_certificate[0] != '\0';
+    bool key = options->peer_key[0] != '\0';
+    bool authority = options->peer_authority[0] != '\0';
+
+    if ((options->tls_certificate[0] != '\0') != (options->tls_key[0] != '\0'))
+        return failure_set(failure, ERROR_USAGE,
+                           "TLS for clients needs both --tls-certificate and --tls-key");
+    if (options->tls_authority[0] != '\0' && options->tls_certificate[0] == '\0')
+        return failure_set(failure, ERROR_USAGE, "--tls-authority needs --tls-certificate");
+    if (certificate == key && key == authority)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "TLS between nodes needs all of --peer-certificate, --peer-key and "
+                       "--peer-authority");
+}
+
+static enum error check_access(const struct options *options, struct failure *failure)
+{
+    const char *access = options->access;
+
+    if (access[0] != '\0' && strcmp(access, "open") != 0 && strcmp(access, "closed") != 0)
+        return failure_set(failure, ERROR_USAGE,
+                           "--access is \"%.300s\"; it must be open or closed", access);
+    return options->published[0] != '\0'
+               ? check_client_address("--published", options->published, failure)
+               : ERROR_OK;
+}
+
+enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure)
+{
+    enum log_level level;
+    struct peer_list list;
+    enum error error = ERROR_OK;
+    int taken;
+
+    *options = (struct options){0};
+    for (size_t i = 0; i < ROW_COUNT && error == ERROR_OK; i++)
+        error = set_from_environment(options, &rows[i], failure);
+    for (int i = 1; i < argc && error == ERROR_OK; i += taken)
+        error = set_from_argument(options, &argv[i], &taken, failure);
+    if (error == ERROR_OK && !log_parse_level(options->log_level, &level))
+        error = failure_set(failure, ERROR_USAGE,
+                            "--log-level is \"%s\"; it must be debug, info, warning or error",
+                            options->log_level);
+    if (error == ERROR_OK && strcmp(options->log_format, "logfmt") != 0 &&
+        strcmp(options->log_format, "json") != 0)
+        error =
+            failure_set(failure, ERROR_USAGE, "--log-format is \"%s\"; it must be logfmt or json",
+                        options->log_format);
+    if (error == ERROR_OK)
+        error = check_client_address("--listen", options->listen, failure);
+    if (error == ERROR_OK)
+        error = client_url_check(options->client_url, failure);
+    if (error == ERROR_OK)
+        error = check_console(options, failure);
+    if (error == ERROR_OK)
+        error = check_tls(options, failure);
+    if (error == ERROR_OK)
+        error = check_timeouts(options, failure);
+    if (error == ERROR_OK)
+        error = check_access(options, failure);
+    if (error == ERROR_OK)
+        error = names_check(options->allowed_hosts.values, options->allowed_origins.values,
+                            options->token_origins.values, failure);
+    if (error == ERROR_OK)
+        error = check_peer_address(options, failure);
+    if (error == ERROR_OK)
+        error = cluster_name_parse(options->cluster_name, &options->name, failure);
+    return error == ERROR_OK ? peer_list_parse(options->peers, &list, failure) : error;
+}
+
+bool options_is_given(const struct options *options, const char *name)
+{
+    const struct option_row *row = find_row(name, strlen(name));
+
+    ASSERT(row != NULL);
+    return options->sources[row - rows] != OPTION_PRESET;
+}
+
+char *options_live_dir(const struct options *options)
+{
+    if (options->live_dir[0] != '\0')
+        return memory_string(options->live_dir);
+    return memory_format("%s/live", options->data_dir);
+}
+
+// Prints `text` starting at HELP_COLUMN, wrapped at HELP_WIDTH.
+static void print_wrapped(FILE *to, const char *text)
+{
+    size_t column = HELP_COLUMN;
+
+    while (*text != '\0') {
+        size_t length = strcspn(text, " ");
+        if (column > HELP_COLUMN && column + 1 + length > HELP_WIDTH) {
+            fprintf(to, "\n%*s", HELP_COLUMN, "");
+            column = HELP_COLUMN;
+        } else if (column > HELP_COLUMN) {
+            fputc(' ', to);
+            column++;
+        }
+        fwrite(text, 1, length, to);
+        column += length;
+        text += length + strspn(text + length, " ");
+    }
+    fputc('\n', to);
+}
+
+static void print_row(FILE *to, const struct option_row *row)
+{
+    bool preset = row->preset != NULL && row->preset[0] != '\0';
+    char usage[NAME_MAX_BYTES], help[HELP_MAX_BYTES], variable[NAME_MAX_BYTES] = "";
+
+    snprintf(usage, sizeof usage, "--%s%s%s", row->name, row->value != NULL ? " " : "",
+             row->value != NULL ? row->value : "");
+    fprintf(to, "  %-*s", HELP_COLUMN - 2, usage);
+    if (row->type != OPTION_FLAG)
+        environment_name(row, variable);
+    snprintf(help, sizeof help, "%s%s%s%s%s%s", row->help, preset ? " [" : "",
+             preset ? row->preset : "", preset ? "]" : "", variable[0] != '\0' ? " $" : "",
+             variable);
+    print_wrapped(to, help);
+}
+
+void options_help(FILE *to)
+{
+    fputs(
+        "Usage: curlewd [OPTION]...\n"
+        "   or: curlewd health [OPTION]...\n"
+        "   or: curlewd token [OPTION]...\n"
+        "   or: curlewd check BACKUP\n"
+        "   or: curlewd export BACKUP [PATH]\n"
+        "   or: curlewd restore BACKUP|DIR... [--lost LIST] [--without-tokens]\n"
+        "                       [--up-to-damage] [OPTION]...\n"
+        "   or: curlewd adopt DIR... [--log-dir DIR]... [--dry-run] [--prepare]\n"
+        "                     [--stopped-last] [--leave-out] [OPTION]...\n"
+        "Run a node of Curlew, a coordination service for HTTP and ZooKeeper clients.\n\n"
+        "Subcommands:\n"
+        "  health   Check whether the node at --listen is ready. Prints one line and\n"
+        "           exits with status 0 if it is, or else 1.\n"
+        "  token    Print the root token of the node that runs in --data-dir; without\n"
+        "           that option, of the node in ./data or else the installed one. The\n"
+        "           token allows everything on that node until it restarts.\n"
+        "  check    Verify that a backup is complete and undamaged.\n"
+        "  export   Print the znodes of a backup, or its subtree PATH, as JSON lines.\n"
+        "  restore  Create a new cluster of one node in --data-dir, which must be empty,\n"
+        "           from a backup or from the data directories of a lost cluster.\n"
+        "           --lost LIST       numbers of all other members, such as 2,3, or none\n"
+        "           --up-to-damage    restore a damaged directory up to the damage\n"
+        "           --without-tokens  restore no tokens; otherwise tokens that were\n"
+        "                             revoked after the backup become valid again\n"
+        "  adopt    Create a new cluster of one node in --data-dir, which must be empty,\n"
+        "           from the dataDir of a stopped ZooKeeper, with its sessions. Of an\n"
+        "           ensemble, name the directories of a majority.\n"
+        "           --log-dir DIR     the dataLogDir, one for each directory\n"
+        "           --dry-run         only check; ZooKeeper may still run\n"
+        "           --prepare         read a running ZooKeeper, so the next run is faster\n"
+        "           --stopped-last    one directory is enough: its server led, and was\n"
+        "                             stopped after the others\n"
+        "           --leave-out       go on without what cannot be kept\n"
+        "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
+        "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
+        "the environment; both are read at each start. In a variable, separate the values\n"
+        "of a repeatable option with commas. TIME needs a unit: ms, s, m or h. BYTES may\n"
+        "have one: KiB, MiB, GiB or TiB.\n\n",
+        to);
+    for (size_t i = 0; i < ROW_COUNT; i++)
+        print_row(to, &rows[i]);
+}
+
+static void log_row(const struct options *options, const struct option_row *row)
+{
+    enum option_source source = options->sources[row - rows];
+    char quoted[LOG_QUOTED_MAX], variable[NAME_MAX_BYTES];
+
+    if (source == OPTION_PRESET)
+        return;
+    environment_name(row, variable);
+    log_write(LOG_INFO, "option", "name=--%s value=%s from=%s", row->name,
+              log_quote(quoted, options->texts[row - rows]),
+              source == OPTION_ENVIRONMENT ? variable : "command-line");
+}
+
+// The command `curlew` reads these, and often shares an environment with the daemon.
+static bool is_client_variable(const char *variable)
+{
+    static const char *const names[] = {"URL", "TOKEN_FILE", "AUTHORITY", "CERTIFICATE",
+                                        "KEY", "LOCK",       "FENCE"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(variable + sizeof PREFIX - 1, names[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+// An unknown variable is only a warning, because other programs set some too. For example,
+// Kubernetes sets them for a service named "curlew".
+static void warn_of_variable(const char *assignment)
+{
+    char variable[NAME_MAX_BYTES], name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
+    size_t length = strcspn(assignment, "=");
+
+    if (strncmp(assignment, PREFIX, sizeof PREFIX - 1) != 0 || length >= sizeof variable)
+        return;
+    snprintf(variable, sizeof variable, "%.*s", (int)length, assignment);
+    snprintf(name, sizeof name, "%s", variable + sizeof PREFIX - 1);
+    for (char *at = name; *at != '\0'; at++)
+        *at = *at == '_' ? '-' : (char)tolower((unsigned char)*at);
+    const struct option_row *nearest = nearest_row(name);
+    if (nearest == NULL || is_client_variable(variable))
+        return;
+    environment_name(nearest, name);
+    if (strcmp(name, variable) != 0)
+        log_write(LOG_WARNING, "unknown environment variable", "variable=%s nearest=%s",
+                  log_quote(quoted, variable), name);
+}
+
+void options_log(const struct options *options)
+{
+    for (size_t i = 0; i < ROW_COUNT; i++)
+        log_row(options, &rows[i]);
+    for (char **variable = environ; *variable != NULL; variable++)
+        warn_of_variable(*variable);
+}
+
+struct frontend_limits options_frontend_limits(const struct options *options)
+{
+    return (struct frontend_limits){
+        .connections = (uint32_t)options->max_connections,
+        .connections_per_address = (uint32_t)options->max_connections_per_address,
+        .memory_bytes = options->max_bodies_bytes,
+    };
+}
+
+// With two processors, a second worker only alternates with the first, and each handles fewer
+// requests per wake-up.
+static uint32_t zookeeper_workers(const struct options *options)
+{
+    cpu_set_t processors;
+    bool few =
+        sched_getaffinity(0, sizeof processors, &processors) == 0 && CPU_COUNT(&processors) <= 2;
+
+    return few && !options_is_given(options, "http-workers") ? 1 : (uint32_t)options->http_workers;
+}
+
+struct zookeeper_settings options_zookeeper_settings(const struct options *options)
+{
+    return (struct zookeeper_settings){
+        .workers = zookeeper_workers(options),
+        .work_max = (uint32_t)options->max_transaction_nodes,
+        .container_ms = options->container_retention_ms,
+        .timeout_least_ms = (uint32_t)options->zookeeper_timeout_min_ms,
+        .timeout_most_ms = (uint32_t)options->zookeeper_timeout_max_ms,
+        .needs_tls = options->tls_certificate[0] != '\0',
+    };
+}
+
+struct api_limits options_api_limits(const struct options *options)
+{
+    return (struct api_limits){
+        .workers = (uint32_t)options->http_workers,
+        .stream_workers = (uint32_t)options->stream_workers,
+        .url_bytes = (uint32_t)options->max_url_bytes,
+        .header_bytes = (uint32_t)options->max_header_bytes,
+        .body_bytes = (uint32_t)options->max_body_bytes,
+        .json_depth = (uint32_t)options->max_json_depth,
+        .multi_ops = (uint32_t)options->max_multi_ops,
+        .transaction_nodes = (uint32_t)options->max_transaction_nodes,
+        .container_retention_ms = options->container_retention_ms,
+        .list_items = (uint32_t)options->max_list_items,
+        .page_bytes = (uint32_t)options->max_page_bytes,
+        .request_timeout_ms = options->request_timeout_ms,
+        .idle_timeout_ms = options->idle_timeout_ms,
+        .wait_default_ms = options->wait_default_ms,
+        .wait_max_ms = options->wait_max_ms,
+        .key_retention_ms = options->key_retention_ms,
+        .key_capacity = (uint32_t)options->key_capacity,
+        .slow_request_ms = options->slow_request_ms,
+    };
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// The memory limit is read on every call, because it can change while the process runs.
+#include "server/host/database_space.h"
+
+#include <stdio.h>
+#include <sys/resource.h>
+
+#include "server/host/memory_limit.h"
+#include "storage/state/history.h"
+
+enum {
+    BEYOND_BYTES = 1 << 30,     // more than the largest transaction
+    UNDER_WAY_BYTES = 12 << 20, // writes that were accepted before the limit was reached
+    PAGE_BYTES = 4096,
+    CHANGED_BYTES = 40 << 20, // a page for each znode, by the default of --max-transaction-nodes
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+enum error database_space_read(struct live *live, uint64_t enough, struct state_room *room)
+{
+    enum error error = live_room(live, enough, room);
+
+    if (error != ERROR_OK || !room->in_memory)
+        return error;
+    if (room->free_bytes >= enough && memory_left("", room->used_bytes) < enough)
+        error = live_room(live, UINT64_MAX, room); // also counts the reusable pages
+    uint64_t left = memory_left("", room->used_bytes);
+    room->disk_free_bytes = smaller(room->disk_free_bytes, left + room->reusable_bytes);
+    room->disk_bytes = smaller(room->disk_bytes, left + room->used_bytes);
+    room->free_bytes = smaller(room->free_bytes, room->disk_free_bytes);
+    room->total_bytes = smaller(room->total_bytes, room->disk_bytes);
+    return error;
+}
+
+// An installed checkpoint needs a second map, and the rest of the process a third of the addresses.
+uint64_t database_map_bytes(uint64_t limit)
+{
+    struct rlimit space = {.rlim_cur = RLIM_INFINITY};
+
+    getrlimit(RLIMIT_AS, &space);
+    uint64_t map = smaller(limit + limit / 2 + BEYOND_BYTES, space.rlim_cur / 3);
+    return map > limit ? map : limit;
+}
+
+bool database_is_far_too_small(uint64_t limit, uint64_t znode_bytes)
+{
+    return znode_bytes > limit + (limit / 8 > UNDER_WAY_BYTES ? limit / 8 : UNDER_WAY_BYTES);
+}
+
+static void add_recorded(void *context, const struct kept_history *history, const char *top)
+{
+    struct database_usage *usage = context;
+
+    (void)top;
+    usage->recorded++;
+    usage->old_bytes += history->bytes;
+}
+
+enum error database_usage_read(struct view *view, struct database_usage *usage)
+{
+    const struct state_position *position = view_position(view);
+    struct kept_history history = {0};
+
+    *usage = (struct database_usage){.znodes = position->node_count,
+                                     .old_bytes = position->history_bytes,
+                                     .can_erase = position->format >= FORMAT_19};
+    enum error error = view_default_past(view, &history);
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        error = view_recorded_pasts(view, add_recorded, usage);
+    usage->old_bytes = smaller(usage->old_bytes + history.bytes, position->data_bytes);
+    usage->znode_bytes = position->data_bytes - usage->old_bytes;
+    return error;
+}
+
+static uint64_t copies_of(const struct database_usage *usage, uint64_t replaced)
+{
+    uint64_t bytes = smaller(replaced, PAST_BYTES_MAX) +
+                     smaller(replaced, (uint64_t)usage->recorded * PAST_BYTES_MAX);
+
+    return bytes + bytes / 16; // with their keys
+}
+
+// A transaction cannot reuse the pages that it frees. So it needs new ones for all that it adds to
+// the histories, and for each page that it changes. Even small znodes can have long paths and
+// access lists, so each counts as a page. But that alone must not make a small file system useless.
+uint64_t database_transaction_bytes(const struct database_usage *usage, uint64_t disk_bytes)
+{
+    const uint64_t pages = usage->znodes * PAGE_BYTES;
+    uint64_t of_values = copies_of(usage, usage->znode_bytes);
+    uint64_t worst = copies_of(usage, usage->znode_bytes + pages) +
+                     smaller(pages / 2, HISTORY_BYTES_MAX) +
+                     smaller(2 * smaller(pages, usage->znode_bytes), CHANGED_BYTES);
+
+    worst = smaller(worst, disk_bytes / 2);
+    return worst > of_values ? worst : of_values;
+}
+
+void database_usage_describe(const struct database_usage *usage, char text[DATABASE_USAGE_TEXT_MAX])
+{
+    const char *remedy = "";
+
+    if (usage->recorded > 0)
+        remedy = usage->can_erase ? "; `curlew api DELETE /v1/old-changes` drops the old values"
+                                  : "; DELETE /v1/history/PATH drops a recorded history";
+    snprintf(text, DATABASE_USAGE_TEXT_MAX,
+             "znodes take %.1f MB, and old values in the histories %.1f MB%s",
+             (double)usage->znode_bytes / 1e6, (double)usage->old_bytes / 1e6, remedy);
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+// Only files that were usable count, so a failed renewal does not end a warning.
+#include "server/node/certificates.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/exposition.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "paxos/net/peers.h"
+
+struct certificates {
+    struct tls_context *contexts[CERTIFICATE_USES]; // NULL: the node has no such certificate
+    struct expiry_reminder reminders[CERTIFICATE_USES];
+};
+
+static const char *given(const char *file)
+{
+    return file[0] != '\0' ? file : NULL;
+}
+
+static void remind(struct expiry_reminder *reminder, enum certificate_use use,
+                   struct tls_expiry expiry)
+{
+    char warning[EXPIRY_WARNING_MAX], quoted[LOG_QUOTED_MAX];
+    uint64_t now_s = clock_wall_ms() / 1000;
+    enum expiry_state state = expiry_state(use, expiry, now_s);
+    bool past = state == EXPIRY_PAST;
+
+    if (expiry_remind(reminder, state, expiry.end_s, now_s) &&
+        expiry_warning(0, use, expiry, now_s, warning))
+        log_write(past ? LOG_ERROR : LOG_WARNING,
+                  past ? "a certificate has expired" : "a certificate expires soon", "reason=%s",
+                  log_quote(quoted, warning));
+}
+
+static void remind_of_all(void *context)
+{
+    struct certificates *certificates = context;
+    struct tls_expiry expiries[CERTIFICATE_USES];
+
+    certificates_expiries(certificates, expiries);
+    for (enum certificate_use use = 0; use < CERTIFICATE_USES; use++)
+        remind(&certificates->reminders[use], use, expiries[use]);
+}
+
+enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
+                             struct certificates **certificates, struct failure *failure)
+{
+    struct certificates *made = *certificates = memory_zalloc(sizeof *made);
+    const struct tls_settings settings[CERTIFICATE_USES] = {
+        [CERTIFICATE_FOR_PEERS] = {.certificate =
+                                       has_peers ? given(options->peer_certificate) : NULL,
+                                   .key = options->peer_key,
+                                   .authority = options->peer_authority,
+                                   .protocol = PEER_ALPN},
+        [CERTIFICATE_FOR_CLIENTS] = {.certificate = given(options->tls_certificate),
+                                     .key = options->tls_key,
+                                     .authority = given(options->tls_authority),
+                                     .voluntary = true,
+                                     .apart = given(options->peer_authority),
+                                     .protocol = "http/1.1",
+                                     .fallback = "http/1.0"}};
+
+    for (size_t use = 0; use < CERTIFICATE_USES; use++) {
+        if (settings[use].certificate == NULL)
+            continue;
+        enum error error = tls_context_open(&settings[use], loader, &made->contexts[use], failure);
+        if (error != ERROR_OK)
+            return error;
+    }
+    remind_of_all(made);
+    loader_set_tick(loader, remind_of_all, made);
+    return ERROR_OK;
+}
+
+struct tls_context *certificates_tls(const struct certificates *certificates,
+                                     enum certificate_use use)
+{
+    return certificates->contexts[use];
+}
+
+void certificates_expiries(struct certificates *certificates,
+                           struct tls_expiry expiries[CERTIFICATE_USES])
+{
+    for (size_t use = 0; use < CERTIFICATE_USES; use++) {
+        struct tls_context *context = certificates->contexts[use];
+        expiries[use] = context != NULL ? tls_context_expiry(context) : (struct tls_expiry){0};
+    }
+}
+
+void certificates_metrics(struct certificates *certificates, struct buffer *text)
+{
+    struct tls_expiry expiries[CERTIFICATE_USES];
+
+    certificates_expiries(certificates, expiries);
+    exposition_gauge(text, "curlew_peer_tls_chain_end_seconds",
+                     "Earliest expiry of this node's certificate for other nodes, its "
+                     "intermediates and its authority, in seconds since 1970; 0 if there is none.",
+                     expiries[CERTIFICATE_FOR_PEERS].end_s);
+    exposition_gauge(text, "curlew_tls_chain_end_seconds",
+                     "Earliest expiry of the certificate that clients see, its intermediates and "
+                     "the client authority, in seconds since 1970; 0 if there is none.",
+                     expiries[CERTIFICATE_FOR_CLIENTS].end_s);
+}
+
+void certificates_close(struct certificates *certificates)
+{
+    if (certificates == NULL)
+        return;
+    for (size_t use = 0; use < CERTIFICATE_USES; use++)
+        tls_context_free(certificates->contexts[use]);
+    free(certificates);
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Starts and stops a node, which consists of all parts of the daemon.
+#pragma once
+
+#include "server/config/options.h"
+
+struct node;
+
+// Opens the data directory, recovers, starts the threads and listens. Sets `*node` for
+// node_abort_start as soon as clients can connect, and to NULL after an error. Errors: with a
+// message for the operator. Ownership: release with node_stop.
+enum error node_start(const struct options *options, _Atomic(struct node *) *node,
+                      struct failure *failure);
+// Aborts a running node_start, which then never returns; the caller must exit the process. Requests
+// that wait for startup get a reply that says they were not executed. Thread: not that of
+// node_start; this must be the last thread that does any work.
+void node_abort_start(_Atomic(struct node *) *node);
+// Replies to pending requests, stops the threads and closes everything. NULL is allowed.
+void node_stop(struct node *node);

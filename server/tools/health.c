@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// The timeout uses alarm(), because there is no other way to limit the time of a name lookup.
+#include "server/tools/health.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <netdb.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "api/json_reader.h"
+#include "edge/listen_address.h"
+
+enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
+
+struct health_check {
+    struct listen_address endpoint;
+    char reply[REPLY_MAX]; // NUL-terminated
+    size_t length;
+};
+
+static void on_timeout(int received)
+{
+    static const char line[] = "not ready: no answer after 2 s\n";
+
+    (void)received;
+    if (write(STDOUT_FILENO, line, sizeof line - 1) < 0)
+        _exit(EXIT_FAILURE);
+    _exit(EXIT_FAILURE);
+}
+
+static enum error find_endpoint(const char *listen, struct health_check *health_check,
+                                struct failure *failure)
+{
+    struct listen_address *endpoint = &health_check->endpoint;
+
+    if (!listen_address_parse(listen, endpoint) || strtoul(endpoint->port, NULL, 10) == 0)
+        return failure_set(failure, ERROR_USAGE, "--listen is \"%.300s\", which names no port",
+                           listen);
+    if (strcmp(endpoint->host, "0.0.0.0") == 0)
+        snprintf(endpoint->host, sizeof endpoint->host, "127.0.0.1");
+    else if (endpoint->host[0] == '\0' || strcmp(endpoint->host, "::") == 0)
+        snprintf(endpoint->host, sizeof endpoint->host, "localhost");
+    return ERROR_OK;
+}
+
+static int connect_to(const struct addrinfo *info)
+{
+    int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 || connect(fd, info->ai_addr, info->ai_addrlen) == 0)
+        return fd;
+    int saved = errno;
+    close(fd);
+    errno = saved;
+    return -1;
+}
+
+// Connects to the node, trying every address of the host name.
+static enum error reach(const struct health_check *health_check, int *fd, struct failure *failure)
+{
+    const struct listen_address *endpoint = &health_check->endpoint;
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    struct addrinfo *info = NULL;
+
+    int wrong = getaddrinfo(endpoint->host, endpoint->port, &hints, &info);
+    if (wrong != 0)
+        return failure_set(failure, ERROR_IO, "%s: %s", endpoint->host, gai_strerror(wrong));
+    *fd = -1;
+    for (struct addrinfo *at = info; at != NULL && *fd < 0; at = at->ai_next)
+        *fd = connect_to(at);
+    int saved = errno;
+    freeaddrinfo(info);
+    if (*fd >= 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_IO, "nothing answers at %s port %s: %s", endpoint->host,
+                       endpoint->port, strerror(saved));
+}
+
+static enum error exchange_request(int fd, struct health_check *health_check,
+                                   struct failure *failure)
+{
+    static const char request[] =
+        "GET /readyz?verbose HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    ssize_t got = 0;
+
+    if (send(fd, request, sizeof request - 1, MSG_NOSIGNAL) != sizeof request - 1)
+        return failure_set(failure, ERROR_IO,
+                           "the connection was closed before the request was sent");
+    do {
+        health_check->length += (size_t)got;
+        got = recv(fd, health_check->reply + health_check->length,
+                   REPLY_MAX - 1 - health_check->length, 0);
+    } while (got > 0);
+    health_check->reply[health_check->length] = '\0';
+    if (got < 0 || health_check->length == 0)
+        return failure_set(failure, ERROR_IO, "the connection was closed without an answer");
+    return ERROR_OK;
+}
+
+// Sets `failure` to the detail or title of the problem in the reply. Any program may listen on the
+// port, so only a well-formed reply is used.
+static void explain(const struct health_check *health_check, struct failure *failure)
+{
+    const char *body = strstr(health_check->reply, "\r\n\r\n");
+    struct json_string_value text = {.text = "", .length = 0};
+    const struct json_limits limits = {.depth = JSON_VALUES,
+                                       .containers = JSON_VALUES,
+                                       .scalars = JSON_VALUES,
+                                       .too_many = "the reply is not a problem document"};
+    struct json_document *document = NULL;
+    enum json_presence presence;
+    struct problem problem = {0};
+
+    failure_set(failure, ERROR_STARTING, "the server at %s port %s is not a Curlew node",
+                health_check->endpoint.host, health_check->endpoint.port);
+    if (body == NULL ||
+        json_parse(body + 4, strlen(body + 4), &limits, &document, &problem) != ERROR_OK)
+        return;
+    struct json_object *root = json_root(document);
+    json_get_string(root, "title", false, "the reply", &text, &presence, &problem);
+    json_get_string(root, "detail", false, "the reply", &text, &presence, &problem);
+    if (text.length > 0)
+        failure_set(failure, ERROR_STARTING, "%s", text.text);
+    json_free(document);
+}
+
+static enum error ask(const char *listen, struct health_check *health_check,
+                      struct failure *failure)
+{
+    int fd = -1;
+    enum error error = find_endpoint(listen, health_check, failure);
+
+    if (error == ERROR_OK)
+        error = reach(health_check, &fd, failure);
+    if (error != ERROR_OK)
+        return error;
+    error = exchange_request(fd, health_check, failure);
+    close(fd);
+    if (error != ERROR_OK || strncmp(health_check->reply, "HTTP/1.1 200 ", 13) == 0)
+        return error;
+    explain(health_check, failure);
+    return ERROR_STARTING;
+}
+
+int health_run(const struct options *options)
+{
+    struct health_check health_check = {.length = 0};
+    struct failure failure = {0};
+
+    signal(SIGALRM, on_timeout);
+    alarm(TIMEOUT_S);
+    if (ask(options->listen, &health_check, &failure) == ERROR_OK) {
+        puts("ready");
+        return EXIT_SUCCESS;
+    }
+    for (char *at = failure.text; *at != '\0'; at++)
+        *at = iscntrl((unsigned char)*at) ? ' ' : *at;
+    printf("not ready: %s\n", failure.text);
+    return EXIT_FAILURE;
+}

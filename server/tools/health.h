@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+// `curlewd health`: asks the local node whether it is ready. An orchestrator runs it inside the
+// container, which has no other HTTP client.
+#pragma once
+
+#include "server/config/options.h"
+
+// Prints one line on standard output and returns the exit status: 0 if the node at options->listen
+// is ready, otherwise 1. Exits with status 1 if there is no answer within 2 s.
+int health_run(const struct options *options);

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+// The table `kinds` has one row for each subcommand.
+#include "server/tools/task.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "edge/root_token.h"
+#include "server/backup/check.h"
+#include "server/backup/export.h"
+#include "server/tools/health.h"
+
+struct task_kind {
+    const char *name;
+    bool reads_backup;
+    int (*run)(const struct task *task, const struct options *options);
+};
+
+static int run_health(const struct task *task, const struct options *options)
+{
+    (void)task;
+    return health_run(options);
+}
+
+// Returns the live directory of the service that the package installs. The caller frees it.
+static char *installed_live_dir(void)
+{
+    static const char setting[] = "CURLEW_LIVE_DIR=";
+    char line[PATH_MAX], found[PATH_MAX] = "/var/lib/curlew/live";
+    FILE *file = fopen("/etc/default/curlewd", "re");
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, setting, strlen(setting)) != 0)
+            continue;
+        const char *value = line + strlen(setting) + strspn(line + strlen(setting), "\"'");
+        if (value[0] == '/')
+            snprintf(found, sizeof found, "%.*s", (int)strcspn(value, "\"'\r\n"), value);
+    }
+    if (file != NULL)
+        fclose(file);
+    return memory_string(found);
+}
+
+// Prints only the token, so that scripts can use the output. If no directory is given, tries the
+// node in ./data first and then the installed one.
+static int run_token(const struct task *task, const struct options *options)
+{
+    char text[TOKEN_TEXT_MAX + 1];
+    struct failure failure = {0};
+    char *directory = options_live_dir(options);
+
+    (void)task;
+    enum error error = root_token_read(directory, text, &failure);
+    free(directory);
+    if (error != ERROR_OK && !options_is_given(options, "data-dir") &&
+        !options_is_given(options, "live-dir")) {
+        struct failure installed = {0};
+        directory = installed_live_dir();
+        error = root_token_read(directory, text, &installed);
+        if (access(directory, F_OK) == 0 || errno != ENOENT)
+            failure = installed;
+        free(directory);
+    }
+    if (error == ERROR_OK) {
+        puts(text);
+        return EXIT_SUCCESS;
+    }
+    fprintf(stderr, "curlewd: %s\n", failure.text);
+    return EXIT_FAILURE;
+}
+
+static int run_check(const struct task *task, const struct options *options)
+{
+    (void)options;
+    return check_run(task->source.names[0]);
+}
+
+static int run_export(const struct task *task, const struct options *options)
+{
+    return export_run(options, task->source.names[0], task->path);
+}
+
+static int run_restore(const struct task *task, const struct options *options)
+{
+    return restore_run(options, &task->source);
+}
+
+static int run_adopt(const struct task *task, const struct options *options)
+{
+    return adopt_run(options, &task->adopt);
+}
+
+static const struct task_kind kinds[] = {
+    {"health", false, run_health}, {"token", false, run_token},    {"check", true, run_check},
+    {"export", true, run_export},  {"restore", true, run_restore}, {"adopt", false, run_adopt},
+};
+
+static const struct task_kind *find_kind(const char *name)
+{
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (strcmp(kinds[i].name, name) == 0)
+            return &kinds[i];
+    }
+    return NULL;
+}
+
+// Removes and returns the next argument, which becomes argv[0]. Returns NULL if there is none.
+static const char *take(int *argc, char ***argv)
+{
+    if (*argc < 2)
+        return NULL;
+    (*argc)--;
+    return *++*argv;
+}
+
+// Returns whether `list` is "none" or comma-separated node numbers.
+static bool names_nodes(const char *list)
+{
+    if (strcmp(list, "none") == 0)
+        return true;
+    for (size_t digits; (digits = strspn(list, "0123456789")) > 0; list++) {
+        list += digits;
+        if (*list != ',')
+            return *list == '\0';
+    }
+    return false;
+}
+
+// Removes the first option called `name` from the arguments, wherever it is. Returns its value, ""
+// if it has none, or NULL if the option is absent.
+static const char *take_value(int *argc, char **argv, const char *name)
+{
+    size_t length = strlen(name);
+    int at = 1;
+
+    while (at < *argc && (strncmp(argv[at], name, length) != 0 ||
+                          (argv[at][length] != '=' && argv[at][length] != '\0')))
+        at++;
+    if (at == *argc)
+        return NULL;
+    bool joined = argv[at][length] == '=';
+    int taken = joined || at + 1 == *argc ? 1 : 2;
+    const char *value = joined ? argv[at] + length + 1 : taken == 2 ? argv[at + 1] : "";
+    *argc -= taken;
+    memmove(argv + at, argv + at + taken, (size_t)(*argc - at) * sizeof *argv);
+    return value;
+}
+
+static enum error take_lost(int *argc, char **argv, struct task *task, struct failure *failure)
+{
+    task->source.lost = take_value(argc, argv, "--lost");
+    if (task->source.lost == NULL || names_nodes(task->source.lost))
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "--lost takes the numbers of the lost nodes, as in --lost 2,3, or none");
+}
+
+static bool take_flag(int *argc, char **argv, const char *name)
+{
+    for (int at = 1; at < *argc; at++) {
+        if (strcmp(argv[at], name) != 0)
+            continue;
+        --*argc;
+        memmove(argv + at, argv + at + 1, (size_t)(*argc - at) * sizeof *argv);
+        return true;
+    }
+    return false;
+}
+
+static bool is_option(const char *argument)
+{
+    return strncmp(argument, "--", 2) == 0;
+}
+
+// Takes the sources of a restore that follow the first one.
+static enum error take_more(int *argc, char ***argv, struct restore_source *source,
+                            struct failure *failure)
+{
+    while (*argc > 1 && !is_option((*argv)[1])) {
+        if (source->count == PAXOS_NODES_MAX)
+            return failure_set(failure, ERROR_USAGE,
+                               "too many directories: a cluster has at most %d nodes",
+                               PAXOS_NODES_MAX);
+        source->names[source->count++] = take(argc, argv);
+    }
+    return ERROR_OK;
+}
+
+static enum error take_adoption(int *argc, char ***argv, struct adopt_request *request,
+                                struct failure *failure)
+{
+    const char *directory;
+
+    request->prepare = take_flag(argc, *argv, "--prepare");
+    request->dry_run = take_flag(argc, *argv, "--dry-run");
+    request->leave_out = take_flag(argc, *argv, "--leave-out");
+    request->stopped_last = take_flag(argc, *argv, "--stopped-last");
+    while (request->log_count < ADOPT_SERVERS_MAX &&
+           (directory = take_value(argc, *argv, "--log-dir")) != NULL) {
+        if (directory[0] == '\0' || is_option(directory))
+            return failure_set(failure, ERROR_USAGE, "--log-dir takes the dataLogDir of zoo.cfg");
+        request->log_directories[request->log_count++] = directory;
+    }
+    while (*argc > 1 && request->count < ADOPT_SERVERS_MAX && !is_option((*argv)[1]))
+        request->directories[request->count++] = take(argc, argv);
+    if (request->count == 0 || request->directories[0][0] == '\0')
+        return failure_set(
+            failure, ERROR_USAGE,
+            "adopt needs a directory: name the dataDir of zoo.cfg before the options");
+    if (request->log_count != 0 && request->log_count != request->count)
+        return failure_set(failure, ERROR_USAGE,
+                           "give one --log-dir for each directory, in the same order");
+    if (request->prepare && request->dry_run)
+        return failure_set(failure, ERROR_USAGE, "give --prepare or --dry-run, not both");
+    return ERROR_OK;
+}
+
+enum error task_take(int *argc, char ***argv, struct task *task, struct failure *failure)
+{
+    *task = (struct task){.kind = *argc > 1 ? find_kind((*argv)[1]) : NULL};
+    if (task->kind == NULL)
+        return ERROR_OK;
+    take(argc, argv);
+    if (*argc > 1 && strcmp((*argv)[1], "--help") == 0)
+        return ERROR_OK;
+    if (task->kind->run == run_adopt)
+        return take_adoption(argc, argv, &task->adopt, failure);
+    if (!task->kind->reads_backup)
+        return ERROR_OK;
+    task->source = (struct restore_source){.names = {take(argc, argv)}, .count = 1};
+    if (task->source.names[0] == NULL || is_option(task->source.names[0]))
+        return failure_set(failure, ERROR_USAGE,
+                           "%s needs a backup: name the file, or - for standard input",
+                           task->kind->name);
+    if (*argc > 1 && (*argv)[1][0] == '/' && task->kind->run == run_export)
+        task->path = take(argc, argv);
+    if (task->kind->run != run_restore)
+        return ERROR_OK;
+    enum error error = take_more(argc, argv, &task->source, failure);
+    task->source.without_tokens = take_flag(argc, *argv, "--without-tokens");
+    task->source.up_to_damage = take_flag(argc, *argv, "--up-to-damage");
+    return error == ERROR_OK ? take_lost(argc, *argv, task, failure) : error;
+}
+
+int task_run(const struct task *task, const struct options *options)
+{
+    return task->kind->run(task, options);
+}

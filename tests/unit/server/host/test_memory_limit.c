@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+// Memory limits, read from fake /proc and /sys files that are laid out as on hosts and in
+// containers.
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "server/host/memory_limit.h"
+#include "tests/unit/cmocka_test.h"
+
+enum { ROOT_PATH_MAX = 32 };
+
+static const uint64_t mib = 1 << 20;
+
+struct file {
+    const char *path;
+    const char *text;
+};
+
+// Writes the files below a new directory, which becomes the root.
+static void write_files(const struct file *files, char root[ROOT_PATH_MAX])
+{
+    char path[256];
+
+    strcpy(root, "/tmp/memory-limit-XXXXXX");
+    assert_non_null(mkdtemp(root));
+    for (; files->path != NULL; files++) {
+        snprintf(path, sizeof path, "%s%s", root, files->path);
+        for (char *slash = path + strlen(root) + 1; (slash = strchr(slash, '/')) != NULL; slash++) {
+            *slash = '\0';
+            mkdir(path, 0700);
+            *slash = '/';
+        }
+        FILE *file = fopen(path, "w");
+        assert_non_null(file);
+        fputs(files->text, file);
+        fclose(file);
+    }
+}
+
+static void remove_files(const char *root)
+{
+    char command[64];
+
+    snprintf(command, sizeof command, "rm -r %s", root);
+    assert_int_equal(system(command), 0);
+}
+
+// Returns the memory limit that `files` and `address_space` impose.
+static uint64_t limit_in(const struct file *files, uint64_t address_space)
+{
+    char root[ROOT_PATH_MAX];
+
+    write_files(files, root);
+    uint64_t limit = memory_limit(root, address_space);
+    remove_files(root);
+    return limit;
+}
+
+static uint64_t left_in(const struct file *files, uint64_t tmpfs_bytes)
+{
+    char root[ROOT_PATH_MAX];
+
+    write_files(files, root);
+    uint64_t left = memory_left(root, tmpfs_bytes);
+    remove_files(root);
+    return left;
+}
+
+#define MACHINE                                                                                    \
+    {                                                                                              \
+        "/proc/meminfo", "MemTotal:        2097152 kB\nMemFree: 1 kB\n"                            \
+    }
+
+static void physical_memory_and_address_space_are_limits(void **state)
+{
+    const struct file files[] = {MACHINE, {0}};
+    const struct file none[] = {{0}};
+
+    (void)state;
+    assert_int_equal(limit_in(files, UINT64_MAX), 2048 * mib);
+    assert_int_equal(limit_in(files, 100 * mib), 100 * mib);
+    assert_true(limit_in(none, UINT64_MAX) == UINT64_MAX);
+}
+
+static void cgroup_v1_limit_is_found(void **state)
+{
+    const struct file files[] = {
+        MACHINE,
+        {"/proc/self/cgroup", "12:pids:/a\n5:cpu,memory:/a/b\n3:memoryless:/c\n0::/a\n"},
+        {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n"},
+        {"/sys/fs/cgroup/memory/a/memory.limit_in_bytes", "134217728\n"},
+        {"/sys/fs/cgroup/memory/a/b/memory.limit_in_bytes", "9223372036854771712\n"},
+        {"/sys/fs/cgroup/memory/c/memory.limit_in_bytes", "1\n"},
+        {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(files, UINT64_MAX), 128 * mib);
+}
+
+static void cgroup_v2_limit_is_found(void **state)
+{
+    const struct file files[] = {
+        MACHINE,
+        {"/proc/self/cgroup", "0::/system.slice/curlewd.service\n"},
+        {"/sys/fs/cgroup/system.slice/memory.max", "max\n"},
+        {"/sys/fs/cgroup/system.slice/curlewd.service/memory.max", "67108864\n"},
+        {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(files, UINT64_MAX), 64 * mib);
+}
+
+// systemd's MemoryHigh= sets memory.high.
+static void the_lower_of_high_and_max_counts(void **state)
+{
+    const struct file high[] = {{"/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"},
+                                {"/proc/self/cgroup", "0::/a/b\n"},
+                                {"/sys/fs/cgroup/a/memory.high", "67108864\n"},
+                                {"/sys/fs/cgroup/a/b/memory.high", "max\n"},
+                                {"/sys/fs/cgroup/a/b/memory.max", "134217728\n"},
+                                {"/sys/fs/cgroup/a/b/memory.swap.high", "1048576\n"},
+                                {0}};
+    const struct file max[] = {MACHINE,
+                               {"/proc/self/cgroup", "0::/a/b\n"},
+                               {"/sys/fs/cgroup/a/memory.high", "268435456\n"},
+                               {"/sys/fs/cgroup/a/b/memory.max", "134217728\n"},
+                               {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(high, UINT64_MAX), 64 * mib);
+    assert_int_equal(left_in(high, 10 * mib), 55 * mib - 28 * mib); // the least for the process
+    assert_int_equal(limit_in(max, UINT64_MAX), 128 * mib);
+}
+
+// /proc/self/cgroup may show the host's path, while the mount shows only the container's cgroup.
+static void a_container_finds_its_own_limit(void **state)
+{
+    const struct file first[] = {MACHINE,
+                                 {"/proc/self/cgroup", "4:memory:/docker/0123\n"},
+                                 {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n"},
+                                 {0}};
+    const struct file second[] = {MACHINE,
+                                  {"/proc/self/cgroup", "0::/\n"},
+                                  {"/sys/fs/cgroup/memory.max", "268435456\n"},
+                                  {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(first, UINT64_MAX), 256 * mib);
+    assert_int_equal(limit_in(second, UINT64_MAX), 256 * mib);
+}
+
+// The process itself uses 32 of the 256 MiB, if pages have 4 KiB.
+static void tmpfs_takes_memory_and_swap(void **state)
+{
+    const uint64_t own = 8192 * (uint64_t)sysconf(_SC_PAGESIZE);
+#define CONTAINER                                                                                  \
+    {"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "268435456\n"},                 \
+        {"/proc/self/statm", "90000 9192 1000 500 0 3000 0\n"},                                    \
+    {                                                                                              \
+        "/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"                             \
+    }
+    const struct file swaps[] = {CONTAINER, {0}};
+    const struct file does_not[] = {CONTAINER, {"/sys/fs/cgroup/memory.swap.max", "0\n"}, {0}};
+    const struct file unknown[] = {{0}};
+
+    (void)state;
+    assert_int_equal(left_in(does_not, 100 * mib), 156 * mib - own);
+    assert_int_equal(left_in(swaps, 100 * mib), 220 * mib - own);
+    assert_int_equal(left_in(does_not, 250 * mib), 0);
+    assert_true(left_in(unknown, 100 * mib) > UINT64_MAX / 2);
+}
+
+static void bodies_get_a_share_of_the_memory(void **state)
+{
+    (void)state;
+    assert_int_equal(memory_for_bodies(128 * mib), 16 * mib);
+    assert_int_equal(memory_for_bodies(mib), 4 * mib);
+    assert_int_equal(memory_for_bodies(UINT64_MAX), 1024 * mib);
+}
+
+static void connections_get_a_share_of_the_memory(void **state)
+{
+    (void)state;
+    assert_int_equal(memory_for_connections(64 * mib, false), 455);
+    assert_int_equal(memory_for_connections(64 * mib, true), 303);
+    assert_int_equal(memory_for_connections(2048 * mib, false), 10000);
+    assert_int_equal(memory_for_connections(UINT64_MAX, false), 10000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(physical_memory_and_address_space_are_limits),
+        cmocka_unit_test(cgroup_v1_limit_is_found),
+        cmocka_unit_test(cgroup_v2_limit_is_found),
+        cmocka_unit_test(the_lower_of_high_and_max_counts),
+        cmocka_unit_test(a_container_finds_its_own_limit),
+        cmocka_unit_test(tmpfs_takes_memory_and_swap),
+        cmocka_unit_test(bodies_get_a_share_of_the_memory),
+        cmocka_unit_test(connections_get_a_share_of_the_memory),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
