@@ -11,7 +11,7 @@
 #include "api/access.h"
 #include "api/http/early.h"
 #include "api/read.h"
-#include "api/resources/handlers.h"
+#include "api/handlers.h"
 #include "api/reply.h"
 #include "api/routes.h"
 #include "base/clock.h"

@@ -4,21 +4,22 @@ api_libapi_a_SOURCES = \
 	api/access.c api/access.h \
 	api/acl_json.c api/acl_json.h \
 	api/api.c api/api.h \
-	api/auth.c api/auth.h \
 	api/auditing.c api/auditing.h \
+	api/auth.c api/auth.h \
 	api/console_files.h \
 	api/cookie.c api/cookie.h \
 	api/decimal.h \
 	api/dispatch.c api/dispatch.h \
 	api/etag.c api/etag.h \
+	api/handlers.h \
 	api/json_reader.c api/json_reader.h \
 	api/json_writer.c api/json_writer.h \
+	api/long_read.c api/long_read.h \
 	api/metrics.c api/metrics.h \
 	api/openapi.h \
 	api/precondition.c api/precondition.h \
 	api/problem.c api/problem.h \
 	api/query.c api/query.h \
-	api/long_read.c api/long_read.h \
 	api/read.c api/read.h \
 	api/reply.c api/reply.h \
 	api/request.c api/request.h \
@@ -36,8 +37,8 @@ api_libapi_a_SOURCES = \
 	api/http/guard.c api/http/guard.h \
 	api/http/headers.c api/http/headers.h \
 	api/http/http.c api/http/http.h \
-	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_download.c api/http/http_download.h \
+	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_reply.c api/http/http_reply.h \
 	api/http/http_stream.c api/http/http_stream.h \
 	api/http/kept_replies.c api/http/kept_replies.h \
@@ -46,55 +47,54 @@ api_libapi_a_SOURCES = \
 	api/http/target.c api/http/target.h \
 	api/http/timing.c api/http/timing.h \
 	api/http/worker.c api/http/worker.h \
-	api/resources/access_op.c api/resources/access_op.h \
 	api/resources/body.c api/resources/body.h \
-	api/resources/commands.c \
-	api/resources/console.c api/resources/console.h \
 	api/resources/cursor.c api/resources/cursor.h \
-	api/resources/format.c api/resources/format.h \
-	api/resources/glob.c api/resources/glob.h \
-	api/resources/grants_json.c api/resources/grants_json.h \
-	api/resources/groups.c \
-	api/resources/handlers.h \
-	api/resources/lifetime.c api/resources/lifetime.h \
 	api/resources/list_page.c api/resources/list_page.h \
-	api/resources/acl.c \
-	api/resources/history.c api/resources/history.h \
-	api/resources/history_erase.c \
-	api/resources/history_fold.c api/resources/history_fold.h \
-	api/resources/history_kept.c \
-	api/resources/history_revert.c \
-	api/resources/history_summary.c \
-	api/resources/history_trail.c api/resources/history_trail.h \
-	api/resources/json_merge.c api/resources/json_merge.h \
-	api/resources/leader.c \
-	api/resources/group.c \
-	api/resources/lock.c \
-	api/resources/locks.c \
-	api/resources/queue.c api/resources/queue.h \
-	api/resources/login.c \
-	api/resources/members.c \
-	api/resources/multi.c \
-	api/resources/multi_parse.c api/resources/multi_parse.h \
-	api/resources/multi_read.c api/resources/multi_read.h \
-	api/resources/entry_stream.c api/resources/entry_stream.h \
-	api/resources/quota.c \
 	api/resources/revision.c api/resources/revision.h \
-	api/resources/root.c \
-	api/resources/service.c \
-	api/resources/session.c api/resources/session.h \
-	api/resources/session_stream.c \
-	api/resources/tether.c api/resources/tether.h \
-	api/resources/snapshot.c \
-	api/resources/tokens.c \
-	api/resources/users.c \
-	api/resources/whoami.c \
-	api/resources/znode_export.c api/resources/znode_export.h \
-	api/resources/znode_get.c \
-	api/resources/znode_list.c api/resources/znode_list.h \
-	api/resources/znode_patch.c \
-	api/resources/znode_search.c api/resources/znode_search.h \
-	api/resources/znode_write.c api/resources/znode_write.h \
+	api/resources/access/access_op.c api/resources/access/access_op.h \
+	api/resources/access/grants_json.c api/resources/access/grants_json.h \
+	api/resources/access/login.c \
+	api/resources/access/quota.c \
+	api/resources/access/tokens.c \
+	api/resources/access/users.c \
+	api/resources/access/whoami.c \
+	api/resources/cluster/commands.c \
+	api/resources/cluster/console.c api/resources/cluster/console.h \
+	api/resources/cluster/format.c api/resources/cluster/format.h \
+	api/resources/cluster/leader.c \
+	api/resources/cluster/members.c \
+	api/resources/cluster/root.c \
+	api/resources/cluster/service.c \
+	api/resources/cluster/snapshot.c \
+	api/resources/history/history.c api/resources/history/history.h \
+	api/resources/history/history_erase.c \
+	api/resources/history/history_fold.c api/resources/history/history_fold.h \
+	api/resources/history/history_kept.c \
+	api/resources/history/history_revert.c \
+	api/resources/history/history_summary.c \
+	api/resources/history/history_trail.c api/resources/history/history_trail.h \
+	api/resources/locks/entry_stream.c api/resources/locks/entry_stream.h \
+	api/resources/locks/group.c \
+	api/resources/locks/groups.c \
+	api/resources/locks/lock.c \
+	api/resources/locks/locks.c \
+	api/resources/locks/queue.c api/resources/locks/queue.h \
+	api/resources/locks/session.c api/resources/locks/session.h \
+	api/resources/locks/session_stream.c \
+	api/resources/locks/tether.c api/resources/locks/tether.h \
+	api/resources/znodes/acl.c \
+	api/resources/znodes/glob.c api/resources/znodes/glob.h \
+	api/resources/znodes/json_merge.c api/resources/znodes/json_merge.h \
+	api/resources/znodes/lifetime.c api/resources/znodes/lifetime.h \
+	api/resources/znodes/multi.c \
+	api/resources/znodes/multi_parse.c api/resources/znodes/multi_parse.h \
+	api/resources/znodes/multi_read.c api/resources/znodes/multi_read.h \
+	api/resources/znodes/znode_export.c api/resources/znodes/znode_export.h \
+	api/resources/znodes/znode_get.c \
+	api/resources/znodes/znode_list.c api/resources/znodes/znode_list.h \
+	api/resources/znodes/znode_patch.c \
+	api/resources/znodes/znode_search.c api/resources/znodes/znode_search.h \
+	api/resources/znodes/znode_write.c api/resources/znodes/znode_write.h \
 	api/watching/entry_values.c api/watching/entry_values.h \
 	api/watching/event.c api/watching/event.h \
 	api/watching/event_id.c api/watching/event_id.h \

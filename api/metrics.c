@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "api/long_read.h"
-#include "api/resources/handlers.h"
+#include "api/handlers.h"
 
 static const char *const kind_names[KIND_COUNT] = {"read",  "write",   "delete", "multi",
                                                    "watch", "session", "service"};

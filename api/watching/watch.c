@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources/handlers.h"
+#include "api/handlers.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/visible.h"

@@ -3,7 +3,7 @@
 // and every refusal must give a reason.
 #include <stdint.h>
 
-#include "api/resources/multi_parse.h"
+#include "api/resources/znodes/multi_parse.h"
 #include "base/assert.h"
 #include "storage/state/acl.h"
 

@@ -2,7 +2,7 @@
 EXTRA_PROGRAMS += tests/mutants/sim
 MUTATED = tests/mutants/generated
 MUTATED_SOURCES = \
-	$(MUTATED)/api_resources_entry_stream.c \
+	$(MUTATED)/api_resources_locks_entry_stream.c \
 	$(MUTATED)/api_watching_watch.c \
 	$(MUTATED)/api_watching_watch_read.c \
 	$(MUTATED)/edge_hub_keys.c \
@@ -29,11 +29,11 @@ MUTATED_SOURCES = \
 	$(MUTATED)/server_replication_shortcut.c \
 	$(MUTATED)/server_sessions_session_clock.c \
 	$(MUTATED)/server_sessions_session_expiry.c \
+	$(MUTATED)/storage_durable_journal.c \
 	$(MUTATED)/storage_state_access.c \
 	$(MUTATED)/storage_state_execute.c \
 	$(MUTATED)/storage_state_operations.c \
 	$(MUTATED)/storage_state_principal.c \
-	$(MUTATED)/storage_durable_journal.c \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
 	$(MUTATED)/storage_state_sum.c \
@@ -49,7 +49,7 @@ tests_mutants_sim_LDADD = $(tests_sim_sim_LDADD)
 # The empty recipe forces make to check the timestamps of the generated files again.
 $(MUTATED_SOURCES) $(MUTATED_PARTS): $(MUTATED)/stamp
 	@:
-$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/edge/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
+$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
 	$(AM_V_GEN)/usr/bin/python3 $(srcdir)/tests/mutants/mutants.py generate $(srcdir) $(MUTATED) && touch $@
 tests/sim/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub.c
 tests/sim/tests_mutants_sim-history_short.$(OBJEXT): $(MUTATED)/storage_state_history.c

@@ -260,9 +260,9 @@ MUTANTS = [
     ('counter_never_has_a_line_end', 'storage/state/sum.c', E, 'format >= FORMAT_20', 'false'),
     ('kept_history_lacks_deletions', 'storage/state/past.c', E, 'kept == NULL && all == NULL',
      '(kept == NULL && all == NULL) || kind == CHANGE_DELETED'),
-    ('held_without_a_renewal', 'api/resources/entry_stream.c', E,
+    ('held_without_a_renewal', 'api/resources/locks/entry_stream.c', E,
      '!has_proof(entry, confirmed_ns)', 'false'),
-    ('holder_without_renewals_is_not_cut', 'api/resources/entry_stream.c', E,
+    ('holder_without_renewals_is_not_cut', 'api/resources/locks/entry_stream.c', E,
      'held && clock_monotonic_ns() >= renewed_until_ns(entry)', 'false'),
     ('write_is_applied_after_its_lock_ended', 'storage/state/execute.c', E, 'i < command->fence_count', 'false'),
 ]

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources/entry_stream.h"
+#include "api/resources/locks/entry_stream.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "storage/state/lock_entries.h"

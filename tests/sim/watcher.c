@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/resources/handlers.h"
+#include "api/handlers.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "tests/sim/notifier.h"

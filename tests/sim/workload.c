@@ -561,7 +561,8 @@ static bool wait_for_node(struct world *world, struct client *client, struct nod
     return true;
 }
 
-// As in api/resources/session.c, the renewal of an unknown session first waits at a read barrier.
+// As in api/resources/locks/session.c, the renewal of an unknown session first waits at a read
+// barrier.
 static void submit_read(struct request *request, bool renewal, bool known)
 {
     request->read.complete = renewal && !known ? on_known : on_read;

@@ -6,13 +6,13 @@ check_PROGRAMS += tests/unit/api/resources/test_cursor
 tests_unit_api_resources_test_cursor_SOURCES = tests/unit/api/resources/test_cursor.c $(API_CHECK)
 tests_unit_api_resources_test_cursor_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_glob
-tests_unit_api_resources_test_glob_SOURCES = tests/unit/api/resources/test_glob.c $(API_CHECK)
-tests_unit_api_resources_test_glob_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/resources/znodes/test_glob
+tests_unit_api_resources_znodes_test_glob_SOURCES = tests/unit/api/resources/znodes/test_glob.c $(API_CHECK)
+tests_unit_api_resources_znodes_test_glob_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_znode_search
-tests_unit_api_resources_test_znode_search_SOURCES = tests/unit/api/resources/test_znode_search.c $(API_CHECK)
-tests_unit_api_resources_test_znode_search_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/resources/znodes/test_znode_search
+tests_unit_api_resources_znodes_test_znode_search_SOURCES = tests/unit/api/resources/znodes/test_znode_search.c $(API_CHECK)
+tests_unit_api_resources_znodes_test_znode_search_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/http/test_first_line
 tests_unit_api_http_test_first_line_SOURCES = tests/unit/api/http/test_first_line.c $(API_CHECK)
@@ -26,24 +26,24 @@ check_PROGRAMS += tests/unit/api/test_json
 tests_unit_api_test_json_SOURCES = tests/unit/api/test_json.c $(API_CHECK)
 tests_unit_api_test_json_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_json_merge
-tests_unit_api_resources_test_json_merge_SOURCES = tests/unit/api/resources/test_json_merge.c $(API_CHECK)
-tests_unit_api_resources_test_json_merge_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/resources/znodes/test_json_merge
+tests_unit_api_resources_znodes_test_json_merge_SOURCES = tests/unit/api/resources/znodes/test_json_merge.c $(API_CHECK)
+tests_unit_api_resources_znodes_test_json_merge_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_multi_parse
-tests_unit_api_resources_test_multi_parse_SOURCES = tests/unit/api/resources/test_multi_parse.c $(API_CHECK)
-tests_unit_api_resources_test_multi_parse_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/resources/znodes/test_multi_parse
+tests_unit_api_resources_znodes_test_multi_parse_SOURCES = tests/unit/api/resources/znodes/test_multi_parse.c $(API_CHECK)
+tests_unit_api_resources_znodes_test_multi_parse_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_entry_stream
-tests_unit_api_resources_test_entry_stream_SOURCES = tests/unit/api/resources/test_entry_stream.c \
+check_PROGRAMS += tests/unit/api/resources/locks/test_entry_stream
+tests_unit_api_resources_locks_test_entry_stream_SOURCES = tests/unit/api/resources/locks/test_entry_stream.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
-tests_unit_api_resources_test_entry_stream_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
-tests_unit_api_resources_test_entry_stream_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=live_release
+tests_unit_api_resources_locks_test_entry_stream_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+tests_unit_api_resources_locks_test_entry_stream_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=live_release
 
-check_PROGRAMS += tests/unit/api/resources/test_znode_patch
-tests_unit_api_resources_test_znode_patch_SOURCES = tests/unit/api/resources/test_znode_patch.c \
+check_PROGRAMS += tests/unit/api/resources/znodes/test_znode_patch
+tests_unit_api_resources_znodes_test_znode_patch_SOURCES = tests/unit/api/resources/znodes/test_znode_patch.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
-tests_unit_api_resources_test_znode_patch_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+tests_unit_api_resources_znodes_test_znode_patch_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/test_turns
 tests_unit_api_test_turns_SOURCES = tests/unit/api/test_turns.c $(API_CHECK)

@@ -1,0 +1,460 @@
+// SPDX-License-Identifier: Apache-2.0
+// GET /v1/history/{path}: the changes at and below a znode, newest first. Histories are stored
+// oldest first, so a page cannot be written in the order in which it is read.
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/long_read.h"
+#include "api/read.h"
+#include "api/reply.h"
+#include "api/resources/history/history.h"
+#include "api/resources/list_page.h"
+#include "api/visible.h"
+#include "api/watching/event.h"
+#include "base/clock.h"
+#include "storage/state/history.h"
+#include "storage/state/path.h"
+#include "storage/state/lock_entries.h"
+
+enum {
+    ITEMS_DEFAULT = 100,
+    WINDOW_ZXIDS = 128,
+    WINDOW_BYTES = 64 << 10, // of stored changes; a window has at least one whole zxid
+    SCANNED_MAX = 50000,     // a page of the watch history ends after scanning this many changes
+    ITEM_BYTES = 100,        // approximate size of an item, without its path
+    CURSOR_MAX = 40,
+};
+
+// The position of a change: its zxid, and its index among the changes of that zxid.
+struct history_position {
+    uint64_t zxid;
+    uint32_t index;
+};
+
+struct history_page {
+    struct request *request;
+    struct list_page list;
+    struct history_position before; // list only changes before this position,
+    uint64_t first;                 // after this zxid,
+    uint64_t since_ms;              // and not older than this time
+    uint32_t scanned;
+    bool complete; // the history covers the whole requested range
+};
+
+static bool is_before(const struct history_position *position, uint64_t zxid, uint32_t index)
+{
+    return zxid < position->zxid || (zxid == position->zxid && index < position->index);
+}
+
+bool history_is_shown(const struct request *request, const char *path, size_t length)
+{
+    return path_is_within(path, length, request_path(request), request->path_length) &&
+           !visible_is_hidden(&request->auth.principal, request->path_length, path, length);
+}
+
+static bool is_full(const struct history_page *page)
+{
+    const struct request *request = page->request;
+
+    return page->list.more || page->list.count == page->list.most || page->scanned >= SCANNED_MAX ||
+           (page->list.count > 0 &&
+            request->reply.body.length >= request->service->limits.page_bytes);
+}
+
+void history_open_item(struct json_writer *json, const struct change *change)
+{
+    json_open(json, '{');
+    json_member_number(json, "zxid", change->zxid);
+    event_origin(json, change);
+    json_member_string(json, "event", event_name(change->kind));
+    json_member_text(json, "path", change->path, change->path_length);
+    json_member_integer(json, "version", change->stat.version);
+}
+
+// ---- The watch history --------------------------------------------------------------------------
+
+bool history_names_entry(const struct change *change)
+{
+    const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
+    size_t length = change->path_length - (size_t)(name - change->path);
+    char ours[LOCK_ENTRY_NAME_MAX];
+    struct lock_entry_name parsed;
+
+    return lock_entry_name_read(name, length, &parsed) &&
+           lock_entry_name_write(ours, &parsed) == length && memcmp(ours, name, length) == 0;
+}
+
+// An entry with a TTL has no owner. Once it is deleted, only its name identifies it as an entry.
+bool history_is_ephemeral(struct view *view, const struct change *change)
+{
+    struct znode now;
+
+    return change->stat.owner != 0 ||
+           (history_names_entry(change) &&
+            (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
+             now.lock_entry));
+}
+
+// A page is assembled from windows of zxids. Each window is read twice, oldest first: once to count
+// its changes, and once to write those that fit.
+struct window {
+    const struct history_page *page;
+    uint64_t zxid; // of the previous change
+    uint32_t index;
+    uint32_t scanned;
+    uint32_t matches;
+    uint32_t skipped;               // second pass: the oldest matches, which do not fit
+    struct buffer lengths;          // first pass: the path length of each match, as u32
+    struct buffer *items;           // the JSON items; NULL in the first pass
+    struct buffer offsets;          // where each item starts, as u64
+    struct history_position oldest; // the oldest change written
+};
+
+static void write_change(struct window *window, const struct change *change)
+{
+    struct json_writer json = {.into = window->items};
+
+    buffer_u64(&window->offsets, window->items->length);
+    history_open_item(&json, change);
+    json_close(&json, '}');
+}
+
+static bool visit(void *context, const struct change *change)
+{
+    struct window *window = context;
+
+    window->index = change->zxid == window->zxid ? window->index + 1 : 0;
+    window->zxid = change->zxid;
+    if (!is_before(&window->page->before, change->zxid, window->index))
+        return false;
+    window->scanned++;
+    if (change->hidden ||
+        !history_is_shown(window->page->request, change->path, change->path_length))
+        return true;
+    if (window->items == NULL)
+        buffer_u32(&window->lengths, (uint32_t)change->path_length);
+    if (window->matches++ < window->skipped || window->items == NULL)
+        return true;
+    if (window->offsets.length == 0)
+        window->oldest = (struct history_position){.zxid = change->zxid, .index = window->index};
+    write_change(window, change);
+    return true;
+}
+
+// Appends the window's items to the reply in reverse order.
+static void append_newest_first(struct history_page *page, const struct window *window)
+{
+    struct buffer *body = &page->request->reply.body;
+    size_t end = window->items->length;
+
+    for (size_t at = window->offsets.length; at > 0; at -= 8) {
+        size_t start = bytes_get_u64(window->offsets.data + at - 8);
+        if (page->list.count++ > 0)
+            buffer_u8(body, ',');
+        buffer_append(body, window->items->data + start, end - start);
+        end = start;
+    }
+}
+
+// Returns how many of the newest matches fit into the page. The first one is accepted at any size,
+// because a path can be as long as a page.
+static uint32_t count_fitting(const struct history_page *page, const struct window *window)
+{
+    size_t most_bytes = page->request->service->limits.page_bytes;
+    size_t bytes = page->request->reply.body.length;
+    uint32_t room = page->list.most - page->list.count, count = 0;
+
+    while (count < room && count < window->matches && (count == 0 || bytes < most_bytes)) {
+        count++;
+        size_t at = sizeof(uint32_t) * (window->matches - count);
+        bytes += ITEM_BYTES + bytes_get_u32(window->lengths.data + at);
+    }
+    return count;
+}
+
+// Adds the changes after zxid `start` to the page, and moves page->before back past them.
+static enum error take_window(struct history_page *page, struct view *view, uint64_t start)
+{
+    struct window window = {.page = page};
+    struct buffer items = {0};
+
+    enum error error = view_changes(view, start, visit, &window);
+    page->scanned += window.scanned;
+    uint32_t skipped = window.matches - count_fitting(page, &window);
+    buffer_deinit(&window.lengths);
+    if (error == ERROR_OK && window.matches > 0) {
+        page->list.more = skipped > 0;
+        window = (struct window){.page = page, .items = &items, .skipped = skipped};
+        error = view_changes(view, start, visit, &window);
+        append_newest_first(page, &window);
+    }
+    page->before = page->list.more ? window.oldest : (struct history_position){.zxid = start + 1};
+    buffer_deinit(&window.offsets);
+    buffer_deinit(&items);
+    return error;
+}
+
+// Returns the newest zxid that may still have changes to scan.
+static uint64_t last_zxid(const struct history_page *page)
+{
+    return page->before.index > 0 ? page->before.zxid : page->before.zxid - 1;
+}
+
+// Millions of consecutive zxids can have no change (those of sessions, for example), so each window
+// ends at a zxid that has one.
+static enum error take_windows(struct history_page *page, struct view *view)
+{
+    enum error error = ERROR_OK;
+
+    while (error == ERROR_OK && last_zxid(page) > page->first && !is_full(page)) {
+        uint64_t last = 0;
+        error = view_last_change(view, last_zxid(page), &last);
+        uint64_t start = last > page->first + WINDOW_ZXIDS ? last - WINDOW_ZXIDS : page->first;
+        if (error == ERROR_OK)
+            error = view_changes_back(view, last, WINDOW_BYTES, &start);
+        if (error == ERROR_OK && last > page->first)
+            error = take_window(page, view, start);
+        else
+            page->before = (struct history_position){.zxid = page->first + 1};
+    }
+    page->list.more = last_zxid(page) > page->first;
+    return error;
+}
+
+// ---- Kept histories -----------------------------------------------------------------------------
+
+// Versions wrap around and skip -1.
+int32_t history_next_version(int32_t version)
+{
+    return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
+}
+
+int32_t history_version_after(const struct past_change *change)
+{
+    int32_t version = change->before.stat.version;
+
+    if (change->kind == CHANGE_DELETED)
+        return version;
+    return change->kind == CHANGE_CREATED ? 0 : history_next_version(version);
+}
+
+static void write_kept(struct history_page *page, const struct past_change *change)
+{
+    struct json_writer json = {.into = &page->request->reply.body, .comma = page->list.count++ > 0};
+    const struct change item = {.zxid = change->zxid,
+                                .time_ms = change->time_ms,
+                                .user = change->user,
+                                .user_length = change->user_length,
+                                .kind = change->kind,
+                                .path = change->path,
+                                .path_length = change->path_length,
+                                .stat.version = history_version_after(change)};
+
+    history_open_item(&json, &item);
+    if (change->erased) {
+        json_member_boolean(&json, "data_omitted", true);
+    } else if (change->kind != CHANGE_CREATED) {
+        reply_write_data(&json, &change->before, ENCODING_AUTO);
+    }
+    json_close(&json, '}');
+}
+
+// Steps back from page->before, and stops at the first change that is too old or does not fit.
+static enum error take_kept(struct history_page *page, struct view *view,
+                            const struct kept_history *history)
+{
+    struct history_position at = page->before;
+    struct past_change change;
+    enum error error;
+
+    while ((error = view_past_before(view, history->id, page->first, at.zxid, at.index, &change)) ==
+               ERROR_OK &&
+           change.time_ms >= page->since_ms) {
+        at = (struct history_position){.zxid = change.zxid, .index = change.index};
+        if (change.hidden || !history_is_shown(page->request, change.path, change.path_length))
+            continue;
+        page->list.more = is_full(page);
+        if (page->list.more)
+            return ERROR_OK;
+        error = view_past_change(view, history->id, at.zxid, at.index, &change);
+        if (error != ERROR_OK)
+            return error;
+        write_kept(page, &change);
+        page->before = at;
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
+                            struct problem *problem)
+{
+    uint64_t start = visible_past_start(&request->auth.principal, view);
+
+    if (at >= start)
+        return ERROR_OK;
+    return problem_set(
+        problem, ERROR_HISTORY_GONE,
+        "your grants were set at zxid %" PRIu64 "; reading older values needs admin on /", start);
+}
+
+enum error history_explain_gone(const char *path, size_t length, struct problem *problem)
+{
+    return problem_set(
+        problem, ERROR_HISTORY_GONE,
+        "the old value of %.*s is not kept, or was erased; PUT /v1/history/PATH keeps "
+        "the old values of a subtree longer",
+        (int)(length < 300 ? length : 300), path);
+}
+
+// ---- The request --------------------------------------------------------------------------------
+
+static bool read_cursor(struct buffer *text, struct history_position *before)
+{
+    int end = 0;
+
+    buffer_u8(text, '\0');
+    return text->length <= CURSOR_MAX &&
+           sscanf((const char *)text->data, "%" SCNu64 ".%" SCNu32 "%n", &before->zxid,
+                  &before->index, &end) == 2 &&
+           (size_t)end == text->length - 1 && before->zxid > 0;
+}
+
+enum error history_parse(const struct request *request, struct list_page *list,
+                         struct problem *problem)
+{
+    const struct query *query = &request->query;
+
+    if (request->trailing_slash)
+        return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
+    if (query->since.has_tag && query->since.tag != request->service->cluster_tag)
+        return problem_set(problem, ERROR_FUTURE_POSITION,
+                           "\"since\" is a position of another cluster");
+    if (list_page_parse(request, list, problem) != ERROR_OK)
+        return problem->error;
+    if (!query_has(query, QUERY_LIMIT) && list->most > ITEMS_DEFAULT)
+        list->most = ITEMS_DEFAULT;
+    return ERROR_OK;
+}
+
+static enum error page_of(struct history_page *page, struct problem *problem)
+{
+    const struct query *query = &page->request->query;
+
+    if (query_has(query, QUERY_TIME))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "\"time\" needs \"summary\"; a page ends at the zxid in \"at\"");
+    if (history_parse(page->request, &page->list, problem) != ERROR_OK)
+        return problem->error;
+    if (query_has(query, QUERY_CURSOR) && !read_cursor(&page->list.after, &page->before))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "\"cursor\" is not the \"next\" of a page of this list");
+    return ERROR_OK;
+}
+
+static void page_deinit(void *kept)
+{
+    struct history_page *page = kept;
+
+    list_page_deinit(&page->list);
+}
+
+// Determines how far back the page may go, and whether that covers the requested range.
+static enum error find_first(struct history_page *page, struct view *view,
+                             const struct kept_history *kept)
+{
+    const struct query *query = &page->request->query;
+    uint64_t start = kept->id != 0 ? kept->from : view_history_start(view);
+    uint64_t allowed = visible_past_start(&page->request->auth.principal, view);
+    uint64_t ago_ms = (uint64_t)query->value[QUERY_SINCE], position = 0;
+    bool reaches_back = false;
+
+    if (start < allowed)
+        start = allowed;
+    page->first = query->since.zxid > start ? query->since.zxid : start;
+    page->complete = query->since.zxid >= start;
+    if (ago_ms == 0)
+        return ERROR_OK;
+    page->since_ms = clock_wall_ms() - ago_ms;
+    enum error error = view_history_since(view, page->since_ms, &position, &page->complete);
+    if (kept->id == 0 && position > start)
+        page->first = position;
+    page->complete = page->complete && position >= start;
+    if (error == ERROR_OK && kept->id != 0)
+        error = view_past_since(view, kept, page->since_ms, &position, &reaches_back);
+    page->complete |= reaches_back && position > page->first;
+    return error;
+}
+
+// Chooses the first history that has the changes just before `end`: the recorded history of the
+// path, the watch history (id 0), or the default history.
+static enum error choose(const struct request *request, struct view *view, uint64_t end,
+                         struct kept_history *kept)
+{
+    bool continues = query_has(&request->query, QUERY_AT);
+
+    enum error error = view_past_of(view, request_path(request), request->path_length, kept);
+    if (error == ERROR_OK && continues && end <= kept->from)
+        *kept = (struct kept_history){0};
+    if (error != ERROR_CORRUPT && kept->id == 0 && continues && end <= view_history_start(view))
+        error = view_default_past(view, kept);
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+static void write_page(struct history_page *page, struct view *view)
+{
+    struct request *request = page->request;
+    uint64_t end = view_position(view)->zxid, at = (uint64_t)request->query.value[QUERY_AT];
+    struct kept_history kept = {0};
+
+    if (query_has(&request->query, QUERY_AT) && at < end)
+        end = at;
+    enum error error = choose(request, view, end, &kept);
+    if (error == ERROR_OK)
+        error = find_first(page, view, &kept);
+    const struct history_position newest = {.zxid = end + 1};
+    if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
+        page->before = newest; // a client can forge a cursor with any zxid
+    struct json_writer json = reply_json(request, 200);
+    json_open(&json, '{');
+    json_member_text(&json, "path", request_path(request), request->path_length);
+    json_member_number(&json, "from", page->first);
+    json_member_boolean(&json, "kept", kept.id != 0);
+    json_key(&json, "changes");
+    json_open(&json, '[');
+    if (error == ERROR_OK)
+        error = kept.id != 0 ? take_kept(page, view, &kept) : take_windows(page, view);
+    json_close(&json, ']');
+    json_member_boolean(&json, "complete", page->complete);
+    buffer_printf(&page->list.last, "%" PRIu64 ".%" PRIu32, page->before.zxid, page->before.index);
+    list_page_write_next(&page->list, &json);
+    json_close(&json, '}');
+    json_end(&json);
+    if (error != ERROR_OK)
+        reply_problem(request, &(struct problem){.error = error});
+}
+
+static void work(struct request *request, struct view *view)
+{
+    struct history_page page = *(const struct history_page *)request->kept;
+
+    write_page(&page, view);
+    buffer_deinit(&page.list.last);
+}
+
+static void answer(struct request *request, struct view *view)
+{
+    long_read(request, view, work, NULL);
+}
+
+void history_page_get(struct request *request)
+{
+    struct history_page *page = request_keep(request, sizeof *page, page_deinit);
+    struct problem problem = {0};
+
+    page->request = request;
+    if (page_of(page, &problem) != ERROR_OK)
+        reply_problem(request, &problem);
+    else
+        read_then(request, answer);
+}

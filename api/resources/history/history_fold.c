@@ -1,0 +1,617 @@
+// SPDX-License-Identifier: Apache-2.0
+// Each history has all changes after some zxid. A change is taken from the first history that has
+// it, in this order: default, recorded, watch history. So the changes of a znode have no gaps.
+#include "api/resources/history/history_fold.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/long_read.h"
+#include "api/resources/history/history.h"
+#include "api/visible.h"
+#include "base/hash.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "storage/state/path.h"
+
+enum {
+    ZNODE_EXTRA_BYTES = 64, // for the allocator and the map
+    SORT_BYTES = 16,        // what qsort needs for each change
+    SPAN_DIVISOR = 8,
+};
+
+enum life { LIFE_UNKNOWN, LIFE_LASTING, LIFE_EXPIRING };
+
+// A scan of one history, up to the zxid `until`.
+struct scan {
+    struct fold *fold;
+    const struct fold_source *source;
+    uint64_t until;
+    enum error error;
+};
+
+static enum life life_of(const struct znode *node)
+{
+    return node->kind == ZNODE_PERSISTENT ? LIFE_LASTING : LIFE_EXPIRING;
+}
+
+// ---- The histories ------------------------------------------------------------------------------
+
+static void add_source(void *context, const struct kept_history *history, const char *top)
+{
+    struct fold *fold = context;
+    const char *path = request_path(fold->request);
+    size_t length = fold->request->path_length;
+
+    if (!path_is_within(path, length, top, history->path_length) &&
+        !path_is_within(top, history->path_length, path, length))
+        return;
+    struct fold_source *source = &fold->sources[fold->source_count++];
+    source->history = *history;
+    buffer_append(&source->top, top, history->path_length);
+}
+
+static enum error find_sources(struct fold *fold)
+{
+    struct kept_history all = {.from = view_position(fold->view)->zxid};
+    const struct kept_history watches = {.from = view_history_start(fold->view), .path_length = 1};
+
+    enum error error = view_default_past(fold->view, &all);
+    if (error == ERROR_OK)
+        add_source(fold, &all, "/");
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        error = view_recorded_pasts(fold->view, add_source, fold);
+    add_source(fold, &watches, "/");
+    for (size_t i = 0; i < fold->source_count; i++)
+        fold->sources[i].until = all.from;
+    if (all.id != 0)
+        fold->sources[0].until = UINT64_MAX;
+    return error;
+}
+
+static bool covers(const struct fold_source *source, const char *path, size_t length)
+{
+    return path_is_within(path, length, (const char *)source->top.data, source->top.length);
+}
+
+static bool is_kept(const struct fold *fold, const struct change *change)
+{
+    for (size_t i = 0; i < fold->source_count; i++) {
+        const struct fold_source *source = &fold->sources[i];
+        if (source->history.id != 0 && change->zxid > source->history.from &&
+            covers(source, change->path, change->path_length))
+            return true;
+    }
+    return false;
+}
+
+// Finds a zxid up to which all changes are older than `time_ms`, and the later ones are not. Sets
+// *position to 0 if no history goes back that far.
+static enum error find_position(const struct fold *fold, uint64_t time_ms, uint64_t *position)
+{
+    enum error error = ERROR_OK;
+
+    *position = 0;
+    for (size_t i = 0; i < fold->source_count && time_ms > 0 && error == ERROR_OK; i++) {
+        const struct kept_history *history = &fold->sources[i].history;
+        uint64_t found = 0;
+        bool complete = false;
+        error = history->id == 0 ? view_history_since(fold->view, time_ms, &found, &complete)
+                                 : view_past_since(fold->view, history, time_ms, &found, &complete);
+        if (complete && found > *position)
+            *position = found;
+    }
+    return error;
+}
+
+// ---- Collecting changes -------------------------------------------------------------------------
+
+// Returns the znode of a change. Before the period, returns NULL unless it has a later change.
+static struct fold_znode *znode_of(struct fold *fold, uint64_t zxid, const char *path,
+                                   size_t length)
+{
+    uint64_t hash = hash64(path, length, fold->seed);
+    struct fold_znode *znode;
+
+    for (struct map_link *link = map_chain(&fold->znodes, hash); link != NULL; link = link->next) {
+        znode = (struct fold_znode *)link;
+        if (znode->path_length == length && memcmp(znode->path, path, length) == 0)
+            return znode;
+    }
+    if (zxid <= fold->floor)
+        return NULL;
+    znode = memory_zalloc(sizeof *znode + length);
+    znode->path_length = (uint32_t)length;
+    znode->first = (uint32_t)fold->count;
+    fold->znode_bytes += sizeof *znode + length + ZNODE_EXTRA_BYTES;
+    memcpy(znode->path, path, length);
+    map_link(&fold->znodes, hash, &znode->link);
+    return znode;
+}
+
+// Adds the cost of a change to the totals. Returns false if a limit is exceeded.
+static bool has_room(struct scan *scan, const char *path, size_t length)
+{
+    struct fold *fold = scan->fold;
+    uint64_t memory =
+        fold->storage.length + fold->count * SORT_BYTES + fold->bytes.length + fold->znode_bytes;
+
+    fold->path_bytes += length;
+    for (size_t i = 0; i < length; i++)
+        fold->path_bytes += path[i] == '/' ? FOLD_LEVEL_BYTES : 0;
+    if (fold->count == FOLD_CHANGES_MAX || fold->path_bytes > FOLD_PATH_BYTES_MAX ||
+        memory > long_read_share(fold->request))
+        scan->error = ERROR_TOO_MANY_NODES;
+    else
+        scan->error = long_read_hold(fold->request, memory);
+    return scan->error == ERROR_OK;
+}
+
+static void add_change(struct fold *fold, struct fold_change *change, const char *user,
+                       size_t user_length)
+{
+    change->order = (uint32_t)fold->count++;
+    change->user = (uint32_t)fold->bytes.length;
+    buffer_u8(&fold->bytes, (uint8_t)user_length);
+    buffer_append(&fold->bytes, user, user_length);
+    buffer_append(&fold->storage, change, sizeof *change);
+    fold->changes = (struct fold_change *)(void *)fold->storage.data;
+}
+
+// Marks the changes that created the missing ancestors of a lock entry or container. They directly
+// precede its own creation, in the same zxid.
+static void mark_ancestors(struct fold *fold, uint64_t zxid, const char *path, size_t length,
+                           bool is_entry)
+{
+    size_t parent_length = path_parent_length(path, length);
+
+    for (size_t i = fold->count; i > 0; i--) {
+        struct fold_change *change = &fold->changes[i - 1];
+        const struct fold_znode *above = change->znode;
+        if (change->zxid != zxid || change->kind != CHANGE_CREATED || change->for_lock ||
+            !path_is_within(path, parent_length, above->path, above->path_length))
+            return;
+        change->for_lock = true;
+        change->is_lock = is_entry && above->path_length == parent_length;
+    }
+}
+
+static struct fold_value describe(const struct fold *fold, const uint8_t *data, size_t length,
+                                  bool null)
+{
+    return (struct fold_value){.hash = length > 0 ? hash64(data, length, fold->seed) : 0,
+                               .length = (uint32_t)length,
+                               .known = true,
+                               .null = null};
+}
+
+static bool take_watched(void *context, const struct change *change)
+{
+    struct scan *scan = context;
+    struct fold *fold = scan->fold;
+
+    if (change->zxid > scan->until)
+        return false;
+    if (!history_is_shown(fold->request, change->path, change->path_length))
+        return true;
+    if (!has_room(scan, change->path, change->path_length))
+        return false;
+    if (history_is_ephemeral(fold->view, change)) {
+        if (change->kind == CHANGE_CREATED && history_names_entry(change))
+            mark_ancestors(fold, change->zxid, change->path, change->path_length, true);
+        return true;
+    }
+    if (is_kept(fold, change))
+        return true;
+    struct fold_change taken = {.znode =
+                                    znode_of(fold, change->zxid, change->path, change->path_length),
+                                .zxid = change->zxid,
+                                .time_ms = change->time_ms,
+                                .version = change->stat.version,
+                                .kind = change->kind,
+                                .hidden = change->hidden,
+                                .czxid = change->stat.czxid};
+    if (taken.znode == NULL)
+        return true;
+    fold->lacks_before |= change->kind != CHANGE_CREATED;
+    if (change->kind != CHANGE_DELETED && !change->hidden && !change->data_left_out) {
+        taken.value = describe(fold, change->data, change->data_length, change->null_data);
+        taken.value.data = (uint32_t)fold->bytes.length;
+        if (change->data_length <= FOLD_VALUE_MAX)
+            buffer_append(&fold->bytes, change->data, change->data_length);
+    }
+    add_change(fold, &taken, change->user, change->user_length);
+    return true;
+}
+
+static bool take_kept(void *context, const struct past_change *head)
+{
+    struct scan *scan = context;
+    struct fold *fold = scan->fold;
+    struct past_change change = *head;
+    uint64_t history = scan->source->history.id;
+
+    if (change.zxid > scan->until)
+        return false;
+    if (!history_is_shown(fold->request, change.path, change.path_length))
+        return true;
+    bool has_value = change.kind != CHANGE_CREATED && !change.hidden && !change.erased &&
+                     life_of(&change.before) == LIFE_LASTING;
+    if (has_room(scan, change.path, change.path_length) && has_value)
+        scan->error = view_past_change(fold->view, history, head->zxid, head->index, &change);
+    if (scan->error != ERROR_OK)
+        return false;
+    const struct znode *before = &change.before;
+    if (change.kind == CHANGE_CREATED && before->kind == ZNODE_CONTAINER)
+        mark_ancestors(fold, change.zxid, change.path, change.path_length, false);
+    struct fold_change taken = {.znode =
+                                    znode_of(fold, change.zxid, change.path, change.path_length),
+                                .zxid = change.zxid,
+                                .time_ms = change.time_ms,
+                                .version = history_version_after(&change),
+                                .kind = change.kind,
+                                .life = (uint8_t)life_of(before),
+                                .hidden = change.hidden,
+                                .index = change.index,
+                                .czxid = before->stat.czxid,
+                                .history = history};
+    if (taken.znode == NULL)
+        return true;
+    if (has_value)
+        taken.value = describe(fold, before->data, before->stat.data_length, before->null_data);
+    add_change(fold, &taken, change.user, change.user_length);
+    return true;
+}
+
+// Adds the changes of one history in a range of zxids. Errors: TOO_MANY_NODES (a limit), CORRUPT.
+static enum error take_range(struct fold *fold, const struct fold_source *source, uint64_t after,
+                             uint64_t until)
+{
+    struct scan scan = {
+        .fold = fold, .source = source, .until = until < source->until ? until : source->until};
+    enum error error = ERROR_OK;
+
+    if (after < source->history.from)
+        after = source->history.from;
+    // Skip an empty range: scanning it would read the next transaction, which can be large.
+    if (source->history.id == 0 && after < scan.until)
+        error = view_last_change(fold->view, scan.until, &scan.until);
+    if (error != ERROR_OK || after >= scan.until)
+        return error;
+    error = source->history.id == 0
+                ? view_changes(fold->view, after, take_watched, &scan)
+                : view_past_changes(fold->view, source->history.id, after, take_kept, &scan);
+    return error != ERROR_OK ? error : scan.error;
+}
+
+// Removes all but the first `count` changes.
+static void drop_changes(struct fold *fold, size_t count)
+{
+    while (fold->count > count) {
+        const struct fold_change *change = &fold->changes[--fold->count];
+        struct fold_znode *znode = change->znode;
+        if (znode->first != change->order)
+            continue;
+        map_unlink(&fold->znodes, hash64(znode->path, znode->path_length, fold->seed),
+                   &znode->link);
+        fold->znode_bytes -= sizeof *znode + znode->path_length + ZNODE_EXTRA_BYTES;
+        free(znode);
+    }
+    fold->storage.length = count * sizeof *fold->changes;
+}
+
+// Adds the changes of all histories in a range of zxids, or none of them.
+static enum error take_whole(struct fold *fold, uint64_t after, uint64_t until)
+{
+    size_t count = fold->count, bytes = fold->bytes.length, path_bytes = fold->path_bytes;
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < fold->source_count && error == ERROR_OK; i++)
+        error = take_range(fold, &fold->sources[i], after, until);
+    fold->most = fold->count;
+    if (error != ERROR_OK) {
+        drop_changes(fold, count);
+        fold->bytes.length = bytes;
+        fold->path_bytes = path_bytes;
+    }
+    return error;
+}
+
+// Histories can only be read oldest first, so this steps back in growing ranges, and drops the
+// range that exceeds a limit. If that range had most of the changes, it tries smaller ones. Sets
+// `*after` to the zxid after which it has read everything.
+static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
+{
+    uint64_t span_max = UINT64_MAX;
+
+    for (*after = newest; *after > (fold->lacks_before ? 0 : fold->floor);) {
+        uint64_t span = 1 + (newest - *after) / 4, lowest = *after > fold->floor ? fold->floor : 0;
+        span = span < span_max ? span : span_max;
+        span = span < *after - lowest ? span : *after - lowest;
+        enum error error = take_whole(fold, *after - span, *after);
+        if (error == ERROR_OK)
+            *after -= span;
+        else if (error != ERROR_TOO_MANY_NODES)
+            return error;
+        else if (span == 1 || *after <= fold->floor || fold->count >= fold->most / 2)
+            break;
+        else
+            span_max = 1 + span / SPAN_DIVISOR;
+    }
+    return ERROR_OK;
+}
+
+// ---- The changes of one znode -------------------------------------------------------------------
+
+static int compare_newest_first(const void *a, const void *b)
+{
+    const struct fold_change *first = a, *second = b;
+
+    if (first->zxid != second->zxid)
+        return first->zxid > second->zxid ? -1 : 1;
+    return (first->order < second->order) - (first->order > second->order);
+}
+
+static bool is_next(const struct fold_change *older, const struct fold_change *newer)
+{
+    return !newer->hidden && newer->kind != CHANGE_CREATED && newer->czxid == older->czxid &&
+           newer->version == (newer->kind == CHANGE_DELETED ? older->version
+                                                            : history_next_version(older->version));
+}
+
+static enum error find_life(struct fold *fold, struct fold_change *latest)
+{
+    struct znode now;
+
+    enum error error =
+        view_get(fold->view, latest->znode->path, latest->znode->path_length, false, &now);
+    if (error == ERROR_OK && now.stat.czxid == latest->czxid)
+        latest->life = (uint8_t)life_of(&now);
+    return error == ERROR_CORRUPT ? error : ERROR_OK;
+}
+
+// Links the changes of each znode, and finds out whether the znode expires. The watch history does
+// not record that, but a later change in a kept history, or the tree, may show it. Otherwise only
+// the znode of a lock can be recognised, by how it was created.
+static enum error link_changes(struct fold *fold)
+{
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < fold->count && error == ERROR_OK; i++) {
+        struct fold_change *change = &fold->changes[i], *newer = change->znode->oldest;
+        change->znode->oldest = change;
+        if (change->hidden || change->kind == CHANGE_DELETED)
+            continue;
+        change->is_latest = newer == NULL;
+        if (change->is_latest && change->life == LIFE_UNKNOWN)
+            error = find_life(fold, change);
+        if (newer != NULL && is_next(change, newer)) {
+            change->newer = newer;
+            newer->older = change;
+            if (change->life == LIFE_UNKNOWN)
+                change->life = newer->life;
+        }
+    }
+    for (size_t i = fold->count; i > 0; i--) {
+        struct fold_change *change = &fold->changes[i - 1];
+        if (change->life == LIFE_UNKNOWN && change->older != NULL)
+            change->life = change->older->life;
+        else if (change->life == LIFE_UNKNOWN && change->is_lock && change->value.known &&
+                 change->value.length == 0)
+            change->life = LIFE_EXPIRING;
+    }
+    return error;
+}
+
+// ---- How far back the list goes -----------------------------------------------------------------
+
+static bool note_time(uint64_t *from_time_ms, uint64_t time_ms)
+{
+    if (time_ms < *from_time_ms)
+        *from_time_ms = time_ms + 1;
+    return false;
+}
+
+static bool note_watched_time(void *context, const struct change *change)
+{
+    return note_time(context, change->time_ms);
+}
+
+static bool note_kept_time(void *context, const struct past_change *change)
+{
+    return note_time(context, change->time_ms);
+}
+
+// Returns an upper bound for the time of `zxid`. It is exact if that zxid set the user's grants.
+static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
+{
+    const struct principal *principal = &fold->request->auth.principal;
+    struct user user;
+
+    if (principal->requester.kind == REQUESTER_USER &&
+        view_user(fold->view, principal->name, strlen(principal->name), &user) == ERROR_OK &&
+        user.mzxid == zxid)
+        return user.mtime;
+    return view_position(fold->view)->wall_ms;
+}
+
+// Sets fold->from_time_ms. The time of the last missing change is not stored, but it is no later
+// than that of the next known change.
+static enum error find_from_time(struct fold *fold, uint64_t read_after)
+{
+    uint64_t from = UINT64_MAX, *time_ms = &fold->from_time_ms;
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < fold->source_count; i++) {
+        const struct fold_source *source = &fold->sources[i];
+        if (source->history.from < from &&
+            covers(source, request_path(fold->request), fold->request->path_length))
+            from = source->history.from;
+    }
+    from = from > read_after ? from : read_after;
+    from = from > fold->allowed ? from : fold->allowed;
+    *time_ms = from > 0 ? latest_time(fold, from) + 1 : 0;
+    for (size_t i = 0; i < fold->source_count && from > 0 && error == ERROR_OK; i++) {
+        uint64_t history = fold->sources[i].history.id;
+        error = history == 0
+                    ? view_changes(fold->view, from, note_watched_time, time_ms)
+                    : view_past_changes(fold->view, history, from, note_kept_time, time_ms);
+    }
+    return error;
+}
+
+static enum error read_back_from(struct fold *fold, const struct request *request,
+                                 struct view *view, uint64_t start_ms, uint64_t newest,
+                                 uint64_t *after)
+{
+    *fold = (struct fold){.request = request,
+                          .view = view,
+                          .seed = random_u64(),
+                          .allowed = visible_past_start(&request->auth.principal, view)};
+    enum error error = find_sources(fold);
+    if (error == ERROR_OK)
+        error = find_position(fold, start_ms, &fold->floor);
+    if (error == ERROR_OK)
+        error = take_all(fold, newest, after);
+    if (*after <= fold->floor)
+        *after = 0; // nothing of the period is left out
+    return error;
+}
+
+// Also reads the changes after ?time, because they hold the values that earlier changes wrote. If
+// they alone reach a limit, it starts again from ?time.
+enum error fold_read(struct fold *fold, const struct request *request, struct view *view,
+                     uint64_t start_ms)
+{
+    uint64_t newest = view_position(view)->zxid, read_after = 0, end = 0;
+
+    enum error error = read_back_from(fold, request, view, start_ms, newest, &read_after);
+    if (error == ERROR_OK && read_after > 0 && query_has(&request->query, QUERY_TIME))
+        error = find_position(fold, (uint64_t)request->query.value[QUERY_TIME] + 1, &end);
+    if (error == ERROR_OK && end > 0 && end < newest && end <= read_after) {
+        fold_deinit(fold);
+        error = read_back_from(fold, request, view, start_ms, end, &read_after);
+    }
+    if (error != ERROR_OK)
+        return error;
+    if (fold->count > 0)
+        qsort(fold->changes, fold->count, sizeof *fold->changes, compare_newest_first);
+    error = link_changes(fold);
+    return error != ERROR_OK ? error : find_from_time(fold, read_after);
+}
+
+void fold_deinit(struct fold *fold)
+{
+    uint64_t hash;
+    void *chain;
+
+    for (size_t at = 0; map_next(&fold->znodes, &at, &hash, &chain);) {
+        for (struct map_link *link = chain, *next; link != NULL; link = next) {
+            next = link->next;
+            free(link);
+        }
+    }
+    for (size_t i = 0; i < fold->source_count; i++)
+        buffer_deinit(&fold->sources[i].top);
+    map_deinit(&fold->znodes);
+    buffer_deinit(&fold->storage);
+    buffer_deinit(&fold->bytes);
+}
+
+// ---- Values -------------------------------------------------------------------------------------
+
+// Returns the change whose `value` is the znode's value before `change`, or NULL.
+static const struct fold_change *holder_before(const struct fold_change *change)
+{
+    const struct fold_change *holder = change->history != 0 ? change : change->older;
+
+    bool fits = holder == change || (holder != NULL && holder->history == 0);
+    return fits && holder->value.known ? holder : NULL;
+}
+
+// Returns the change whose `value` is the znode's value after `change`, or NULL.
+static const struct fold_change *holder_after(const struct fold_change *change)
+{
+    const struct fold_change *newer = change->newer;
+
+    if (change->history == 0 && change->value.known)
+        return change;
+    return newer != NULL && newer->history != 0 && newer->value.known ? newer : NULL;
+}
+
+static bool load_held(const struct fold *fold, const struct fold_change *holder, struct znode *node)
+{
+    const struct fold_value *value = &holder->value;
+    struct past_change kept = {.before = {.stat.data_length = value->length,
+                                          .null_data = value->null,
+                                          .data = fold->bytes.data + value->data}};
+
+    if (value->length > FOLD_VALUE_MAX ||
+        (holder->history != 0 && view_past_change(fold->view, holder->history, holder->zxid,
+                                                  holder->index, &kept) != ERROR_OK))
+        return false;
+    *node = kept.before;
+    return true;
+}
+
+// Reads the value that `change` wrote from the tree, if it is still there and has `least` to `most`
+// bytes.
+static bool load_latest(const struct fold *fold, const struct fold_change *change, uint32_t least,
+                        uint32_t most, struct znode *node)
+{
+    const char *path = change->znode->path;
+    size_t length = change->znode->path_length;
+
+    return change->is_latest && view_get(fold->view, path, length, false, node) == ERROR_OK &&
+           node->stat.mzxid == change->zxid && node->stat.version == change->version &&
+           node->stat.data_length >= least && node->stat.data_length <= most &&
+           view_get(fold->view, path, length, true, node) == ERROR_OK;
+}
+
+bool fold_before(const struct fold *fold, const struct fold_change *change, struct znode *value)
+{
+    const struct fold_change *holder = holder_before(change);
+
+    return holder != NULL && load_held(fold, holder, value);
+}
+
+bool fold_after(const struct fold *fold, const struct fold_change *change, struct znode *value)
+{
+    const struct fold_change *holder = holder_after(change);
+
+    return holder != NULL ? load_held(fold, holder, value)
+                          : load_latest(fold, change, 0, FOLD_VALUE_MAX, value);
+}
+
+// Returns whether `change` is known to have written `value`.
+static bool wrote(const struct fold *fold, const struct fold_change *change,
+                  const struct fold_value *value)
+{
+    const struct fold_change *holder = holder_after(change);
+    struct fold_value after = {0};
+    struct znode now;
+
+    if (holder != NULL)
+        after = holder->value;
+    else if (load_latest(fold, change, value->length, value->length, &now))
+        after = describe(fold, now.data, now.stat.data_length, now.null_data);
+    return after.known && after.length == value->length && after.hash == value->hash &&
+           after.null == value->null;
+}
+
+bool fold_matters(const struct fold *fold, const struct fold_change *change)
+{
+    const struct fold_change *before = holder_before(change);
+
+    if (change->hidden || change->zxid <= fold->allowed || change->life == LIFE_EXPIRING)
+        return false;
+    if (change->for_lock)
+        return !wrote(fold, change, &(struct fold_value){0});
+    return change->kind != CHANGE_CHANGED || before == NULL || !wrote(fold, change, &before->value);
+}
+
+const char *fold_user(const struct fold *fold, const struct fold_change *change, size_t *length)
+{
+    *length = fold->bytes.data[change->user];
+    return (const char *)fold->bytes.data + change->user + 1;
+}

@@ -1,0 +1,487 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tries three histories in order: the recorded history of the subtree, the default history (from
+// format 19 on), and with ?inexact the watch history. In the watch history, the old value of a
+// change is the value that the znode's previous change wrote.
+#include "api/resources/history/history_trail.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/long_read.h"
+#include "api/resources/history/history.h"
+#include "api/visible.h"
+#include "storage/state/path.h"
+
+enum {
+    // The watch history stores paths in a shortened form, so its own size limit does not bound the
+    // trail.
+    TRAIL_BYTES_MAX = 64 << 20,
+    // An undo cannot be shortened, so it may use this multiple of the share of a long read. With
+    // the default budget, that is a quarter of the node's memory.
+    SHARES_MAX = 4,
+    SORT_BYTES = 16, // what qsort needs for each step, and later the plan
+};
+
+// Follows the path of a step from the watch history. After it come the access list and the value.
+struct written {
+    uint32_t acl_length;
+    uint32_t length;
+    int32_t next_sequence;
+    bool known, hidden, null;
+};
+
+struct scan {
+    struct trail *trail;
+    uint64_t from;  // read the changes after this zxid
+    bool earlier;   // a change at or before ?time was seen
+    uint64_t later; // zxid of the first change after ?time; 0: none
+    enum error error;
+};
+
+const char *trail_path(const struct trail *trail, const struct trail_step *step)
+{
+    return (const char *)trail->bytes.data + step->path;
+}
+
+struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length)
+{
+    size_t low = 0, high = trail->count;
+
+    while (low < high) {
+        size_t at = (low + high) / 2;
+        struct trail_step *middle = &trail->steps[at];
+        int order = path_order(trail_path(trail, middle), middle->path_length, path, length);
+        if (order == 0)
+            return middle;
+        if (order < 0)
+            low = at + 1;
+        else
+            high = at;
+    }
+    return NULL;
+}
+
+void trail_deinit(struct trail *trail)
+{
+    buffer_deinit(&trail->bytes);
+    buffer_deinit(&trail->storage);
+}
+
+// ---- Collecting changes -------------------------------------------------------------------------
+
+static uint64_t memory_of(const struct trail *trail)
+{
+    return trail->beside + trail->bytes.length + trail->storage.length +
+           trail->storage.length / sizeof *trail->steps * SORT_BYTES;
+}
+
+// Compares the time of a change with ?time, and returns whether the change is in the subtree.
+static bool note_change(struct scan *scan, uint64_t zxid, uint64_t time_ms, const char *path,
+                        size_t length)
+{
+    const struct request *request = scan->trail->request;
+
+    if (scan->later == 0 && time_ms > (uint64_t)request->query.value[QUERY_TIME])
+        scan->later = zxid;
+    scan->earlier |= scan->later == 0;
+    return path_is_within(path, length, request_path(request), request->path_length);
+}
+
+static void store_path(struct trail *trail, struct trail_step *step, const char *path,
+                       size_t length)
+{
+    step->path = (uint32_t)trail->bytes.length;
+    step->path_length = (uint16_t)length;
+    buffer_append(&trail->bytes, path, length);
+}
+
+static bool add_step(struct scan *scan, const struct trail_step *step)
+{
+    struct trail *trail = scan->trail;
+
+    buffer_append(&trail->storage, step, sizeof *step);
+    uint64_t memory = memory_of(trail);
+    if (trail->bytes.length > TRAIL_BYTES_MAX ||
+        memory > SHARES_MAX * long_read_share(trail->request))
+        scan->error = ERROR_TOO_MANY_NODES;
+    else
+        scan->error = long_read_hold(trail->request, memory);
+    return scan->error == ERROR_OK;
+}
+
+static struct trail_step step_of_kept(struct trail *trail, const struct past_change *change)
+{
+    struct trail_step step = {.zxid = change->zxid,
+                              .time_ms = change->time_ms,
+                              .index = change->index,
+                              .kind = change->kind,
+                              .expires = change->before.kind != ZNODE_PERSISTENT};
+
+    store_path(trail, &step, change->path, change->path_length);
+    return step;
+}
+
+static bool take_kept(void *context, const struct past_change *change)
+{
+    struct scan *scan = context;
+
+    if (!note_change(scan, change->zxid, change->time_ms, change->path, change->path_length))
+        return true;
+    const struct trail_step step = step_of_kept(scan->trail, change);
+    return add_step(scan, &step);
+}
+
+// No undo needs a value that was written after its moment.
+static bool is_after_moment(const struct scan *scan, uint64_t zxid)
+{
+    const struct query *query = &scan->trail->request->query;
+
+    if (query_has(query, QUERY_TIME))
+        return scan->later != 0;
+    return query_has(query, QUERY_AT) && zxid > (uint64_t)query->value[QUERY_AT];
+}
+
+static bool take_watched(void *context, const struct change *change)
+{
+    struct scan *scan = context;
+    struct trail *trail = scan->trail;
+    const struct stat_fields *stat = &change->stat;
+
+    if (!note_change(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
+        history_is_ephemeral(trail->view, change))
+        return true;
+    struct trail_step step = {
+        .zxid = change->zxid,
+        .time_ms = change->time_ms,
+        .index = (uint32_t)(trail->storage.length / sizeof step),
+        .kind = change->kind,
+        // A guess: an empty znode that is deleted some time after its last child was probably the
+        // container of an unused lock.
+        .expires = change->kind == CHANGE_DELETED && stat->data_length == 0 &&
+                   stat->cversion != 0 && stat->pzxid != change->zxid};
+    bool known = change->kind != CHANGE_DELETED && !change->data_left_out &&
+                 !is_after_moment(scan, change->zxid);
+    const struct written written = {
+        .acl_length = (uint32_t)change->acl.length,
+        .length = known ? (uint32_t)change->data_length : 0,
+        .next_sequence = (int32_t)(((uint32_t)stat->cversion + stat->num_children) / 2),
+        .known = known,
+        .hidden = change->hidden,
+        .null = change->null_data};
+    store_path(trail, &step, change->path, change->path_length);
+    buffer_append(&trail->bytes, &written, sizeof written);
+    buffer_append(&trail->bytes, change->acl.data, written.acl_length);
+    buffer_append(&trail->bytes, change->data, written.length);
+    return add_step(scan, &step);
+}
+
+static int compare_paths(const struct trail *trail, const struct trail_step *a,
+                         const struct trail_step *b)
+{
+    return path_order(trail_path(trail, a), a->path_length, trail_path(trail, b), b->path_length);
+}
+
+static int compare(const void *a, const void *b, void *context)
+{
+    const struct trail_step *first = a, *second = b;
+    int order = compare_paths(context, first, second);
+
+    if (order != 0)
+        return order;
+    if (first->zxid != second->zxid)
+        return first->zxid < second->zxid ? -1 : 1;
+    return (first->index > second->index) - (first->index < second->index);
+}
+
+// Sorts the steps by path, then by zxid. With the watch history, each step's old value is the one
+// that the znode's previous step wrote.
+static void sort_steps(struct trail *trail)
+{
+    struct trail_step *steps = trail->steps = (struct trail_step *)(void *)trail->storage.data;
+
+    trail->count = trail->storage.length / sizeof *steps;
+    if (trail->count > 0)
+        qsort_r(steps, trail->count, sizeof *steps, compare, trail);
+    for (size_t i = 1; i < trail->count && trail->history == 0; i++) {
+        if (compare_paths(trail, &steps[i - 1], &steps[i]) == 0)
+            steps[i].before = steps[i - 1].path + steps[i - 1].path_length;
+    }
+}
+
+static enum error collect(struct scan *scan)
+{
+    struct trail *trail = scan->trail;
+
+    buffer_clear(&trail->bytes);
+    buffer_clear(&trail->storage);
+    enum error error =
+        trail->history != 0
+            ? view_past_changes(trail->view, trail->history, scan->from, take_kept, scan)
+            : view_changes(trail->view, scan->from, take_watched, scan);
+    if (error != ERROR_OK || scan->error != ERROR_OK)
+        return error != ERROR_OK ? error : scan->error;
+    sort_steps(trail);
+    return ERROR_OK;
+}
+
+// ---- Old values ---------------------------------------------------------------------------------
+
+// Returns where the access list begins.
+static const uint8_t *read_written(const struct trail *trail, size_t offset,
+                                   struct written *written)
+{
+    memcpy(written, trail->bytes.data + offset, sizeof *written);
+    return trail->bytes.data + offset + sizeof *written;
+}
+
+static struct past_change watched_before(const struct trail *trail, const struct trail_step *step)
+{
+    struct written own, previous = {0};
+    const uint8_t *acl = read_written(trail, step->path + step->path_length, &own), *data = acl;
+
+    if (step->before != 0)
+        data = read_written(trail, step->before, &previous);
+    return (struct past_change){.hidden = own.hidden || previous.hidden,
+                                .erased = !previous.known,
+                                .before = {.stat.data_length = previous.length,
+                                           .next_sequence = own.next_sequence,
+                                           .null_data = previous.null,
+                                           .acl = {acl, own.acl_length},
+                                           .data = data + previous.acl_length}};
+}
+
+enum error trail_before(const struct trail *trail, const struct trail_step *step,
+                        struct znode *before)
+{
+    struct past_change change = {0};
+    enum error error = ERROR_OK;
+
+    if (trail->history == 0)
+        change = watched_before(trail, step);
+    else
+        error = view_past_change(trail->view, trail->history, step->zxid, step->index, &change);
+    *before = change.before;
+    if (error == ERROR_OK && change.hidden)
+        return ERROR_NO_AUTH;
+    return error == ERROR_OK && change.erased ? ERROR_HISTORY_GONE : error;
+}
+
+bool trail_same_value(const struct znode *now, const struct znode *then)
+{
+    return now->null_data == then->null_data && now->stat.data_length == then->stat.data_length &&
+           (now->stat.data_length == 0 ||
+            memcmp(now->data, then->data, now->stat.data_length) == 0);
+}
+
+bool trail_expires(const struct trail *trail, const struct trail_step *step)
+{
+    struct znode now;
+
+    return step->expires || (view_get(trail->view, trail_path(trail, step), step->path_length,
+                                      false, &now) == ERROR_OK &&
+                             now.kind != ZNODE_PERSISTENT && now.stat.czxid <= step->zxid);
+}
+
+// ---- The moment ---------------------------------------------------------------------------------
+
+// Returns whether the step is worth undoing with ?last. Locks and znodes with a TTL come and go all
+// the time, and tools often rewrite the same value, so those steps are not. If in doubt it returns
+// true, so that the plan reports the error.
+static bool matters(const struct trail *trail, const struct trail_step *step)
+{
+    struct znode now, before;
+
+    if (step->path_length != trail->request->path_length && trail_expires(trail, step))
+        return false;
+    enum error error =
+        view_get(trail->view, trail_path(trail, step), step->path_length, true, &now);
+    if (step->kind == CHANGE_CREATED)
+        return error == ERROR_OK ? now.stat.num_children == 0 : error != ERROR_NO_NODE;
+    return error != ERROR_OK || trail_before(trail, step, &before) != ERROR_OK ||
+           !trail_same_value(&now, &before);
+}
+
+// Returns the zxid of the last step that matters, or 0 if there is none.
+static uint64_t find_last(const struct trail *trail)
+{
+    uint64_t last = 0;
+
+    for (size_t i = trail->count; i > 0; i--) {
+        if (trail->steps[i - 1].zxid > last && matters(trail, &trail->steps[i - 1]))
+            last = trail->steps[i - 1].zxid;
+    }
+    return last;
+}
+
+// Like find_last, but steps back through a kept history. Returns MISSING if no change matters.
+static enum error find_last_kept(struct trail *trail, uint64_t from, uint64_t *last)
+{
+    const struct request *request = trail->request;
+    struct past_change change = {.zxid = trail->zxid + 1};
+    enum error error;
+
+    while ((error = view_past_before(trail->view, trail->history, from, change.zxid, change.index,
+                                     &change)) == ERROR_OK) {
+        if (!path_is_within(change.path, change.path_length, request_path(request),
+                            request->path_length))
+            continue;
+        buffer_clear(&trail->bytes);
+        const struct trail_step step = step_of_kept(trail, &change);
+        *last = step.zxid;
+        if (matters(trail, &step))
+            break;
+    }
+    return error;
+}
+
+static void set_moment_by_time(const struct scan *scan)
+{
+    scan->trail->at = scan->later != 0 ? scan->later - 1 : scan->trail->zxid;
+}
+
+// Finds the moment first, and reads only the changes after it. Returns MISSING if the history does
+// not go back that far.
+static enum error try_kept(struct trail *trail, const struct kept_history *history)
+{
+    const struct query *query = &trail->request->query;
+    struct scan scan = {.trail = trail, .from = (uint64_t)query->value[QUERY_AT]};
+    bool reaches = scan.from >= history->from;
+    enum error error = ERROR_OK;
+
+    trail->history = history->id;
+    if (query_has(query, QUERY_TIME)) {
+        error = view_past_since(trail->view, history, (uint64_t)query->value[QUERY_TIME] + 1,
+                                &scan.from, &reaches);
+    } else if (!query_has(query, QUERY_AT)) {
+        error = find_last_kept(trail, history->from, &scan.from);
+        scan.from--;
+        reaches = true;
+    }
+    if (error != ERROR_OK || !reaches)
+        return error != ERROR_OK ? error : ERROR_MISSING;
+    trail->at = scan.from;
+    error = collect(&scan);
+    if (query_has(query, QUERY_TIME))
+        set_moment_by_time(&scan);
+    return error;
+}
+
+// Like try_kept. The watch history is read whole, because an old value can be anywhere in it.
+static enum error try_watched(struct trail *trail)
+{
+    const struct query *query = &trail->request->query;
+    struct scan scan = {.trail = trail, .from = view_history_start(trail->view)};
+
+    trail->history = 0;
+    trail->at = (uint64_t)query->value[QUERY_AT];
+    if (query_has(query, QUERY_AT) && trail->at < scan.from)
+        return ERROR_MISSING;
+    enum error error = collect(&scan);
+    if (error != ERROR_OK || query_has(query, QUERY_AT))
+        return error;
+    if (query_has(query, QUERY_TIME)) {
+        set_moment_by_time(&scan);
+        return scan.earlier || scan.from == 0 ? ERROR_OK : ERROR_MISSING;
+    }
+    uint64_t last = find_last(trail);
+    trail->at = last - 1;
+    return last != 0 ? ERROR_OK : ERROR_MISSING;
+}
+
+static enum error try_histories(struct trail *trail)
+{
+    const struct request *request = trail->request;
+    struct kept_history history;
+
+    enum error error =
+        view_past_of(trail->view, request_path(request), request->path_length, &history);
+    if (error == ERROR_OK)
+        error = try_kept(trail, &history);
+    if (error == ERROR_MISSING && (error = view_default_past(trail->view, &history)) == ERROR_OK)
+        error = try_kept(trail, &history);
+    if (error == ERROR_MISSING && request->query.value[QUERY_INEXACT])
+        error = try_watched(trail);
+    return error;
+}
+
+static void keep_first_steps(struct trail *trail)
+{
+    struct trail_step *steps = trail->steps;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < trail->count; i++) {
+        if (steps[i].zxid <= trail->at)
+            continue;
+        if (kept == 0 || compare_paths(trail, &steps[kept - 1], &steps[i]) != 0)
+            steps[kept++] = steps[i];
+        steps[kept - 1].latest = steps[i].zxid;
+        trail->restores |= steps[kept - 1].kind != CHANGE_CREATED;
+    }
+    trail->count = kept;
+}
+
+static enum error explain_missing(const struct request *request, struct problem *problem)
+{
+    const struct query *query = &request->query;
+
+    return problem_set(
+        problem, ERROR_HISTORY_GONE, "the history of %.300s %s%s", request_path(request),
+        query->value[QUERY_LAST] ? "has no change to undo" : "does not go back that far",
+        query->value[QUERY_INEXACT] ? ""
+                                    : "; add \"inexact\" to search the history of watches too");
+}
+
+enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
+                      struct problem *problem)
+{
+    const char *path = request_path(request);
+
+    *trail = (struct trail){.request = request, .view = view, .zxid = view_position(view)->zxid};
+    enum error error = try_histories(trail);
+    if (error == ERROR_MISSING)
+        return explain_missing(request, problem);
+    if (error == ERROR_TOO_MANY_NODES)
+        return problem_set(problem, error,
+                           "the history of %.300s is too large; undo its subtrees one by one, or "
+                           "use a node with more memory (--max-bodies-bytes)",
+                           path);
+    if (error == ERROR_OK)
+        error = history_check_at(request, view, trail->at, problem);
+    keep_first_steps(trail);
+    return error;
+}
+
+// ---- A later part of the same undo --------------------------------------------------------------
+
+// Returns whether the trail's history still has everything that the trail refers to. A trail from
+// the watch history has copies of the values, so any transaction but the previous part could have
+// erased them.
+static bool is_current(const struct trail *trail)
+{
+    const struct request *request = trail->request;
+    struct kept_history history;
+
+    if (trail->history == 0)
+        return view_history_start(trail->view) <= trail->at &&
+               (!trail->restores || view_position(trail->view)->zxid == trail->zxid + 1);
+    enum error error =
+        view_past_of(trail->view, request_path(request), request->path_length, &history);
+    if (error != ERROR_OK || history.id != trail->history)
+        error = view_default_past(trail->view, &history);
+    return error == ERROR_OK && history.id == trail->history && history.from <= trail->at;
+}
+
+enum error trail_resume(struct trail *trail, const struct request *request, struct view *view,
+                        struct trail *news)
+{
+    struct scan scan = {.trail = news, .from = trail->zxid};
+
+    trail->request = request;
+    trail->view = view;
+    *news = (struct trail){
+        .request = request, .view = view, .history = trail->history, .beside = memory_of(trail)};
+    if (!is_current(trail) || trail->at < visible_past_start(&request->auth.principal, view))
+        return ERROR_MISSING;
+    trail->zxid = view_position(view)->zxid;
+    return collect(&scan);
+}
