@@ -17,6 +17,7 @@ api_libapi_a_SOURCES = \
 	api/long_read.c api/long_read.h \
 	api/metrics.c api/metrics.h \
 	api/openapi.h \
+	api/options.h \
 	api/precondition.c api/precondition.h \
 	api/problem.c api/problem.h \
 	api/query.c api/query.h \

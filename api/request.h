@@ -3,7 +3,6 @@
 // has one `struct request`, and reuses it for all its requests.
 #pragma once
 
-#include "api/api.h"
 #include "api/auth.h"
 #include "edge/client_address.h"
 #include "edge/credential.h"
@@ -13,6 +12,7 @@
 #include "api/http/guard.h"
 #include "api/http/headers.h"
 #include "api/metrics.h"
+#include "api/options.h"
 #include "api/problem.h"
 #include "api/query.h"
 #include "api/route.h"
@@ -20,6 +20,9 @@
 #include "api/http/target.h"
 #include "api/http/timing.h"
 #include "api/turns.h"
+#include "edge/backend.h"
+#include "edge/frontend.h"
+#include "storage/state/live.h"
 #include "base/log.h"
 
 enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
