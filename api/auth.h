@@ -3,7 +3,7 @@
 // request with the same credential needs no hashing and no lookup.
 #pragma once
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "edge/access_mode.h"
 #include "storage/state/access.h"
 

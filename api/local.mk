@@ -2,24 +2,16 @@
 noinst_LIBRARIES += api/libapi.a
 api_libapi_a_SOURCES = \
 	api/access.c api/access.h \
-	api/acl_json.c api/acl_json.h \
-	api/api.c api/api.h \
 	api/auditing.c api/auditing.h \
 	api/auth.c api/auth.h \
 	api/console_files.h \
 	api/cookie.c api/cookie.h \
-	api/decimal.h \
-	api/dispatch.c api/dispatch.h \
-	api/etag.c api/etag.h \
 	api/handlers.h \
-	api/json_reader.c api/json_reader.h \
-	api/json_writer.c api/json_writer.h \
 	api/long_read.c api/long_read.h \
 	api/metrics.c api/metrics.h \
 	api/openapi.h \
 	api/options.h \
 	api/precondition.c api/precondition.h \
-	api/problem.c api/problem.h \
 	api/query.c api/query.h \
 	api/read.c api/read.h \
 	api/reply.c api/reply.h \
@@ -28,25 +20,21 @@ api_libapi_a_SOURCES = \
 	api/route.c api/route.h \
 	api/routes.h \
 	api/submit.c api/submit.h \
+	api/timing.c api/timing.h \
 	api/turns.c api/turns.h \
 	api/visible.c api/visible.h \
-	api/http/accept.c api/http/accept.h \
+	api/http/api.c api/http/api.h \
 	api/http/canned.c api/http/canned.h \
 	api/http/connection.c api/http/connection.h \
+	api/http/dispatch.c api/http/dispatch.h \
 	api/http/early.c api/http/early.h \
 	api/http/first_line.c api/http/first_line.h \
-	api/http/guard.c api/http/guard.h \
-	api/http/headers.c api/http/headers.h \
 	api/http/http.c api/http/http.h \
 	api/http/http_download.c api/http/http_download.h \
 	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_reply.c api/http/http_reply.h \
 	api/http/http_stream.c api/http/http_stream.h \
 	api/http/kept_replies.c api/http/kept_replies.h \
-	api/http/percent.c api/http/percent.h \
-	api/http/stream.c api/http/stream.h \
-	api/http/target.c api/http/target.h \
-	api/http/timing.c api/http/timing.h \
 	api/http/worker.c api/http/worker.h \
 	api/resources/body.c api/resources/body.h \
 	api/resources/cursor.c api/resources/cursor.h \
@@ -98,11 +86,23 @@ api_libapi_a_SOURCES = \
 	api/resources/znodes/znode_write.c api/resources/znodes/znode_write.h \
 	api/watching/entry_values.c api/watching/entry_values.h \
 	api/watching/event.c api/watching/event.h \
-	api/watching/event_id.c api/watching/event_id.h \
 	api/watching/filter.c api/watching/filter.h \
 	api/watching/poll.c api/watching/poll.h \
 	api/watching/watch.c api/watching/watch.h \
-	api/watching/watch_read.c
+	api/watching/watch_read.c \
+	api/wire/accept.c api/wire/accept.h \
+	api/wire/acl_json.c api/wire/acl_json.h \
+	api/wire/decimal.h \
+	api/wire/etag.c api/wire/etag.h \
+	api/wire/event_id.c api/wire/event_id.h \
+	api/wire/guard.c api/wire/guard.h \
+	api/wire/headers.c api/wire/headers.h \
+	api/wire/json_reader.c api/wire/json_reader.h \
+	api/wire/json_writer.c api/wire/json_writer.h \
+	api/wire/percent.c api/wire/percent.h \
+	api/wire/problem.c api/wire/problem.h \
+	api/wire/stream.c api/wire/stream.h \
+	api/wire/target.c api/wire/target.h
 nodist_api_libapi_a_SOURCES = api/console_files.c
 
 # Compiles each file of the console, and the JavaScript client, into two C arrays: plain and gzipped.

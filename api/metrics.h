@@ -3,7 +3,7 @@
 // Labels come from small fixed sets: never a path, a session or an address.
 #pragma once
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "api/route.h"
 #include "base/exposition.h"
 

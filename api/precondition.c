@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/etag.h"
+#include "api/wire/etag.h"
 
 static enum error parse_match(const char *value, struct op *op, struct problem *problem)
 {

@@ -3,8 +3,8 @@
 // If-None-Match, Idempotency-Key, Curlew-Lock, Prefer (RFC 9110 section 13, RFC 7240).
 #pragma once
 
-#include "api/http/headers.h"
-#include "api/problem.h"
+#include "api/wire/headers.h"
+#include "api/wire/problem.h"
 #include "storage/state/command.h"
 
 // Sets the op's flags and match list from If-Match and If-None-Match. Errors: BAD_HEADER.

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 #include "base/needle.h"
 #include "base/text.h"
 #include "storage/state/path.h"

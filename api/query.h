@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/watching/event_id.h"
-#include "api/problem.h"
+#include "api/wire/event_id.h"
+#include "api/wire/problem.h"
 #include "base/bytes.h"
 
 // These numbers are part of the hash that identifies a repeated request (submit.c). Add a new

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/acl_json.h"
+#include "api/wire/acl_json.h"
 #include "api/cookie.h"
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 #include "base/assert.h"
 #include "base/utf8.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 #include "api/precondition.h"
 #include "base/assert.h"
 #include "base/clock.h"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "api/dispatch.h"
+#include "api/http/dispatch.h"
 #include "api/http/canned.h"
 #include "base/clock.h"
 #include "base/memory.h"

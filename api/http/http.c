@@ -18,7 +18,7 @@
 #include "api/http/canned.h"
 #include "api/http/connection.h"
 #include "api/http/first_line.h"
-#include "api/dispatch.h"
+#include "api/http/dispatch.h"
 #include "api/http/http_reply.h"
 #include "api/http/http_heads.h"
 #include "api/http/http_download.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 
 enum { ASKED_HEADERS_MAX = 1024 }; // bytes of Access-Control-Request-Headers
 

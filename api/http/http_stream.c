@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "api/http/http_reply.h"
-#include "api/http/stream.h"
+#include "api/wire/stream.h"
 #include "base/memory.h"
 
 enum {

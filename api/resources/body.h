@@ -2,7 +2,7 @@
 // Parses a request body that is a small JSON object.
 #pragma once
 
-#include "api/json_reader.h"
+#include "api/wire/json_reader.h"
 #include "api/request.h"
 
 struct body_form {

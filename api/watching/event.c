@@ -2,7 +2,7 @@
 // The JSON contains no line breaks, so each object fits on one `data:` line.
 #include "api/watching/event.h"
 
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/reply.h"
 
 // Some libraries take text without a charset for Latin-1. But a client that names a type may

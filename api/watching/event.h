@@ -4,9 +4,9 @@
 // another one follows.
 #pragma once
 
-#include "api/watching/event_id.h"
-#include "api/json_writer.h"
-#include "api/problem.h"
+#include "api/wire/event_id.h"
+#include "api/wire/json_writer.h"
+#include "api/wire/problem.h"
 #include "base/errors.h"
 #include "storage/state/history.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 #include "base/memory.h"
 #include "storage/state/acl.h"
 #include "storage/state/path.h"

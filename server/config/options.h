@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "api/api.h"
+#include "api/http/api.h"
 #include "base/failure.h"
 #include "base/log.h"
 #include "edge/cluster_name.h"

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "api/json_reader.h"
+#include "api/wire/json_reader.h"
 #include "edge/listen_address.h"
 
 enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };

@@ -4,9 +4,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 #include "api/route.h"
-#include "api/http/target.h"
+#include "api/wire/target.h"
 #include "base/assert.h"
 #include "base/utf8.h"
 

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "api/watching/event_id.h"
+#include "api/wire/event_id.h"
 #include "api/request.h"
 #include "base/assert.h"
 #include "base/memory.h"

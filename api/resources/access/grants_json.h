@@ -2,8 +2,8 @@
 // The JSON form of grants: {"/web":"write","/shared":"read"}.
 #pragma once
 
-#include "api/json_reader.h"
-#include "api/json_writer.h"
+#include "api/wire/json_reader.h"
+#include "api/wire/json_writer.h"
 #include "storage/state/access.h"
 
 // Encodes the member "grants" of `object`, if there is one, and appends it to `into`.

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "api/console_files.h"
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/openapi.h"
 #include "api/resources/cluster/console.h"
 #include "api/handlers.h"

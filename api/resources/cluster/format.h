@@ -2,7 +2,7 @@
 // The status of an upgrade, as JSON.
 #pragma once
 
-#include "api/json_writer.h"
+#include "api/wire/json_writer.h"
 #include "edge/status.h"
 
 // Writes the status as one object. The node must have finished starting.

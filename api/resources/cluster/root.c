@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/resources/cluster/console.h"
 #include "api/handlers.h"
 #include "api/reply.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/resources/cluster/format.h"
 #include "api/handlers.h"
 #include "api/openapi.h"

@@ -2,7 +2,7 @@
 // Helpers shared by the handlers that read the history.
 #pragma once
 
-#include "api/json_writer.h"
+#include "api/wire/json_writer.h"
 #include "api/request.h"
 #include "api/resources/list_page.h"
 #include "storage/state/history.h"

@@ -30,7 +30,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/resources/locks/tether.h"
 #include "base/clock.h"
 #include "base/fifo.h"

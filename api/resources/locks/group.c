@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/json_reader.h"
+#include "api/wire/json_reader.h"
 #include "api/reply.h"
 #include "api/handlers.h"
 #include "api/resources/locks/queue.h"

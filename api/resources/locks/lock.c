@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/acl: the access list of one znode.
-#include "api/acl_json.h"
+#include "api/wire/acl_json.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"

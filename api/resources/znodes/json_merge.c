@@ -7,7 +7,7 @@
 #include <json.h>
 #include <string.h>
 
-#include "api/json_reader.h"
+#include "api/wire/json_reader.h"
 
 static const struct json_limits limits = {
     .depth = JSON_MERGE_DEPTH,

@@ -2,7 +2,7 @@
 // JSON Merge Patch (RFC 7396), for a value that people also read and edit.
 #pragma once
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "base/bytes.h"
 
 enum { JSON_MERGE_DEPTH = 64 }; // the limit on nested objects and arrays, in value and patch

@@ -3,7 +3,7 @@
 // session), container (ends after its last child), or with a TTL.
 #pragma once
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "storage/state/command.h"
 
 struct lifetime {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/acl_json.h"
+#include "api/wire/acl_json.h"
 #include "api/resources/znodes/lifetime.h"
 #include "base/assert.h"
 #include "base/memory.h"

@@ -2,7 +2,7 @@
 // Validates the JSON body of a multi and converts it to operations.
 #pragma once
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "base/bytes.h"
 #include "storage/state/access.h"
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "api/access.h"
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET and HEAD of a znode: value, stat, or bytes. Lists are in znode_list.c. The view is open only
 // while the reply is written into memory, never while it is sent.
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "api/handlers.h"
 #include "api/watching/poll.h"
 #include "api/long_read.h"

@@ -3,7 +3,7 @@
 // work per page. In all functions, node->name is the full path.
 #pragma once
 
-#include "api/json_writer.h"
+#include "api/wire/json_writer.h"
 #include "base/needle.h"
 #include "storage/state/state.h"
 

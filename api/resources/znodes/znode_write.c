@@ -11,7 +11,7 @@
 #include "api/access.h"
 #include "api/handlers.h"
 #include "api/resources/znodes/lifetime.h"
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 #include "api/precondition.h"
 #include "api/reply.h"
 #include "api/result.h"

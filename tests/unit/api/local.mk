@@ -18,9 +18,9 @@ check_PROGRAMS += tests/unit/api/http/test_first_line
 tests_unit_api_http_test_first_line_SOURCES = tests/unit/api/http/test_first_line.c $(API_CHECK)
 tests_unit_api_http_test_first_line_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/http/test_guard
-tests_unit_api_http_test_guard_SOURCES = tests/unit/api/http/test_guard.c $(API_CHECK)
-tests_unit_api_http_test_guard_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/wire/test_guard
+tests_unit_api_wire_test_guard_SOURCES = tests/unit/api/wire/test_guard.c $(API_CHECK)
+tests_unit_api_wire_test_guard_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/test_json
 tests_unit_api_test_json_SOURCES = tests/unit/api/test_json.c $(API_CHECK)
@@ -53,9 +53,9 @@ check_PROGRAMS += tests/unit/api/test_precondition
 tests_unit_api_test_precondition_SOURCES = tests/unit/api/test_precondition.c $(API_CHECK)
 tests_unit_api_test_precondition_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/test_problem
-tests_unit_api_test_problem_SOURCES = tests/unit/api/test_problem.c $(API_CHECK)
-tests_unit_api_test_problem_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/wire/test_problem
+tests_unit_api_wire_test_problem_SOURCES = tests/unit/api/wire/test_problem.c $(API_CHECK)
+tests_unit_api_wire_test_problem_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/test_query
 tests_unit_api_test_query_SOURCES = tests/unit/api/test_query.c $(API_CHECK)
@@ -65,9 +65,9 @@ check_PROGRAMS += tests/unit/api/test_route
 tests_unit_api_test_route_SOURCES = tests/unit/api/test_route.c $(API_CHECK)
 tests_unit_api_test_route_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/http/test_target
-tests_unit_api_http_test_target_SOURCES = tests/unit/api/http/test_target.c $(API_CHECK)
-tests_unit_api_http_test_target_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/wire/test_target
+tests_unit_api_wire_test_target_SOURCES = tests/unit/api/wire/test_target.c $(API_CHECK)
+tests_unit_api_wire_test_target_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/watching/test_watch_parts
 tests_unit_api_watching_test_watch_parts_SOURCES = tests/unit/api/watching/test_watch_parts.c $(API_CHECK)

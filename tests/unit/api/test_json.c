@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "api/json_reader.h"
-#include "api/json_writer.h"
+#include "api/wire/json_reader.h"
+#include "api/wire/json_writer.h"
 
 static const struct json_limits limits = {
     .depth = 4, .containers = 10, .scalars = 40, .too_many = "that is too much"};

@@ -2,8 +2,8 @@
 // Tests of entity tags, conditional headers, Idempotency-Key, Prefer and Accept.
 #include "tests/unit/api/check.h"
 
-#include "api/http/accept.h"
-#include "api/etag.h"
+#include "api/wire/accept.h"
+#include "api/wire/etag.h"
 #include "api/precondition.h"
 
 static struct headers with(enum header_name name, const char *value)

@@ -10,7 +10,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "api/api.h"
+#include "api/http/api.h"
 #include "edge/door.h"
 #include "tests/unit/edge/backend.h"
 

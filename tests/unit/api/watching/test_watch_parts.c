@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 #include "edge/deadlines.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"

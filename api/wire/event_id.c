@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tag is the first four bytes of the cluster's ID, in hexadecimal.
-#include "api/watching/event_id.h"
+#include "api/wire/event_id.h"
 
 #include <inttypes.h>
 #include <stdio.h>

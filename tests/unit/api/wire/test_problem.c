@@ -2,7 +2,7 @@
 // Tests of the JSON form of a problem.
 #include "tests/unit/api/check.h"
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 
 static void assert_problem(const struct problem *problem, const char *expected)
 {

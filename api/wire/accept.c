@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Weights are read as thousandths. Wildcards are ignored, because every client sends them, so they
 // select the default type.
-#include "api/http/accept.h"
+#include "api/wire/accept.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/json_writer.h"
+#include "api/wire/json_writer.h"
 #include "base/errors.h"
 
 enum { PROBLEM_DETAIL_MAX = 512 };

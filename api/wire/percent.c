@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each escape is decoded exactly once. A decoded segment never contains a slash.
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 
 #include <ctype.h>
 #include <stdio.h>

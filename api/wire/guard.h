@@ -7,9 +7,9 @@
 
 #include "edge/client_address.h"
 #include "edge/credential.h"
-#include "api/http/headers.h"
-#include "api/problem.h"
-#include "api/http/target.h"
+#include "api/wire/headers.h"
+#include "api/wire/problem.h"
+#include "api/wire/target.h"
 
 struct guard_rules {
     bool any_host;  // set on a closed node, for which a rebinding page has no credential

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 #include "base/bytes.h"
 
 struct target {

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/problem.h"
+#include "api/wire/problem.h"
 
 struct json_document;
 struct json_object; // json-c's; opaque here

@@ -3,7 +3,7 @@
 // page could make a browser send.
 #include "tests/unit/api/check.h"
 
-#include "api/http/guard.h"
+#include "api/wire/guard.h"
 
 static const char *const hosts[] = {"curlew.internal", NULL};
 static const char *const origins[] = {"https://console.example", NULL};

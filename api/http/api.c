@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Starts the parts of the API, and stops them in reverse order.
-#include "api/api.h"
+#include "api/http/api.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Errors that make the connection unusable are checked first, then those that affect only this
 // request.
-#include "api/dispatch.h"
+#include "api/http/dispatch.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

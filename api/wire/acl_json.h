@@ -3,8 +3,8 @@
 // (storage/state/acl.h).
 #pragma once
 
-#include "api/json_reader.h"
-#include "api/json_writer.h"
+#include "api/wire/json_reader.h"
+#include "api/wire/json_writer.h"
 #include "storage/state/acl.h"
 
 // Reads the optional member "acl". The scheme "auth" stands for the user `principal`. *acl points

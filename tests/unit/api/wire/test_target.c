@@ -2,8 +2,8 @@
 // Tests of raw request targets: splitting them, and decoding them into znode paths.
 #include "tests/unit/api/check.h"
 
-#include "api/http/percent.h"
-#include "api/http/target.h"
+#include "api/wire/percent.h"
+#include "api/wire/target.h"
 
 static void assert_path(const char *rest, const char *expected, bool slash)
 {

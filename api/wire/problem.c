@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes the members of a problem in the order that is easiest for a person to read.
-#include "api/problem.h"
+#include "api/wire/problem.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "edge/credential.h"
-#include "api/etag.h"
+#include "api/wire/etag.h"
 
 enum error problem_set(struct problem *problem, enum error error, const char *format, ...)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Most reads need a tag, so tags are formatted without printf.
-#include "api/etag.h"
+#include "api/wire/etag.h"
 
 #include <string.h>
 
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 
 static void end_tag(char *at)
 {

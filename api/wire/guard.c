@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each rule is one function, which either passes or sets a problem.
-#include "api/http/guard.h"
+#include "api/wire/guard.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

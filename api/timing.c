@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Paths may contain secrets, so a log line names only the route and the request's ID.
-#include "api/http/timing.h"
+#include "api/timing.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 #include "api/request.h"
 #include "base/log.h"
 

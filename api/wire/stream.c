@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One atomic state decides which thread resumes the connection. If a stream is woken while it is
 // awake, it asks its source once more before it sleeps.
-#include "api/http/stream.h"
+#include "api/wire/stream.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

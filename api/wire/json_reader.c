@@ -4,7 +4,7 @@
 //
 // JSON_TOKENER_STRICT is not used, because it differs between versions: with it, json-c 0.18
 // refuses all text that is not ASCII.
-#include "api/json_reader.h"
+#include "api/wire/json_reader.h"
 
 #include <inttypes.h>
 #include <json.h>

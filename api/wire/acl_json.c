@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads and writes access lists as JSON. Error details quote the invalid entry.
-#include "api/acl_json.h"
+#include "api/wire/acl_json.h"
 
 #include <string.h>
 

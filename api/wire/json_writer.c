@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs of bytes that need no escaping are copied whole. From a byte that needs an escape, a short
 // group is handled byte by byte.
-#include "api/json_writer.h"
+#include "api/wire/json_writer.h"
 
 #include <string.h>
 
-#include "api/decimal.h"
+#include "api/wire/decimal.h"
 #include "base/utf8.h"
 
 enum { GROUP_BYTES = 64, ESCAPE_BYTES = 6 };

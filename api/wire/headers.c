@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names are compared by length first, so that most comparisons need no strncasecmp.
-#include "api/http/headers.h"
+#include "api/wire/headers.h"
 
 #include <strings.h>
 

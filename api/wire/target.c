@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // A target with invalid bytes is refused before it is split.
-#include "api/http/target.h"
+#include "api/wire/target.h"
 
 #include <string.h>
 #include <strings.h>
 
-#include "api/http/percent.h"
+#include "api/wire/percent.h"
 
 static enum error check_bytes(const char *raw, size_t length, struct problem *problem)
 {
