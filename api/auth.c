@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "edge/root_token.h"
-#include "edge/token.h"
+#include "edge/access/root_token.h"
+#include "edge/access/token.h"
 
 enum { CREDENTIAL_BYTES_MAX = USER_NAME_MAX + 1 + TOKEN_TEXT_MAX };
 

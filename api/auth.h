@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/wire/problem.h"
-#include "edge/access_mode.h"
+#include "edge/access/access_mode.h"
 #include "storage/state/access.h"
 
 // A zeroed struct is ready for use.

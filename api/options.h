@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "edge/access_mode.h"
+#include "edge/access/access_mode.h"
 
 // Limits of the HTTP API. Those that all protocols share are in edge/frontend.h. Each limit is an
 // option of the daemon; server/config/options.c has the names, defaults and bounds.

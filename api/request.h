@@ -4,10 +4,10 @@
 #pragma once
 
 #include "api/auth.h"
-#include "edge/client_address.h"
-#include "edge/credential.h"
-#include "edge/rebind.h"
-#include "edge/token.h"
+#include "edge/clients/client_address.h"
+#include "edge/access/credential.h"
+#include "edge/clients/rebind.h"
+#include "edge/access/token.h"
 #include "api/wire/etag.h"
 #include "api/wire/guard.h"
 #include "api/wire/headers.h"

@@ -9,7 +9,7 @@
 #include "api/reply.h"
 #include "base/assert.h"
 #include "base/clock.h"
-#include "edge/token.h"
+#include "edge/access/token.h"
 #include "storage/state/path.h"
 
 static void add_text(struct buffer *into, const char *text)

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "edge/admission.h"
+#include "edge/clients/admission.h"
 
 struct frontend *frontend_start(const struct frontend_limits *limits)
 {

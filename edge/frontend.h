@@ -8,12 +8,12 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "edge/audit.h"
-#include "edge/budget.h"
-#include "edge/hangup.h"
-#include "edge/hub.h"
-#include "edge/rates.h"
-#include "edge/busy.h"
+#include "edge/access/audit.h"
+#include "edge/clients/budget.h"
+#include "edge/clients/hangup.h"
+#include "edge/hub/hub.h"
+#include "edge/access/rates.h"
+#include "edge/clients/busy.h"
 
 struct admission; // admission.h
 

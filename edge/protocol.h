@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 #include "base/errors.h"
-#include "edge/client_address.h"
+#include "edge/clients/client_address.h"
 
 enum {
     FIRST_BYTES_MAX = 2048, // bytes of a connection that are enough to classify it

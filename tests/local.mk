@@ -76,12 +76,12 @@ THREADED_TESTS = \
 	tests/unit/api/resources/znodes/test_znode_patch \
 	tests/unit/api/test_read \
 	tests/unit/base/test_log_queue \
-	tests/unit/edge/test_door \
-	tests/unit/edge/test_hangup \
-	tests/unit/edge/test_hub \
-	tests/unit/edge/test_door_tls \
-	tests/unit/edge/test_busy \
-	tests/unit/edge/test_root_token \
+	tests/unit/edge/door/test_door \
+	tests/unit/edge/clients/test_hangup \
+	tests/unit/edge/hub/test_hub \
+	tests/unit/edge/door/test_door_tls \
+	tests/unit/edge/clients/test_busy \
+	tests/unit/edge/access/test_root_token \
 	tests/unit/paxos/net/test_peers \
 	tests/unit/paxos/net/test_secret \
 	tests/unit/paxos/net/test_tls \

@@ -5,7 +5,7 @@
 #include <sys/queue.h>
 
 #include "base/fifo.h"
-#include "edge/deadlines.h"
+#include "edge/hub/deadlines.h"
 #include "zookeeper/identity.h"
 #include "zookeeper/long_read.h"
 #include "zookeeper/service.h"
@@ -85,7 +85,7 @@ struct zk_client {
     size_t waiting_bytes;
     size_t submitted_bytes; // of the commands in flight
     size_t under_way;       // submissions and barriers in flight
-    size_t held;            // bytes counted in the budget (edge/budget.h)
+    size_t held;            // bytes counted in the budget (edge/clients/budget.h)
     uint64_t asked_ns;      // when the next request arrived; 0: there is none
     bool asks;              // a barrier is in flight for the next request
     bool asked;             // that barrier has passed

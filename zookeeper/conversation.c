@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "edge/admission.h"
-#include "edge/client_address.h"
+#include "edge/clients/admission.h"
+#include "edge/clients/client_address.h"
 #include "storage/state/acl.h"
 #include "zookeeper/auditing.h"
 #include "zookeeper/handshake.h"

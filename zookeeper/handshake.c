@@ -3,19 +3,19 @@
 // hexadecimal form is the secret of its HTTP credential.
 //
 // A connection takes a session over by binding it, unless a newer connection has it
-// (edge/rebind.h). From then on, no command that an earlier connection had in flight is executed
-// (`tenure` in struct command).
+// (edge/clients/rebind.h). From then on, no command that an earlier connection had in flight is
+// executed (`tenure` in struct command).
 #include "zookeeper/handshake.h"
 
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/random.h"
-#include "edge/admission.h"
-#include "edge/client_address.h"
-#include "edge/credential.h"
+#include "edge/clients/admission.h"
+#include "edge/clients/client_address.h"
+#include "edge/access/credential.h"
 #include "edge/monitor.h"
-#include "edge/rebind.h"
+#include "edge/clients/rebind.h"
 #include "storage/state/session.h"
 
 // Bounds of the wait for a session without a majority.

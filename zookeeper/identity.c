@@ -6,8 +6,8 @@
 #include <gnutls/gnutls.h>
 #include <string.h>
 
-#include "edge/access_mode.h"
-#include "edge/token.h"
+#include "edge/access/access_mode.h"
+#include "edge/access/token.h"
 
 #define SUPER "super" // ZooKeeper's name for root
 

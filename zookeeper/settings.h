@@ -2,7 +2,7 @@
 // The settings for ZooKeeper's clients.
 #pragma once
 
-#include "edge/access_mode.h"
+#include "edge/access/access_mode.h"
 
 struct zookeeper_settings {
     uint32_t workers;          // threads, >= 1

@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "edge/path_hash.h"
+#include "edge/hub/path_hash.h"
 #include "storage/state/path.h"
 #include "zookeeper/wire.h"
 

@@ -10,7 +10,7 @@ struct zk_worker;
 
 // Starts the thread.
 struct zk_worker *zk_worker_start(struct zk_service *service);
-// Takes over a socket that edge/admission.h has counted. Thread: any, as for the next two.
+// Takes over a socket that edge/clients/admission.h has counted. Thread: any, as for the next two.
 void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address);
 // See zookeeper_session_changed.
 void zk_worker_session_changed(struct zk_worker *worker, uint64_t session);

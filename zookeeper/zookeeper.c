@@ -7,7 +7,7 @@
 
 #include "base/exposition.h"
 #include "base/memory.h"
-#include "edge/admission.h"
+#include "edge/clients/admission.h"
 #include "zookeeper/four_letter.h"
 #include "zookeeper/worker.h"
 

@@ -7,8 +7,8 @@
 #include <pthread.h>
 #include <sys/queue.h>
 
-#include "edge/client_host.h"
-#include "edge/hangup.h"
+#include "edge/clients/client_host.h"
+#include "edge/clients/hangup.h"
 #include "edge/protocol.h"
 #include "api/http/kept_replies.h"
 #include "api/request.h"
@@ -117,7 +117,7 @@ enum { PAUSE_MAX_S = 3600 };
 // which it gets PAUSE_MAX_S more. Thread: any.
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,
                         uint64_t idle_before_ns);
-// Calls pausing_reader_check (edge/client_host.h), with `spared`, for the connections whose clients
-// may have paused reading. Skips requests that have set their own timeout. Thread: always the same
-// one.
+// Calls pausing_reader_check (edge/clients/client_host.h), with `spared`, for the connections whose
+// clients may have paused reading. Skips requests that have set their own timeout. Thread: always
+// the same one.
 void connections_check_readers(struct connections *connections, uint64_t now_ns, bool spared);

@@ -29,8 +29,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "edge/admission.h"
-#include "edge/client_host.h"
+#include "edge/clients/admission.h"
+#include "edge/clients/client_host.h"
 
 enum {
     POOL_LEAST_BYTES = 16 << 10, // per connection: request head, reply head, read buffer

@@ -15,7 +15,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "edge/admission.h"
+#include "edge/clients/admission.h"
 
 enum {
     LATER_GROUP = 256,

@@ -10,7 +10,7 @@
 #include <microhttpd.h>
 #include <stdbool.h>
 
-#include "edge/client_address.h"
+#include "edge/clients/client_address.h"
 #include "edge/frontend.h"
 #include "base/fifo.h"
 

@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "edge/client_address.h"
-#include "edge/credential.h"
+#include "edge/clients/client_address.h"
+#include "edge/access/credential.h"
 #include "api/wire/headers.h"
 #include "api/wire/problem.h"
 #include "api/wire/target.h"

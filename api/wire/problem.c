@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/credential.h"
+#include "edge/access/credential.h"
 #include "api/wire/etag.h"
 
 enum error problem_set(struct problem *problem, enum error error, const char *format, ...)

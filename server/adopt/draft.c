@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "edge/credential.h"
+#include "edge/access/credential.h"
 #include "storage/state/access.h"
 #include "storage/state/acl.h"
 #include "storage/state/session.h"

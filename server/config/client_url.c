@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/listen_address.h"
+#include "edge/door/listen_address.h"
 
 static const char path_bytes[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._~%/-";

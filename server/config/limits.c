@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 
 #include "base/log.h"
-#include "edge/door.h"
+#include "edge/door/door.h"
 #include "paxos/net/peers.h"
 #include "server/host/memory_limit.h"
 

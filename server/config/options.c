@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "edge/listen_address.h"
+#include "edge/door/listen_address.h"
 #include "server/config/client_url.h"
 #include "server/config/names.h"
 #include "server/config/peer_list.h"

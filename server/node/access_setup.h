@@ -7,8 +7,8 @@
 #pragma once
 
 #include "base/loader.h"
-#include "edge/access_mode.h"
-#include "edge/listen_address.h"
+#include "edge/access/access_mode.h"
+#include "edge/door/listen_address.h"
 #include "server/config/peer_list.h"
 #include "server/config/options.h"
 
@@ -28,7 +28,8 @@ struct access_setup {
 
 // Returns whether only this machine can reach the node, judging by --published or, without it, by
 // --listen and the peer addresses. Any name other than localhost counts as another machine,
-// whatever it resolves to. For localhost the node binds only loopback addresses (edge/listener.h).
+// whatever it resolves to. For localhost the node binds only loopback addresses
+// (edge/door/listener.h).
 bool access_setup_is_local(const struct options *options, const struct peer_list *list);
 
 // Writes the root token into the live directory, then chooses the access mode and logs it.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Remembers since when each session has been bound to its connection, for the rule in
-// edge/rebind.h. The state does not record that, and the clocks of other nodes may differ.
+// edge/clients/rebind.h. The state does not record that, and the clocks of other nodes may differ.
 //
 // The time of a binding is when this node first knew that its slot was decided. So it is never too
 // early. A node that lags knows this from the reports of its peers, long before it executes the

@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "edge/listen_address.h"
+#include "edge/door/listen_address.h"
 #include "paxos/net/secret.h"
 #include "server/backup/new_cluster.h"
 #include "server/members/directory.h"

@@ -13,7 +13,7 @@
 #include <stdatomic.h>
 
 #include "base/clock.h"
-#include "edge/door.h"
+#include "edge/door/door.h"
 #include "server/replication/core_loop.h"
 #include "server/catchup/catchup_thread.h"
 #include "server/catchup/installer.h"

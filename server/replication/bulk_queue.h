@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/map.h"
-#include "edge/deadlines.h"
+#include "edge/hub/deadlines.h"
 #include "edge/submission.h"
 
 enum { BULK_SHARES = 1024 }; // clients whose numbers are equal modulo this have one share

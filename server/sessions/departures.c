@@ -7,7 +7,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "edge/deadlines.h"
+#include "edge/hub/deadlines.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "server/sessions/session_clock.h"

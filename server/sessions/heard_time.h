@@ -5,9 +5,9 @@
 //
 // - The core loop may be late. So each heard_time_advance counts for at most one step
 //   (SESSION_STEP_NS).
-// - A thread that reads from clients (edge/busy.h), on any node, can be busy with one iteration
-//   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it
-//   does not count.
+// - A thread that reads from clients (edge/clients/busy.h), on any node, can be busy with one
+//   iteration for longer than a step. Its clients' requests then stay unread. That time is
+//   *spared*: it does not count.
 //
 // Spared time is limited, or else a dead client would keep its locks for as long as others keep a
 // node busy. The limit is 16 times the longest iteration since the client was last heard from,

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "api/wire/json_reader.h"
-#include "edge/listen_address.h"
+#include "edge/door/listen_address.h"
 
 enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "edge/root_token.h"
+#include "edge/access/root_token.h"
 #include "server/backup/check.h"
 #include "server/backup/export.h"
 #include "server/tools/health.h"

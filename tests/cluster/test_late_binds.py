@@ -18,7 +18,7 @@ from cluster import CLIENT_PORT
 from nemesis import hanging, isolated, paused
 from pace import patience
 
-# The limits of edge/rebind.h, and a margin by which the tests exceed them.
+# The limits of edge/clients/rebind.h, and a margin by which the tests exceed them.
 NEWS_S, CLOSED_NEWS_S, PATIENCE_S, GRACE_S = 0.5, 0.02, 0.5, 3
 MARGIN_S = 0.05
 

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "api/cookie.h"
-#include "edge/token.h"
+#include "edge/access/token.h"
 #include "tests/unit/storage/fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -16,7 +16,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "edge/tunnel.h"
+#include "edge/door/tunnel.h"
 #include "tests/lib/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,7 +5,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/api_resources_locks_entry_stream.c \
 	$(MUTATED)/api_watching_watch.c \
 	$(MUTATED)/api_watching_watch_read.c \
-	$(MUTATED)/edge_hub_keys.c \
+	$(MUTATED)/edge_hub_hub_keys.c \
 	$(MUTATED)/edge_upgrade.c \
 	$(MUTATED)/paxos_acceptor.c \
 	$(MUTATED)/paxos_election.c \
@@ -39,9 +39,9 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_state_sum.c \
 	$(MUTATED)/storage_state_tree.c
 # Sources of the simulator #include these files, so they are not compiled separately.
-MUTATED_PARTS = $(MUTATED)/edge_hub.c $(MUTATED)/storage_state_history.c $(MUTATED)/storage_state_past.c $(MUTATED)/storage_state_quota.c
+MUTATED_PARTS = $(MUTATED)/edge_hub_hub.c $(MUTATED)/storage_state_history.c $(MUTATED)/storage_state_past.c $(MUTATED)/storage_state_quota.c
 tests_mutants_sim_CFLAGS = $(AM_CFLAGS) -Wno-parentheses \
-	-DHUB_SOURCE='"$(MUTATED)/edge_hub.c"' -DHISTORY_SOURCE='"$(MUTATED)/storage_state_history.c"' \
+	-DHUB_SOURCE='"$(MUTATED)/edge_hub_hub.c"' -DHISTORY_SOURCE='"$(MUTATED)/storage_state_history.c"' \
 	-DPAST_SOURCE='"$(MUTATED)/storage_state_past.c"' -DQUOTA_SOURCE='"$(MUTATED)/storage_state_quota.c"'
 tests_mutants_sim_SOURCES = $(tests_sim_sim_SOURCES) tests/mutants/chosen.c
 nodist_tests_mutants_sim_SOURCES = $(MUTATED_SOURCES)
@@ -49,9 +49,9 @@ tests_mutants_sim_LDADD = $(tests_sim_sim_LDADD)
 # The empty recipe forces make to check the timestamps of the generated files again.
 $(MUTATED_SOURCES) $(MUTATED_PARTS): $(MUTATED)/stamp
 	@:
-$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
+$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/edge/*/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
 	$(AM_V_GEN)/usr/bin/python3 $(srcdir)/tests/mutants/mutants.py generate $(srcdir) $(MUTATED) && touch $@
-tests/sim/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub.c
+tests/sim/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub_hub.c
 tests/sim/tests_mutants_sim-history_short.$(OBJEXT): $(MUTATED)/storage_state_history.c
 tests/sim/tests_mutants_sim-past_short.$(OBJEXT): $(MUTATED)/storage_state_past.c
 tests/sim/tests_mutants_sim-quota_step.$(OBJEXT): $(MUTATED)/storage_state_quota.c

@@ -252,8 +252,8 @@ MUTANTS = [
     ('snapshot_misses_concurrent_changes', 'api/watching/watch_read.c', S, '', None),
     ('snapshot_does_not_ask_the_hub', 'api/watching/watch_read.c', S, '', None),
     ('rest_of_a_range_is_not_read', 'api/watching/watch_read.c', S, 'watch->last = range.last;', 'watch->last = range.first;'),
-    ('hub_reports_only_the_start_of_a_gap', 'edge/hub.c', E, 'note(hub, wait, first, UINT64_MAX)', 'note(hub, wait, first, first)'),
-    ('hub_forgets_parents', 'edge/hub_keys.c', E, '', None),
+    ('hub_reports_only_the_start_of_a_gap', 'edge/hub/hub.c', E, 'note(hub, wait, first, UINT64_MAX)', 'note(hub, wait, first, first)'),
+    ('hub_forgets_parents', 'edge/hub/hub_keys.c', E, '', None),
     # Locks.
     ('sum_truncates_the_old_value', 'storage/state/operations.c', E, 'sum_add(old.number, added, sum)', 'sum_add(old.number % 8, added, sum)'),
     ('counter_has_a_line_end_too_early', 'storage/state/sum.c', E, 'format >= FORMAT_20', 'format >= FORMAT_19'),

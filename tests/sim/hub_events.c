@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compiles edge/hub.c without its thread. hub_round runs one iteration of that thread's loop.
+// Compiles edge/hub/hub.c without its thread. hub_round runs one iteration of that thread's loop.
 #include <pthread.h>
 
 #ifndef HUB_SOURCE
-#define HUB_SOURCE "edge/hub.c"
+#define HUB_SOURCE "edge/hub/hub.c"
 #endif
 #define pthread_create(thread, attributes, run, argument) ((void)(run), 0)
 #define pthread_join(thread, result)                      (void)(thread)

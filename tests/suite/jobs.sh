@@ -194,7 +194,7 @@ job_upgrades() {
 
 job_timed() {
     build_stage 'ASan: build' build_asan
-    stage "the kernel's timeouts" sanitized build-asan/tests/unit/edge/test_client_host
+    stage "the kernel's timeouts" sanitized build-asan/tests/unit/edge/clients/test_client_host
     stage 'time and memory' pytest_with build optimised -n 2 "${api_suites[@]}"
 }
 

@@ -19,7 +19,7 @@ from pace import leisure
 
 THOUGHT_S = 0.4
 CROWD = 300  # connections that send at the same time
-LARGE_CROWD = 1100  # more than EVENTS_PER_ITERATION in edge/door_connections.c
+LARGE_CROWD = 1100  # more than EVENTS_PER_ITERATION in edge/door/door_connections.c
 
 
 def hello(timeout_s):

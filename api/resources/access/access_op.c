@@ -7,7 +7,7 @@
 #include "api/access.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "edge/token.h"
+#include "edge/access/token.h"
 
 _Static_assert(TOKEN_MADE_MAX <= sizeof((struct request *)NULL)->secret,
                "a generated token fits into request.secret");

@@ -11,7 +11,7 @@
 #include "api/resources/access/grants_json.h"
 #include "api/handlers.h"
 #include "api/submit.h"
-#include "edge/credential.h"
+#include "edge/access/credential.h"
 
 static const int64_t ttl_max_ms = INT64_C(10) * 365 * 24 * 3600 * 1000;
 

@@ -8,7 +8,7 @@
 #include "api/reply.h"
 #include "api/resources/access/grants_json.h"
 #include "api/handlers.h"
-#include "edge/credential.h"
+#include "edge/access/credential.h"
 #include "storage/state/acl.h"
 #include "storage/state/path.h"
 

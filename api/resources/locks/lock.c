@@ -4,7 +4,7 @@
 //
 // One command creates the entry and its session, and binds the session to the stream of the reply.
 // A retry with the same Idempotency-Key gets the stored outcome, and binds that entry's session to
-// its own stream, unless a newer connection has it (edge/rebind.h).
+// its own stream, unless a newer connection has it (edge/clients/rebind.h).
 #include <inttypes.h>
 #include <string.h>
 

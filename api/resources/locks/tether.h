@@ -41,8 +41,8 @@ struct tether {
     atomic_uint reasons; // why the hub woke the stream
 };
 
-// Returns whether the request may take the session over (edge/rebind.h). If not, the reply is a
-// problem. Call it after reading the generation for the command's `tenure`.
+// Returns whether the request may take the session over (edge/clients/rebind.h). If not, the reply
+// is a problem. Call it after reading the generation for the command's `tenure`.
 bool tether_may_bind(struct request *request, uint64_t session);
 // Returns the grace period for a stream whose request has just taken a session over.
 uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms);

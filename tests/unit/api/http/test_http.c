@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "api/http/api.h"
-#include "edge/door.h"
+#include "edge/door/door.h"
 #include "tests/unit/edge/backend.h"
 
 enum { REPLY_MAX = 1 << 16, PATIENCE_S = 60 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "api/wire/accept.h"
-#include "edge/deadlines.h"
+#include "edge/hub/deadlines.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"
 #include "storage/state/path.h"
