@@ -6,6 +6,7 @@ base_libbase_a_SOURCES = \
 	base/bytes.c base/bytes.h \
 	base/clock.c base/clock.h \
 	base/condition.c base/condition.h \
+	base/directory_lock.c base/directory_lock.h \
 	base/errors.c base/errors.h \
 	base/exposition.c base/exposition.h \
 	base/failure.c base/failure.h \
@@ -15,7 +16,6 @@ base_libbase_a_SOURCES = \
 	base/host_port.c base/host_port.h \
 	base/jute.c base/jute.h \
 	base/line_queue.c base/line_queue.h \
-	base/loader.c base/loader.h \
 	base/log.c base/log.h \
 	base/log_json.c base/log_json.h \
 	base/mailbox.c base/mailbox.h \
@@ -24,8 +24,9 @@ base_libbase_a_SOURCES = \
 	base/metrics.c base/metrics.h \
 	base/needle.c base/needle.h \
 	base/random.c base/random.h \
-	base/small_file.c base/small_file.h \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
-	base/tls.c base/tls.h \
-	base/utf8.c base/utf8.h
+	base/utf8.c base/utf8.h \
+	base/credentials/loader.c base/credentials/loader.h \
+	base/credentials/small_file.c base/credentials/small_file.h \
+	base/credentials/tls.c base/credentials/tls.h

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 
 // Reports between nodes contain one expiry for each, in this order.
 enum certificate_use { CERTIFICATE_FOR_PEERS, CERTIFICATE_FOR_CLIENTS, CERTIFICATE_USES };

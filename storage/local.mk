@@ -8,6 +8,7 @@ storage_libstorage_a_SOURCES = \
 	storage/durable/checkpoint_write.c \
 	storage/durable/disk.c storage/durable/disk.h \
 	storage/durable/disk_posix.c storage/durable/disk_posix.h \
+	storage/durable/download.c storage/durable/download.h \
 	storage/durable/identity.c storage/durable/identity.h \
 	storage/durable/journal.c storage/durable/journal.h \
 	storage/durable/journal_damage.c \
@@ -20,8 +21,6 @@ storage_libstorage_a_SOURCES = \
 	storage/durable/journal_recovery.c \
 	storage/durable/journal_rules.c storage/durable/journal_rules.h \
 	storage/durable/journal_segments.c \
-	storage/durable/download.c storage/durable/download.h \
-	storage/durable/directory_lock.c storage/durable/directory_lock.h \
 	storage/state/access.c storage/state/access.h \
 	storage/state/access_rows.c storage/state/access_rows.h \
 	storage/state/acl.c storage/state/acl.h \
@@ -37,16 +36,16 @@ storage_libstorage_a_SOURCES = \
 	storage/state/grants.c storage/state/grants.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
-	storage/state/lock_queue.c storage/state/lock_queue.h \
 	storage/state/live.c storage/state/live.h \
+	storage/state/lock_entries.c storage/state/lock_entries.h \
+	storage/state/lock_queue.c storage/state/lock_queue.h \
 	storage/state/member_rows.h \
-	storage/state/names.c storage/state/names.h \
 	storage/state/members.c storage/state/members.h \
+	storage/state/names.c storage/state/names.h \
 	storage/state/op_table.h \
 	storage/state/operations.c storage/state/operations.h \
 	storage/state/past.c storage/state/past.h \
 	storage/state/path.c storage/state/path.h \
-	storage/state/lock_entries.c storage/state/lock_entries.h \
 	storage/state/position.c storage/state/position.h \
 	storage/state/principal.c \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \

@@ -19,7 +19,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "storage/durable/directory_lock.h"
+#include "base/directory_lock.h"
 
 enum { RANDOM_BYTES = 16 };
 

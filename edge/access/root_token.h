@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/loader.h"
+#include "base/credentials/loader.h"
 
 #define ROOT_TOKEN_FILE "root-token" // one line, readable only by its owner
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 #include "edge/frontend.h"
 #include "edge/protocol.h"
 

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 
 enum tunnel_end { TUNNEL_WIRE, TUNNEL_INNER, TUNNEL_ENDS };
 

@@ -14,7 +14,7 @@
 #include <uv.h>
 
 #include "paxos/net/http2.h"
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 
 enum loss {
     LOSS_GONE,   // the other end has closed or reset it

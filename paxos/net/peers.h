@@ -29,7 +29,7 @@
 
 #include <uv.h>
 
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 #include "paxos/net/types.h"
 
 #define PEER_ALPN "h2" // the `protocol` of tls_settings

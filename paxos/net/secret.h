@@ -11,7 +11,7 @@
 // Later traffic is neither encrypted nor signed; use TLS for that.
 #pragma once
 
-#include "base/loader.h"
+#include "base/credentials/loader.h"
 #include "paxos/net/hello.h"
 
 enum {

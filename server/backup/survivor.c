@@ -17,7 +17,7 @@
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
-#include "storage/durable/directory_lock.h"
+#include "base/directory_lock.h"
 
 enum {
     HEARTBEAT_US = 100000, // for a core that never runs

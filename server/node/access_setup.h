@@ -6,7 +6,7 @@
 // and remote clients always need one.
 #pragma once
 
-#include "base/loader.h"
+#include "base/credentials/loader.h"
 #include "edge/access/access_mode.h"
 #include "edge/door/listen_address.h"
 #include "server/config/peer_list.h"

@@ -18,7 +18,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "storage/durable/directory_lock.h"
+#include "base/directory_lock.h"
 
 enum {
     LOCK_TEXT_MAX = 24, // a process id and a newline

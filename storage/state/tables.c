@@ -30,7 +30,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "storage/durable/directory_lock.h"
+#include "base/directory_lock.h"
 #include "storage/state/state.h"
 #include "storage/state/undo.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Implemented with GnuTLS. Each connection keeps a reference to the credentials that it began with.
-#include "base/tls.h"
+#include "base/credentials/tls.h"
 
 #include <errno.h>
 #include <gnutls/gnutls.h>

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/loader.h"
+#include "base/credentials/loader.h"
 
 struct tls_context; // the loaded certificate and key files
 struct tls;         // one connection

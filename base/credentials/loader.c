@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file's thread may outlive loader_stop, so it touches only the loader's memory, and the last
 // thread frees that. Times are counted in rounds, so a process that was suspended warns of nothing.
-#include "base/loader.h"
+#include "base/credentials/loader.h"
 
 #include <pthread.h>
 #include <stdlib.h>
