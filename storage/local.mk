@@ -47,10 +47,11 @@ storage_libstorage_a_SOURCES = \
 	storage/state/past.c storage/state/past.h \
 	storage/state/path.c storage/state/path.h \
 	storage/state/position.c storage/state/position.h \
-	storage/state/principal.c \
+	storage/state/principal.c storage/state/principal.h \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \
 	storage/state/redo.c storage/state/redo.h \
 	storage/state/restart.c storage/state/restart.h \
+	storage/state/room.h \
 	storage/state/session.c storage/state/session.h \
 	storage/state/sessions.h \
 	storage/state/state.c storage/state/state.h \

@@ -6,7 +6,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "storage/state/access.h"
+#include "storage/state/principal.h"
 
 enum { ENTRY_BYTES = 7, ADDRESS_MAX = INET6_ADDRSTRLEN + 4 };
 

@@ -21,7 +21,7 @@
 
 #include "base/assert.h"
 #include "base/hash_bytes.h"
-#include "storage/state/access.h"
+#include "storage/state/principal.h"
 #include "storage/state/acl.h"
 #include "storage/state/path.h"
 #include "storage/state/sum.h"

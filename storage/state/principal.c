@@ -1,62 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Looks up a requester, and checks what its grants allow.
+// Checks what the grants of a requester allow.
+#include "storage/state/principal.h"
+
 #include <string.h>
 
-#include "storage/state/access_rows.h"
 #include "storage/state/path.h"
-#include "storage/state/view_internal.h"
 
 #define TOP "/", 1
 
-// ---- Looking up a requester --------------------------------------------------------------------
-
-static enum error read_user(struct transaction *transaction, struct principal *principal)
+bool user_name_valid(const char *name, size_t length)
 {
-    const struct requester *requester = &principal->requester;
-    struct token token = {0};
-    struct user user;
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789";
 
-    enum error error = user_read(transaction, requester->user, &user);
-    if (error == ERROR_OK && requester->token != 0)
-        error = token_read(transaction, requester->user, requester->token, &token);
-    if (error != ERROR_OK)
-        return error == ERROR_NOT_FOUND ? ERROR_UNAUTHENTICATED : error;
-    memcpy(principal->name, user.name, sizeof user.name);
-    principal->dependent = token.dependent;
-    if (requester->token == 0)
-        buffer_append(&principal->subject, user.subject, user.subject_length);
-    principal->requests_per_s = user.requests_per_s;
-    if (token.label_length > 0)
-        memcpy(principal->label, token.label, token.label_length);
-    principal->label[token.label_length] = '\0';
-    if (token.narrowed)
-        grants_merge(&principal->grants, user.grants, token.grants);
-    else
-        buffer_append(&principal->grants, user.grants.data, user.grants.length);
-    return ERROR_OK;
-}
-
-enum error principal_read(struct transaction *transaction, const struct requester *requester,
-                          struct principal *principal)
-{
-    principal->requester = *requester;
-    principal->dependent = false;
-    principal->requests_per_s = 0;
-    memset(principal->name, 0, sizeof principal->name);
-    principal->label[0] = '\0';
-    buffer_clear(&principal->grants);
-    buffer_clear(&principal->subject);
-    if (requester->kind == REQUESTER_USER)
-        return read_user(transaction, principal);
-    if (requester->kind == REQUESTER_ROOT)
-        memcpy(principal->name, USER_ROOT, sizeof USER_ROOT);
-    return ERROR_OK;
-}
-
-enum error view_principal(struct view *view, const struct requester *requester,
-                          struct principal *principal)
-{
-    return principal_read(&view->transaction, requester, principal);
+    if (length == 0 || length > USER_NAME_MAX ||
+        memchr(letters, name[0], sizeof letters - 1) == NULL)
+        return false;
+    for (size_t i = 1; i < length; i++) {
+        if (memchr(letters, name[i], sizeof letters - 1) == NULL &&
+            memchr("._-", name[i], 3) == NULL)
+            return false;
+    }
+    return length != strlen(USER_ROOT) || memcmp(name, USER_ROOT, length) != 0;
 }
 
 void principal_deinit(struct principal *principal)

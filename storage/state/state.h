@@ -12,6 +12,7 @@
 #include "base/failure.h"
 #include "paxos/types.h"
 #include "storage/state/command.h"
+#include "storage/state/room.h"
 
 struct state;
 
@@ -59,17 +60,6 @@ void state_limit(struct state *state, uint64_t bytes);
 // state_room reports how much the environment can still grow, within its limit and its file
 // system. It counts free pages only if less than `enough` is free without them. Errors: IO. Thread:
 // any.
-struct state_room {
-    uint64_t used_bytes;      // the size of the environment, including free pages
-    uint64_t free_bytes;      // the smaller of the next two
-    uint64_t map_free_bytes;  // within the limit
-    uint64_t disk_free_bytes; // within the file system
-    uint64_t reusable_bytes;  // the part of `disk_free_bytes` in free pages of the environment
-    uint64_t held_bytes;      // freed by writes, but needed by open views
-    uint64_t total_bytes;     // the limit or the file system, whichever is smaller
-    uint64_t disk_bytes;      // the file system
-    bool in_memory;           // the file system is a tmpfs
-};
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room);
 // Gives the space of free pages back to the file system. The writer waits meanwhile. Returns false,
 // and does nothing, while a write transaction is open. Thread: any.

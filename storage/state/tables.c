@@ -31,7 +31,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/directory_lock.h"
-#include "storage/state/state.h"
 #include "storage/state/undo.h"
 
 #ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map

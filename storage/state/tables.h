@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/failure.h"
 #include "base/hash.h"
+#include "storage/state/room.h"
 
 // The order is part of the checkpoint's format.
 enum table {
@@ -89,7 +90,6 @@ enum error tables_save(struct tables *tables, const char *name);
 enum error tables_resume(struct tables *tables, const char *name);
 
 // See state_limit, state_room, state_release_free_pages and state_lacks_space_at.
-struct state_room;
 void tables_limit(struct tables *tables, uint64_t bytes);
 enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room);
 bool tables_release_free_pages(struct tables *tables);

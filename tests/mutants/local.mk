@@ -33,7 +33,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_state_access.c \
 	$(MUTATED)/storage_state_execute.c \
 	$(MUTATED)/storage_state_operations.c \
-	$(MUTATED)/storage_state_principal.c \
+	$(MUTATED)/storage_state_access_rows.c \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
 	$(MUTATED)/storage_state_sum.c \

@@ -200,7 +200,7 @@ MUTANTS = [
     ('session_closes_and_is_still_there', 'storage/state/session.c', E,
      'table_remove(tree->transaction, TABLE_SESSION, session_key(key, id))', 'ERROR_OK'),
     ('ended_session_may_send_commands', 'storage/state/execute.c', E, 'actor == ERROR_SESSION_DENIED', None),
-    ('deleted_token_may_write', 'storage/state/principal.c', E,
+    ('deleted_token_may_write', 'storage/state/access_rows.c', E,
      'error == ERROR_OK && requester->token != 0', 'false'),
     ('token_outlives_its_maker', 'storage/state/access.c', E,
      'remove_dependent(step, id, maker, &removed)', 'ERROR_OK'),

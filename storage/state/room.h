@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// The room that the database has used, and has left.
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct state_room {
+    uint64_t used_bytes;      // the size of the environment, including free pages
+    uint64_t free_bytes;      // the smaller of the next two
+    uint64_t map_free_bytes;  // within the limit
+    uint64_t disk_free_bytes; // within the file system
+    uint64_t reusable_bytes;  // the part of `disk_free_bytes` in free pages of the environment
+    uint64_t held_bytes;      // freed by writes, but needed by open views
+    uint64_t total_bytes;     // the limit or the file system, whichever is smaller
+    uint64_t disk_bytes;      // the file system
+    bool in_memory;           // the file system is a tmpfs
+};
