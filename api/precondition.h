@@ -5,7 +5,7 @@
 
 #include "api/wire/headers.h"
 #include "api/wire/problem.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Sets the op's flags and match list from If-Match and If-None-Match. Errors: BAD_HEADER.
 enum error precondition_parse(const struct headers *headers, struct op *op,

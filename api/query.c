@@ -11,7 +11,7 @@
 #include "api/wire/percent.h"
 #include "base/needle.h"
 #include "base/text.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/session.h"
 
 enum { NAME_MAX_BYTES = 32, LIST_MAX_BYTES = 256, NEAR_MISS_EDITS = 2 };

@@ -10,9 +10,9 @@
 #include "api/reply.h"
 #include "api/submit.h"
 #include "edge/upgrade.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/quota.h"
-#include "storage/state/sum.h"
+#include "storage/command/sum.h"
 
 enum { SHOWN_BYTES = 300 };
 

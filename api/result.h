@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Decodes the backend's result, and sets the reply's zxid and Idempotency-Replayed. If there is no
 // result or it cannot be decoded, sets the reply to a problem and returns false.

@@ -19,7 +19,7 @@ enum method {
     METHOD_OTHER // any unsupported method
 };
 
-// The rights that a route requires (access.h). The levels are those of storage/state/grants.h.
+// The rights that a route requires (access.h). The levels are those of storage/command/grants.h.
 enum need {
     NEEDS_NOTHING,  // the credential is not checked
     NEEDS_ANYBODY,  // no credential is needed, but a wrong one is refused

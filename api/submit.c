@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "edge/access/token.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 static void add_text(struct buffer *into, const char *text)
 {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Sets the parts of a command that come from the request's headers: user, session, lock tokens, and
 // the Idempotency-Key with its identity and retention. Errors: BAD_HEADER.

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 #define AFTER_ALL_NAMES "/\xff" // not UTF-8
 

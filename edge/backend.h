@@ -9,7 +9,7 @@
 #include "edge/status.h"
 #include "edge/submission.h"
 #include "storage/durable/download.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Thread: any. Until the node serves, only status and metrics are called.
 struct backend {

@@ -10,14 +10,14 @@
 #include "edge/cluster_name.h"
 #include "edge/expiry.h"
 #include "paxos/types.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum { NODE_REASON_MAX = 320, NODE_URL_MAX = 280, NODE_VERSION_MAX = 32 };
 
 // Whether the member requires tokens from its clients (access_mode.h).
 enum member_access { MEMBER_ACCESS_UNKNOWN, MEMBER_OPEN, MEMBER_CLOSED };
 
-// Which formats a member's program supports (storage/state/format.h).
+// Which formats a member's program supports (storage/command/format.h).
 struct release {
     uint32_t newest; // newest format it knows; 0: the member has not reported yet
     uint32_t frozen; // its format_frozen()

@@ -22,7 +22,7 @@ enum { SUBMISSION_ABANDONED_MS = 250 };
 
 struct submission {
     struct fifo_link link; // used by the backend while it holds the submission
-    struct blob *command;  // encoded (storage/state/command.h); the submission owns a reference
+    struct blob *command;  // encoded (storage/command/command.h); the submission owns a reference
     uint64_t deadline_ns;  // clock_monotonic_ns by which it must be answered
     bool shrinks;          // accepted even while the disk is nearly full, as deletes are
     bool bulk;             // it waits until the cluster has room, and other commands overtake it

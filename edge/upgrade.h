@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The rules for switching the cluster to a later format (storage/state/format.h), as pure
+// The rules for switching the cluster to a later format (storage/command/format.h), as pure
 // functions. The leader decides with them, and every node uses them to explain the state of an
 // upgrade.
 //

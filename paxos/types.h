@@ -102,7 +102,7 @@ bool paxos_members_contain(const struct paxos_members *members, uint16_t node);
 
 enum entry_type {
     ENTRY_LEADER_START = 1, // first entry of a ballot; no commands
-    ENTRY_BATCH = 2,        // client commands (storage/state/command.h)
+    ENTRY_BATCH = 2,        // client commands (storage/command/command.h)
     ENTRY_MEMBERS = 3,      // names the next voters, and ends the current epoch
 };
 

@@ -1,6 +1,18 @@
 # storage/: the replicated state and the durable files. Only this layer includes <lmdb.h>.
 noinst_LIBRARIES += storage/libstorage.a
 storage_libstorage_a_SOURCES = \
+	storage/command/acl.c storage/command/acl.h \
+	storage/command/batch.c \
+	storage/command/command.c storage/command/command.h \
+	storage/command/format.c storage/command/format.h \
+	storage/command/grants.c storage/command/grants.h \
+	storage/command/op_table.h \
+	storage/command/path.c storage/command/path.h \
+	storage/command/principal.c storage/command/principal.h \
+	storage/command/sum.c storage/command/sum.h \
+	storage/db/room.h \
+	storage/db/tables.c storage/db/tables.h \
+	storage/db/undo.c storage/db/undo.h \
 	storage/durable/checkpoint.c storage/durable/checkpoint.h \
 	storage/durable/checkpoint_directory.c \
 	storage/durable/checkpoint_format.h \
@@ -23,17 +35,12 @@ storage_libstorage_a_SOURCES = \
 	storage/durable/journal_segments.c \
 	storage/state/access.c storage/state/access.h \
 	storage/state/access_rows.c storage/state/access_rows.h \
-	storage/state/acl.c storage/state/acl.h \
 	storage/state/acl_rows.c storage/state/acl_rows.h \
 	storage/state/adopt.c storage/state/adopt.h \
-	storage/state/batch.c \
 	storage/state/changes.h \
-	storage/state/command.c storage/state/command.h \
 	storage/state/due.c storage/state/due.h \
 	storage/state/erase.c storage/state/erase.h \
 	storage/state/execute.c \
-	storage/state/format.c storage/state/format.h \
-	storage/state/grants.c storage/state/grants.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
 	storage/state/live.c storage/state/live.h \
@@ -42,24 +49,17 @@ storage_libstorage_a_SOURCES = \
 	storage/state/member_rows.h \
 	storage/state/members.c storage/state/members.h \
 	storage/state/names.c storage/state/names.h \
-	storage/state/op_table.h \
 	storage/state/operations.c storage/state/operations.h \
 	storage/state/past.c storage/state/past.h \
-	storage/state/path.c storage/state/path.h \
 	storage/state/position.c storage/state/position.h \
-	storage/state/principal.c storage/state/principal.h \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \
 	storage/state/redo.c storage/state/redo.h \
 	storage/state/restart.c storage/state/restart.h \
-	storage/state/room.h \
 	storage/state/session.c storage/state/session.h \
 	storage/state/sessions.h \
 	storage/state/state.c storage/state/state.h \
 	storage/state/state_internal.h \
-	storage/state/sum.c storage/state/sum.h \
-	storage/state/tables.c storage/state/tables.h \
 	storage/state/tree.c storage/state/tree.h \
-	storage/state/undo.c storage/state/undo.h \
 	storage/state/view.c \
 	storage/state/view_internal.h \
 	storage/state/view_tree.c

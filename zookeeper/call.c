@@ -3,7 +3,7 @@
 // newer clients may send more.
 #include "zookeeper/call.h"
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum { ACL_ENTRY_LEAST = 12 };
 

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/session.h"
 
 enum {

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "edge/clients/admission.h"
 #include "edge/clients/client_address.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "zookeeper/auditing.h"
 #include "zookeeper/handshake.h"
 #include "zookeeper/queue.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/jute.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 void jute_put_stat(struct buffer *into, const struct stat_fields *stat);
 // Writes the header that precedes each operation of a multi. With `done`, it marks the end.

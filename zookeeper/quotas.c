@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "zookeeper/quota_text.h"
 
 #define LIMITS "zookeeper_limits"

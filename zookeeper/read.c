@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/session.h"
 #include "zookeeper/quotas.h"
 #include "zookeeper/write.h"

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "edge/hub/path_hash.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "zookeeper/wire.h"
 
 // A path that has at least one watch.

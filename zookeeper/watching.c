@@ -5,7 +5,7 @@
 #include "zookeeper/watching.h"
 
 #include "base/clock.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum { CLOCK_CHECK_EVERY = 64 }; // paths between two checks of the clock
 

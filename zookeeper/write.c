@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/acl.h"
-#include "storage/state/path.h"
+#include "storage/command/acl.h"
+#include "storage/command/path.h"
 
 static const struct jute_bytes root = {.data = (const uint8_t *)"/", .length = 1};
 

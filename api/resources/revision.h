@@ -5,7 +5,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Sets one deadline for all commands of the request. Errors: BAD_HEADER.
 enum error revision_begin(struct request *request, struct problem *problem);

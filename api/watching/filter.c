@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 static int compare(const void *a, const void *b)
 {

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
 enum { DEADLINE_SLACK_NS = 100 * 1000000 };

@@ -16,7 +16,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     PATHS_MAX = 1000,

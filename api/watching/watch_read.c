@@ -9,7 +9,7 @@
 #include "api/visible.h"
 #include "base/clock.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     MANY_CHANGES = 1000, // a transaction with this many changes handled counts as long

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // An access list as JSON: an array of strings of the form "scheme:id:permissions"
-// (storage/state/acl.h).
+// (storage/command/acl.h).
 #pragma once
 
 #include "api/wire/json_reader.h"
 #include "api/wire/json_writer.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 
 // Reads the optional member "acl". The scheme "auth" stands for the user `principal`. *acl points
 // into `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.

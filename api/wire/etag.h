@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum { ETAG_MAX = 72 };
 

@@ -4,14 +4,14 @@
 
 #include <string.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 #define OPEN   "world:anyone:cdrwa"
 #define DIGEST "digest:"
 #define HIDDEN ":x" // replaces the hash of a masked digest
 
 enum { ENTRY_BYTES_MIN = 4 + 4 + 4, PERMISSION_READ = 1, PERMISSIONS_ALL = 31 };
-enum { STORED_ENTRY_BYTES = 7 }; // excluding the id; see storage/state/acl.c
+enum { STORED_ENTRY_BYTES = 7 }; // excluding the id; see storage/command/acl.c
 
 static const char letters[] = "rwcda"; // in the order of their bits
 

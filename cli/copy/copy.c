@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 // ---- Paths --------------------------------------------------------------------------------------
 

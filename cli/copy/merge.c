@@ -8,8 +8,8 @@
 
 #include "base/memory.h"
 #include "cli/copy/acl.h"
-#include "storage/state/command.h"
-#include "storage/state/path.h"
+#include "storage/command/command.h"
+#include "storage/command/path.h"
 
 #define TRIED     "/curlew-tries-this"
 #define UNCHANGED "Nothing was changed"

@@ -10,7 +10,7 @@
 #include "cli/client/target.h"
 #include "cli/subcommands/hit.h"
 #include "cli/subcommands/subcommands.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 struct search {
     struct call *call;

@@ -16,8 +16,8 @@
 #include "cli/text/process.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
-#include "storage/state/format.h"
-#include "storage/state/path.h"
+#include "storage/command/format.h"
+#include "storage/command/path.h"
 
 enum {
     VALUE_MAX = 4096,

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum {
     SECRET_BYTES = 16,

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum { TOKEN_MADE_MAX = 4 + 32 + 1 }; // with the NUL
 

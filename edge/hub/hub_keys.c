@@ -9,7 +9,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "edge/hub/path_hash.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 void hub_keys_init(struct hub_keys *keys)
 {

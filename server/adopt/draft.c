@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "edge/access/credential.h"
 #include "storage/state/access.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/session.h"
 
 enum { NOTE_PATH_BYTES = sizeof DRAFT_NOTES + 32, LIST_ENTRY_LEAST = 12 };

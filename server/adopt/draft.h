@@ -9,7 +9,7 @@
 #pragma once
 
 #include "server/adopt/digest.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 // Legal paths have no control characters, so these collide with none.
 #define DRAFT_NOTES "/\1"

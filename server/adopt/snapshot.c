@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "server/adopt/input.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     HEADER_BYTES = 16,

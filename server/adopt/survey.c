@@ -9,8 +9,8 @@
 
 #include "api/wire/percent.h"
 #include "base/memory.h"
-#include "storage/state/acl.h"
-#include "storage/state/path.h"
+#include "storage/command/acl.h"
+#include "storage/command/path.h"
 
 enum { FAULTS_SHOWN = 10, PATH_SHOWN = 80, QUOTAS_SHOWN_BYTES = 1 << 20 };
 

@@ -10,7 +10,7 @@
 #include "server/backup/check.h"
 #include "server/backup/scratch.h"
 #include "server/backup/source.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 static bool print(void *context, const struct znode *node)
 {

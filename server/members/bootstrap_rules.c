@@ -9,7 +9,7 @@
 #include "base/random.h"
 #include "server/replication/forward.h"
 #include "storage/durable/identity.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/state/members.h"
 
 // Returns the hash of the list that all initial members share. Returns zero, which matches any

@@ -2,7 +2,7 @@
 // The window grows while commands need less than the target time, and shrinks while they need more.
 #include "server/replication/bulk_window.h"
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum {
     LEAST_BYTES = 256 << 10, // of the window

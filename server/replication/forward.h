@@ -3,7 +3,7 @@
 #pragma once
 
 #include "paxos/message.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum frame_kind {
     FRAME_PAXOS = 1,   // an encoded paxos_message

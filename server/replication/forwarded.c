@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum {
     BATCHES_MAX = 256,

@@ -11,7 +11,7 @@
 #include "server/replication/backlog.h"
 #include "server/replication/fitness.h"
 #include "server/replication/recent_changes.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 struct replica;
 
@@ -140,7 +140,7 @@ bool replica_change_members(struct replica *replica, const struct paxos_change *
 // lead, if another handover is in progress, or if `node` is not a voter that has been sent all
 // entries.
 bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_time now);
-// Proposes a batch that names this format, which switches the cluster (storage/state/format.h).
+// Proposes a batch that names this format, which switches the cluster (storage/command/format.h).
 // Does nothing if this node does not lead or cannot propose now. The caller must retry, because its
 // reasons may no longer hold later.
 void replica_switch_format(struct replica *replica, uint32_t format, struct replica_time now);

@@ -8,7 +8,7 @@
 
 #include "edge/submission.h"
 #include "server/sessions/heard_time.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 struct departures;
 

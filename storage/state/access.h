@@ -11,7 +11,7 @@
 // token. Callers may cache what they read here until it changes.
 #pragma once
 
-#include "storage/state/principal.h"
+#include "storage/command/principal.h"
 #include "storage/state/state.h"
 
 enum {

@@ -6,7 +6,7 @@
 // u32 id.
 #pragma once
 
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/tree.h"
 
 // Reads the list with this id. The result points into the tables. ACL_ALL gives an empty list

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "storage/state/history.h"
-#include "storage/state/tables.h"
+#include "storage/db/tables.h"
 
 enum {
     HISTORY_KEY_BYTES = 12,

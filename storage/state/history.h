@@ -9,7 +9,7 @@
 // opened a session, has no changes.
 #pragma once
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/state.h"
 
 enum {

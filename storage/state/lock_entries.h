@@ -23,7 +23,7 @@
 // writers. Members of a group do not queue.
 #pragma once
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/state.h"
 
 enum {

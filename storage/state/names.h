@@ -13,8 +13,8 @@
 // and a depth-first walk meets the names in byte order. A stem's key is longer than any znode's.
 #pragma once
 
-#include "storage/state/path.h"
-#include "storage/state/tables.h"
+#include "storage/command/path.h"
+#include "storage/db/tables.h"
 
 enum {
     NAME_PIECE_BYTES = ZNODE_NAME_MAX,

@@ -17,7 +17,7 @@
 #include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
 #include "storage/state/sessions.h"
-#include "storage/state/sum.h"
+#include "storage/command/sum.h"
 
 struct step {
     struct tree *tree;

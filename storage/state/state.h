@@ -11,8 +11,8 @@
 
 #include "base/failure.h"
 #include "paxos/types.h"
-#include "storage/state/command.h"
-#include "storage/state/room.h"
+#include "storage/command/command.h"
+#include "storage/db/room.h"
 
 struct state;
 

@@ -11,7 +11,7 @@
 #include "storage/state/changes.h"
 #include "storage/state/names.h"
 #include "storage/state/state.h"
-#include "storage/state/tables.h"
+#include "storage/db/tables.h"
 
 enum {
     NODE_RECORD_BYTES = 90, // of a record without inline data and time to live

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
 
 #include "api/resources/znodes/multi_parse.h"
 #include "base/assert.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

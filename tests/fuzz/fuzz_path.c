@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/utf8.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 #include <stdlib.h>
 

@@ -29,14 +29,14 @@ MUTATED_SOURCES = \
 	$(MUTATED)/server_replication_shortcut.c \
 	$(MUTATED)/server_sessions_session_clock.c \
 	$(MUTATED)/server_sessions_session_expiry.c \
+	$(MUTATED)/storage_command_sum.c \
 	$(MUTATED)/storage_durable_journal.c \
 	$(MUTATED)/storage_state_access.c \
+	$(MUTATED)/storage_state_access_rows.c \
 	$(MUTATED)/storage_state_execute.c \
 	$(MUTATED)/storage_state_operations.c \
-	$(MUTATED)/storage_state_access_rows.c \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
-	$(MUTATED)/storage_state_sum.c \
 	$(MUTATED)/storage_state_tree.c
 # Sources of the simulator #include these files, so they are not compiled separately.
 MUTATED_PARTS = $(MUTATED)/edge_hub_hub.c $(MUTATED)/storage_state_history.c $(MUTATED)/storage_state_past.c $(MUTATED)/storage_state_quota.c

@@ -256,8 +256,8 @@ MUTANTS = [
     ('hub_forgets_parents', 'edge/hub/hub_keys.c', E, '', None),
     # Locks.
     ('sum_truncates_the_old_value', 'storage/state/operations.c', E, 'sum_add(old.number, added, sum)', 'sum_add(old.number % 8, added, sum)'),
-    ('counter_has_a_line_end_too_early', 'storage/state/sum.c', E, 'format >= FORMAT_20', 'format >= FORMAT_19'),
-    ('counter_never_has_a_line_end', 'storage/state/sum.c', E, 'format >= FORMAT_20', 'false'),
+    ('counter_has_a_line_end_too_early', 'storage/command/sum.c', E, 'format >= FORMAT_20', 'format >= FORMAT_19'),
+    ('counter_never_has_a_line_end', 'storage/command/sum.c', E, 'format >= FORMAT_20', 'false'),
     ('kept_history_lacks_deletions', 'storage/state/past.c', E, 'kept == NULL && all == NULL',
      '(kept == NULL && all == NULL) || kind == CHANGE_DELETED'),
     ('held_without_a_renewal', 'api/resources/locks/entry_stream.c', E,

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/world.h"
 
@@ -146,7 +146,7 @@ static int check_effects(void)
         if (effects[type] > 0)
             continue;
         printf(
-            "FAIL oracle=complete reason=\"operation %d of storage/state/op_table.h never had an "
+            "FAIL oracle=complete reason=\"operation %d of storage/command/op_table.h never had an "
             "effect\"\n",
             type);
         status = SIM_CORRECTNESS;

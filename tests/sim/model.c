@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/session.h"
 #include "tests/sim/model_access.h"
 #include "tests/sim/model_counter.h"

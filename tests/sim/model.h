@@ -4,7 +4,7 @@
 // fails if a result or the real state differs.
 #pragma once
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/state/state.h"
 #include "tests/sim/world.h"
 

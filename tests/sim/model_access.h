@@ -2,7 +2,7 @@
 // The part of the model for users, tokens and their permissions.
 #pragma once
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/state/state.h"
 #include "tests/sim/world.h"
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/format.h"
-#include "storage/state/sum.h"
+#include "storage/command/format.h"
+#include "storage/command/sum.h"
 
 #define DIFFERS(world, ...) world_fail(world, SIM_CORRECTNESS, "model", __VA_ARGS__)
 

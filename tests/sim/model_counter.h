@@ -2,7 +2,7 @@
 // The part of the model that knows the values of counters.
 #pragma once
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "tests/sim/world.h"
 
 #define COUNTER_LINE "41\n" // a number with a line end; no other value of a client equals it

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "tests/sim/tenant.h"
 
 struct noted_erasure {

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/quota.h"
 #include "tests/sim/tenant.h"
 

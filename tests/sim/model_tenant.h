@@ -3,7 +3,7 @@
 // from access lists, quotas, kept histories, versions and TTLs.
 #pragma once
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/state/state.h"
 #include "tests/sim/world.h"
 

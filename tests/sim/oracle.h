@@ -5,7 +5,7 @@
 
 #include "base/blob.h"
 #include "paxos/message.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/state/state.h"
 #include "tests/sim/node.h"
 

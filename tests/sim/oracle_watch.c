@@ -9,7 +9,7 @@
 
 #include "base/memory.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "tests/sim/model_access.h"
 #include "tests/sim/oracle_internal.h"
 #include "tests/sim/watcher.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Replaces storage/state/tables.c with sorted arrays in memory, so that restarting a simulated node
+// Replaces storage/db/tables.c with sorted arrays in memory, so that restarting a simulated node
 // needs no files. There is one thread and no snapshot isolation, so a reader must not stay open
-// across a write. Digest and undo come from storage/state/undo.c, as with LMDB.
-#include "storage/state/tables.h"
+// across a write. Digest and undo come from storage/db/undo.c, as with LMDB.
+#include "storage/db/tables.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "storage/state/state.h"
-#include "storage/state/undo.h"
+#include "storage/db/undo.h"
 
 // A row owns one block, with the key followed by the value.
 struct stored {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "storage/state/lock_entries.h"
 #include "storage/state/session.h"
 

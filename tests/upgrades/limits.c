@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 #include "storage/state/access.h"
-#include "storage/state/grants.h"
+#include "storage/command/grants.h"
 #include "storage/state/history.h"
 #include "storage/state/members.h"
 #include "storage/state/names.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/lock_entries.h"
 #include "storage/state/quota.h"
 #include "storage/state/session.h"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that execute the rules which format 19 added (storage/state/format.h), for the log that make.py records.
+"""Requests that execute the rules which format 19 added (storage/command/format.h), for the log that make.py records.
 make.py itself changes the members."""
 import json
 

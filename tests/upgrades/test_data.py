@@ -63,7 +63,7 @@ def test_the_log_gives_the_same_state_at_each_slot(packed, slots, tmp_path):
     different = next(((a, b) for a, b in itertools.zip_longest(old, new) if a != b), None)
     assert different is None, f"""a rule, constant or row of the state has changed, so nodes of release {slots.parent.name} and of today
 would have different states: docs/architecture.md, "What must stay the same". The first difference, as slot, zxid, hash of the state,
-hash of the results, types of operations (storage/state/command.h):
+hash of the results, types of operations (storage/command/command.h):
 was {different[0]}
 is  {different[1]}"""
 

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#include "storage/state/format.h"
+#include "storage/command/format.h"
 #include "storage/state/history.h"
 #include "storage/state/members.h"
 

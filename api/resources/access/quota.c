@@ -10,7 +10,7 @@
 #include "api/resources/list_page.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum { BODY_VALUES_MAX = 8 };
 

@@ -9,8 +9,8 @@
 #include "api/resources/access/grants_json.h"
 #include "api/handlers.h"
 #include "edge/access/credential.h"
-#include "storage/state/acl.h"
-#include "storage/state/path.h"
+#include "storage/command/acl.h"
+#include "storage/command/path.h"
 
 static enum error check_path(const struct request *request, struct problem *problem)
 {

@@ -14,7 +14,7 @@
 #include "api/watching/event.h"
 #include "base/clock.h"
 #include "storage/state/history.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 #include "storage/state/lock_entries.h"
 
 enum {

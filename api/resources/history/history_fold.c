@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     ZNODE_EXTRA_BYTES = 64, // for the allocator and the map

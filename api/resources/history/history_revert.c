@@ -20,7 +20,7 @@
 #include "api/watching/event.h"
 #include "base/memory.h"
 #include "storage/state/access.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 // What the plan does to the znode of one step.
 struct action {

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/memory.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     ZNODE_ITEMS_MAX = 3,

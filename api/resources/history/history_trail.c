@@ -10,7 +10,7 @@
 #include "api/long_read.h"
 #include "api/resources/history/history.h"
 #include "api/visible.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     // The watch history stores paths in a shortened form, so its own size limit does not bound the

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/wire/problem.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 struct lifetime {
     bool ephemeral;

@@ -15,7 +15,7 @@
 #include "api/reply.h"
 #include "api/visible.h"
 #include "base/memory.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 #define LINES "application/x-ndjson"
 

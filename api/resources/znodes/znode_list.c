@@ -15,7 +15,7 @@
 #include "api/resources/znodes/znode_search.h"
 #include "api/visible.h"
 #include "api/watching/poll.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum {
     EFFORT_MAX = 1 << 19,      // steps per page before matching stops; a few milliseconds

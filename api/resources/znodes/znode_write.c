@@ -16,7 +16,7 @@
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 struct op znode_op(const struct request *request, enum op_type type)
 {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 // Returns an operation on the request's path, with the body as its data.
 struct op znode_op(const struct request *request, enum op_type type);

@@ -1,13 +1,13 @@
 # Unit tests of storage/state/ and of checkpoints.
 STATE_FIXTURE = tests/unit/storage/fixture.c tests/unit/storage/fixture.h
 
-check_PROGRAMS += tests/unit/storage/state/test_sum
-tests_unit_storage_state_test_sum_SOURCES = tests/unit/storage/state/test_sum.c $(STATE_FIXTURE)
-tests_unit_storage_state_test_sum_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/command/test_sum
+tests_unit_storage_command_test_sum_SOURCES = tests/unit/storage/command/test_sum.c $(STATE_FIXTURE)
+tests_unit_storage_command_test_sum_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_acl
-tests_unit_storage_state_test_acl_SOURCES = tests/unit/storage/state/test_acl.c $(STATE_FIXTURE)
-tests_unit_storage_state_test_acl_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/command/test_acl
+tests_unit_storage_command_test_acl_SOURCES = tests/unit/storage/command/test_acl.c $(STATE_FIXTURE)
+tests_unit_storage_command_test_acl_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_erase
 tests_unit_storage_state_test_erase_SOURCES = tests/unit/storage/state/test_erase.c $(STATE_FIXTURE)
@@ -25,11 +25,11 @@ check_PROGRAMS += tests/unit/storage/state/test_quota
 tests_unit_storage_state_test_quota_SOURCES = tests/unit/storage/state/test_quota.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_quota_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_path
-tests_unit_storage_state_test_path_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/command/test_path
+tests_unit_storage_command_test_path_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_command
-tests_unit_storage_state_test_command_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/command/test_command
+tests_unit_storage_command_test_command_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_operations
 tests_unit_storage_state_test_operations_SOURCES = tests/unit/storage/state/test_operations.c $(STATE_FIXTURE)
@@ -47,9 +47,9 @@ check_PROGRAMS += tests/unit/storage/state/test_tree
 tests_unit_storage_state_test_tree_SOURCES = tests/unit/storage/state/test_tree.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_tree_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_tables
-tests_unit_storage_state_test_tables_SOURCES = tests/unit/storage/state/test_tables.c $(STATE_FIXTURE)
-tests_unit_storage_state_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/db/test_tables
+tests_unit_storage_db_test_tables_SOURCES = tests/unit/storage/db/test_tables.c $(STATE_FIXTURE)
+tests_unit_storage_db_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_view
 tests_unit_storage_state_test_view_SOURCES = tests/unit/storage/state/test_view.c $(STATE_FIXTURE)
@@ -104,8 +104,8 @@ check_PROGRAMS += tests/unit/storage/state/test_members
 tests_unit_storage_state_test_members_SOURCES = tests/unit/storage/state/test_members.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_members_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_grants
-tests_unit_storage_state_test_grants_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/command/test_grants
+tests_unit_storage_command_test_grants_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_access
 tests_unit_storage_state_test_access_SOURCES = tests/unit/storage/state/test_access.c $(STATE_FIXTURE)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 #include "tests/unit/cmocka_test.h"
 
 static const uint8_t proof[SESSION_PROOF_BYTES] = {1, 2, 3};

@@ -9,7 +9,7 @@
 #include "edge/hub/deadlines.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 // ---- Tree order and filters --------------------------------------------------------------------
 

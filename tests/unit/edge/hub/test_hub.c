@@ -11,7 +11,7 @@
 #include "edge/hub/hub.h"
 #include "edge/hub/session_changes.h"
 #include "base/clock.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "tests/unit/edge/backend.h"
 
 enum { PATIENCE_MS = 60000 };

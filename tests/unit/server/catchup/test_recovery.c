@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "storage/durable/identity.h"
 #include "tests/lib/disk_fake.h"
 #include "tests/lib/scratch.h"

@@ -11,7 +11,7 @@
 
 #include "server/members/bootstrap_rules.h"
 #include "storage/durable/identity.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 #include "tests/lib/disk_fake.h"
 #include "tests/unit/cmocka_test.h"
 #include "tests/unit/paxos/net/party.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "storage/state/command.h"
-#include "storage/state/format.h"
+#include "storage/command/command.h"
+#include "storage/command/format.h"
 #include "tests/unit/cmocka_test.h"
 
 enum { PEER = 2, SMALL = 100, LARGE = 1000000, MADE_MAX = 40000, SENT_MAX = 4096, TICK_MS = 50 };

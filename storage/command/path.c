@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rules for znode paths, in ZooKeeper's order.
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 #include <stdint.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Batches: u32 format, then parts of u16 node, u64 boot, u64 sequence, u32 count, commands.
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 void batch_begin(struct buffer *into, uint32_t format)
 {

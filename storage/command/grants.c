@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A grant is encoded as u8 level, u16 length, path. In byte order, a path comes after all paths
 // that cover it. So the last grant that covers a path is the longest.
-#include "storage/state/grants.h"
+#include "storage/command/grants.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 enum { GRANT_HEADER_BYTES = 3 };
 

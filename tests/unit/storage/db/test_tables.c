@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order of keys. Checkpoints list their rows in it, so it must never change.
-#include "storage/state/tables.h"
+#include "storage/db/tables.h"
 
 #include <stdlib.h>
 #include <string.h>

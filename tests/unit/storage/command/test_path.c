@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 struct vector {
     const char *path;

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/failure.h"
 #include "base/hash.h"
-#include "storage/state/room.h"
+#include "storage/db/room.h"
 
 // The order is part of the checkpoint's format.
 enum table {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses and adds the values of counters.
-#include "storage/state/sum.h"
+#include "storage/command/sum.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "storage/state/format.h"
+#include "storage/command/format.h"
 
 enum { DIGITS_MAX = 16 }; // as in SUM_MAX; this many digits cannot overflow
 

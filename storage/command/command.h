@@ -17,7 +17,7 @@
 #include "base/errors.h"
 #include "base/hash.h"
 #include "paxos/types.h"
-#include "storage/state/op_table.h"
+#include "storage/command/op_table.h"
 
 enum {
     COMMAND_OPS_MAX = 10000,     // operations that the decoder accepts in one command

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "storage/state/format.h"
+#include "storage/command/format.h"
 
 // What an operation is about. The subject decides its encoding (command.c) and which file executes
 // it (operations.c).

@@ -2,8 +2,8 @@
 // The names of users, and what the grants of a requester allow.
 #pragma once
 
-#include "storage/state/command.h"
-#include "storage/state/grants.h"
+#include "storage/command/command.h"
+#include "storage/command/grants.h"
 
 enum {
     USER_NAME_MAX = 64,     // [a-z0-9][a-z0-9._-]*

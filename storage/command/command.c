@@ -15,16 +15,16 @@
 // - result: u8 error, u8 flags, u64 zxid, u32 failed op, u32 op count, op results.
 // - op result: u8 type, u8 error, u8 flags, u32 deleted, [path], [stat], [u64 user, mzxid, token,
 //   expiry], [u64 number].
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/hash_bytes.h"
-#include "storage/state/principal.h"
-#include "storage/state/acl.h"
-#include "storage/state/path.h"
-#include "storage/state/sum.h"
+#include "storage/command/principal.h"
+#include "storage/command/acl.h"
+#include "storage/command/path.h"
+#include "storage/command/sum.h"
 
 enum {
     COMMAND_MULTI = 1,

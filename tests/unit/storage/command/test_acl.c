@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Access lists of znodes: valid entries, and the permission that each operation needs on which
 // znode. Random lists are compared with an evaluator that knows nothing of how lists are stored.
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks what the grants of a requester allow.
-#include "storage/state/principal.h"
+#include "storage/command/principal.h"
 
 #include <string.h>
 
-#include "storage/state/path.h"
+#include "storage/command/path.h"
 
 #define TOP "/", 1
 

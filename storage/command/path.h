@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "base/errors.h"
-#include "storage/state/format.h"
+#include "storage/command/format.h"
 
 enum {
     ZNODE_NAME_MAX = 500,       // bytes of a component under format 18

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 static const struct op sample_ops[] = {
     {.type = OP_CHECK, .path = "/a", .path_length = 2, .version = 3},

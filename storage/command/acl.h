@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/errors.h"
-#include "storage/state/command.h"
+#include "storage/command/command.h"
 
 enum acl_permission {
     PERMISSION_READ = 1, // read the value, the stat and the names of the children

@@ -4,7 +4,7 @@
 // transaction_mark, transaction_release and transaction_rollback.
 #pragma once
 
-#include "storage/state/tables.h"
+#include "storage/db/tables.h"
 
 // Call this before a row is put or removed. `before` is its value, or NULL if the row does not
 // exist.

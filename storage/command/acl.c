@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // An entry is encoded as u32 permissions, u8 scheme, u16 length and bytes of the id. Ids are
 // validated as by ZooKeeper's authentication providers.
-#include "storage/state/acl.h"
+#include "storage/command/acl.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "storage/state/principal.h"
+#include "storage/command/principal.h"
 
 enum { ENTRY_BYTES = 7, ADDRESS_MAX = INET6_ADDRSTRLEN + 4 };
 

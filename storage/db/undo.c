@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A record of the undo log: u8 table, u8 whether the row existed, key, [value], u32 length of all
 // these fields. The length comes last so that records can be read backwards.
-#include "storage/state/undo.h"
+#include "storage/db/undo.h"
 
 #include "base/assert.h"
 

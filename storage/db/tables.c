@@ -9,7 +9,7 @@
 //
 // Readahead is off because writes grow the file: each new page would wait for up to 8 MiB of zeros
 // after it.
-#include "storage/state/tables.h"
+#include "storage/db/tables.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/directory_lock.h"
-#include "storage/state/undo.h"
+#include "storage/db/undo.h"
 
 #ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map
 #define IN_PLACE 0u
