@@ -50,6 +50,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/members.c storage/state/members.h \
 	storage/state/names.c storage/state/names.h \
 	storage/state/operations.c storage/state/operations.h \
+	storage/state/origins.c storage/state/origins.h \
 	storage/state/past.c storage/state/past.h \
 	storage/state/position.c storage/state/position.h \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \

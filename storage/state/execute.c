@@ -8,10 +8,11 @@
 #include "storage/state/acl_rows.h"
 #include "storage/state/erase.h"
 #include "storage/state/keys.h"
-#include "storage/state/view_internal.h"
+#include "storage/state/state_internal.h"
 #include "storage/state/lock_queue.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/operations.h"
+#include "storage/state/origins.h"
 #include "storage/state/quota_rows.h"
 #include "storage/state/sessions.h"
 
@@ -346,90 +347,7 @@ static enum error execute_command(struct state *state, const struct entry *entry
     return error;
 }
 
-// ---- Origins -----------------------------------------------------------------------------------
-
-struct progress {
-    uint64_t boot;
-    uint64_t next; // the sequence number of the next command to execute
-};
-
-enum { ORIGIN_KEY_BYTES = 2, ORIGIN_BYTES = 16 };
-
-static struct bytes origin_key(uint8_t key[ORIGIN_KEY_BYTES], uint16_t node)
-{
-    key[0] = (uint8_t)(node >> 8);
-    key[1] = (uint8_t)node;
-    return (struct bytes){.data = key, .length = ORIGIN_KEY_BYTES};
-}
-
-static enum error read_progress(struct transaction *transaction, uint16_t node,
-                                struct progress *progress)
-{
-    uint8_t key[ORIGIN_KEY_BYTES];
-    struct bytes value;
-
-    *progress = (struct progress){0};
-    enum error error = table_get(transaction, TABLE_ORIGIN, origin_key(key, node), &value);
-    if (error == ERROR_MISSING)
-        return ERROR_OK;
-    if (error != ERROR_OK)
-        return error;
-    if (value.length != ORIGIN_BYTES)
-        return ERROR_CORRUPT;
-    progress->boot = bytes_get_u64(value.data);
-    progress->next = bytes_get_u64((const uint8_t *)value.data + 8);
-    return ERROR_OK;
-}
-
-enum error view_origin(struct view *view, uint16_t node, uint64_t boot, uint64_t *next)
-{
-    struct progress progress;
-    enum error error = read_progress(&view->transaction, node, &progress);
-
-    *next = error == ERROR_OK && progress.boot == boot ? progress.next : 0;
-    return error;
-}
-
-void executed_note(struct executed *executed, uint8_t table, const uint8_t *key, size_t key_length,
-                   const uint8_t *value, size_t value_length)
-{
-    if (table != TABLE_ORIGIN || key_length != ORIGIN_KEY_BYTES || value_length != ORIGIN_BYTES ||
-        executed->count == sizeof executed->by / sizeof executed->by[0])
-        return;
-    executed->by[executed->count++] = (struct executed_by){.node = (uint16_t)(key[0] << 8 | key[1]),
-                                                           .boot = bytes_get_u64(value),
-                                                           .next = bytes_get_u64(value + 8)};
-}
-
-enum error view_is_forgotten(struct view *view, const struct executed *later, bool *forgotten)
-{
-    enum error error = ERROR_OK;
-
-    *forgotten = false;
-    for (size_t i = 0; i < later->count && error == ERROR_OK; i++) {
-        const struct executed_by *by = &later->by[i];
-        struct progress here;
-        error = read_progress(&view->transaction, by->node, &here);
-        *forgotten |= here.boot > by->boot || (here.boot == by->boot && here.next > by->next);
-    }
-    return error;
-}
-
-static enum error write_progress(struct transaction *transaction, uint16_t node,
-                                 const struct progress *progress)
-{
-    uint8_t key[ORIGIN_KEY_BYTES], value[ORIGIN_BYTES];
-
-    bytes_put_u64(value, progress->boot);
-    bytes_put_u64(value + 8, progress->next);
-    return table_put(transaction, TABLE_ORIGIN, origin_key(key, node),
-                     (struct bytes){value, sizeof value});
-}
-
-enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t boot)
-{
-    return write_progress(transaction, node, &(struct progress){.boot = boot});
-}
+// ---- Entries -----------------------------------------------------------------------------------
 
 static void deliver(struct delivery *delivery, const struct origin *origin, struct blob *result)
 {
@@ -450,7 +368,7 @@ static enum error execute_part(struct state *state, const struct entry *entry,
     size_t length;
     bool left;
 
-    enum error error = read_progress(&state->writer, origin.node, &progress);
+    enum error error = origin_read(&state->writer, origin.node, &progress);
     if (error == ERROR_OK)
         error = member_has_left(&state->writer, origin.node, &left);
     if (error != ERROR_OK)
@@ -476,7 +394,7 @@ static enum error execute_part(struct state *state, const struct entry *entry,
         return ERROR_CORRUPT;
     if (left || (progress.boot == before.boot && progress.next == before.next))
         return ERROR_OK;
-    return write_progress(&state->writer, origin.node, &progress);
+    return origin_write(&state->writer, origin.node, &progress);
 }
 
 // ---- Entries -----------------------------------------------------------------------------------

@@ -13,7 +13,5 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
                           struct op_result *result);
 // Sets *left to whether the node with this number has left, so that its commands have no effect.
 enum error member_has_left(struct transaction *transaction, uint16_t node, bool *left);
-// Makes all commands of `node` with a start number below `boot` ineffective. Defined in execute.c.
-enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t boot);
 // Validates a row from a checkpoint.
 bool member_row_plausible(struct bytes key, struct bytes value);

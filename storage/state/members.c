@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "storage/state/member_rows.h"
+#include "storage/state/origins.h"
 #include "storage/state/view_internal.h"
 
 enum { ROW_NUMBERS = 0, ROW_MEMBER = 1, ROW_INVITATION = 2, ROW_FREED = 3 };

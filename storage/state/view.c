@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "storage/state/acl_rows.h"
 #include "storage/state/keys.h"
+#include "storage/state/origins.h"
 #include "storage/state/position.h"
 #include "storage/state/view_internal.h"
 
@@ -449,4 +450,27 @@ enum error view_rows(struct view *view, row_visit visit, void *context)
             return error;
     }
     return hash128_equal(digest, view->position.digest) ? ERROR_OK : ERROR_CORRUPT;
+}
+
+enum error view_origin(struct view *view, uint16_t node, uint64_t boot, uint64_t *next)
+{
+    struct progress progress;
+    enum error error = origin_read(&view->transaction, node, &progress);
+
+    *next = error == ERROR_OK && progress.boot == boot ? progress.next : 0;
+    return error;
+}
+
+enum error view_is_forgotten(struct view *view, const struct executed *later, bool *forgotten)
+{
+    enum error error = ERROR_OK;
+
+    *forgotten = false;
+    for (size_t i = 0; i < later->count && error == ERROR_OK; i++) {
+        const struct executed_by *by = &later->by[i];
+        struct progress here;
+        error = origin_read(&view->transaction, by->node, &here);
+        *forgotten |= here.boot > by->boot || (here.boot == by->boot && here.next > by->next);
+    }
+    return error;
 }
