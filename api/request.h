@@ -22,7 +22,7 @@
 #include "api/turns.h"
 #include "edge/backend.h"
 #include "edge/frontend.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "base/log.h"
 
 enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };

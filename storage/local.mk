@@ -43,7 +43,6 @@ storage_libstorage_a_SOURCES = \
 	storage/state/execute.c \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
-	storage/state/live.c storage/state/live.h \
 	storage/state/lock_entries.c storage/state/lock_entries.h \
 	storage/state/lock_queue.c storage/state/lock_queue.h \
 	storage/state/member_rows.h \
@@ -61,6 +60,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/state.c storage/state/state.h \
 	storage/state/state_internal.h \
 	storage/state/tree.c storage/state/tree.h \
-	storage/state/view.c \
-	storage/state/view_internal.h \
-	storage/state/view_tree.c
+	storage/view/live.c storage/view/live.h \
+	storage/view/tree.c \
+	storage/view/view.c \
+	storage/view/view_internal.h

@@ -91,7 +91,7 @@ THREADED_TESTS = \
 	tests/unit/server/replication/test_core_loop \
 	tests/unit/storage/durable/test_journal \
 	tests/unit/storage/durable/test_journal_read \
-	tests/unit/storage/state/test_view
+	tests/unit/storage/view/test_view
 .PHONY: all-tests threaded-tests
 all-tests: $(bin_PROGRAMS) $(check_PROGRAMS) $(check_DATA) $(TIMED_TESTS)
 threaded-tests: $(bin_PROGRAMS) $(THREADED_TESTS)

@@ -11,7 +11,7 @@
 // yet that its watch is set.
 #pragma once
 
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "zookeeper/jute.h"
 #include "zookeeper/read.h"
 

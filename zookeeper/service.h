@@ -7,7 +7,7 @@
 #include "base/metrics.h"
 #include "edge/backend.h"
 #include "edge/frontend.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "zookeeper/settings.h"
 
 struct zk_service {

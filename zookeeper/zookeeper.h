@@ -6,7 +6,7 @@
 #include "edge/backend.h"
 #include "edge/frontend.h"
 #include "edge/protocol.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "zookeeper/settings.h"
 
 struct zookeeper;

@@ -13,7 +13,7 @@
 #include "base/map.h"
 #include "edge/hub/deadlines.h"
 #include "edge/clients/busy.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 struct hub;
 struct hub_wait;

@@ -8,7 +8,7 @@
 #include "server/catchup/space.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/journal.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "storage/durable/download.h"
 
 struct maintenance;

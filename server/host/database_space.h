@@ -4,7 +4,7 @@
 // at each start.
 #pragma once
 
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 // Like live_room, but for a database in a tmpfs the free space is capped by the memory limit.
 // Thread: any.

@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "server/host/fatal.h"
 #include "storage/durable/identity.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 enum { COMMAND_TIMEOUT_NS = 1000000000 };
 

@@ -6,7 +6,7 @@
 
 #include "edge/submission.h"
 #include "server/config/peer_list.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "storage/state/members.h"
 
 struct live;

@@ -8,7 +8,7 @@
 
 #include "edge/status.h"
 #include "paxos/paxos.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 struct voter_change;
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "server/replication/core_loop.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 struct reaper;
 

@@ -15,7 +15,7 @@
 #include "paxos/paxos.h"
 #include "server/replication/replica.h"
 #include "server/sessions/heard_time.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 struct session_expiry;
 

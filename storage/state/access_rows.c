@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "storage/state/due.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { ROW_USER = 'u', ROW_NAME = 'n', ROW_SUBJECT = 's', ROW_TOKEN = 't', ROW_HASH = 'h' };
 enum { TOKEN_DEPENDENT = 1, TOKEN_NARROWED = 2, TOKEN_FLAGS = 3 };

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "storage/state/session.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { NODE_DUE_KEY_BYTES = DUE_PREFIX_BYTES + 8 };
 

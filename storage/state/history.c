@@ -11,7 +11,7 @@
 
 #include "storage/state/acl_rows.h"
 #include "storage/state/changes.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum {
     CHANGE_NULL_DATA = 1,

@@ -10,7 +10,7 @@
 #include "storage/state/acl_rows.h"
 #include "storage/state/lock_queue.h"
 #include "storage/state/operations.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { TAKEN_MAX = 64 }; // names to try, because clients can create the next ones by hand
 

@@ -11,7 +11,7 @@
 
 #include "storage/state/member_rows.h"
 #include "storage/state/origins.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { ROW_NUMBERS = 0, ROW_MEMBER = 1, ROW_INVITATION = 2, ROW_FREED = 3 };
 enum {

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "storage/state/acl_rows.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum {
     LINE_KEY_BYTES = 8,

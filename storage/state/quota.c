@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum {
     ROW_QUOTA = 'q',

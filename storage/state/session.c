@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "storage/state/access_rows.h"
 #include "storage/state/sessions.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { SESSION_KEY_BYTES = 8, EPHEMERAL_KEY_BYTES = 16, ANCESTORS_BYTES = 16 };
 

@@ -10,7 +10,7 @@
 #include "server/replication/pace.h"
 #include "server/replication/replica.h"
 #include "storage/durable/identity.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "tests/lib/disk_fake.h"
 #include "tests/sim/shadow.h"
 #include "tests/sim/world.h"

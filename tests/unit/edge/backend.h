@@ -7,7 +7,7 @@
 #include <pthread.h>
 
 #include "edge/backend.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "tests/lib/scratch.h"
 
 struct fake_backend {

@@ -51,9 +51,9 @@ check_PROGRAMS += tests/unit/storage/db/test_tables
 tests_unit_storage_db_test_tables_SOURCES = tests/unit/storage/db/test_tables.c $(STATE_FIXTURE)
 tests_unit_storage_db_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_view
-tests_unit_storage_state_test_view_SOURCES = tests/unit/storage/state/test_view.c $(STATE_FIXTURE)
-tests_unit_storage_state_test_view_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/view/test_view
+tests_unit_storage_view_test_view_SOURCES = tests/unit/storage/view/test_view.c $(STATE_FIXTURE)
+tests_unit_storage_view_test_view_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/durable/test_checkpoint
 tests_unit_storage_durable_test_checkpoint_SOURCES = tests/unit/storage/durable/test_checkpoint.c $(STATE_FIXTURE)
@@ -79,8 +79,8 @@ check_PROGRAMS += tests/unit/storage/state/test_model
 tests_unit_storage_state_test_model_SOURCES = tests/unit/storage/state/test_model.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_model_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_live
-tests_unit_storage_state_test_live_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/view/test_live
+tests_unit_storage_view_test_live_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_state
 tests_unit_storage_state_test_state_SOURCES = tests/unit/storage/state/test_state.c $(STATE_FIXTURE)

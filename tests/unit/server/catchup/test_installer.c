@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "server/catchup/installer.h"
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 #include "tests/lib/disk_fake.h"
 
 enum { NAME_BYTES = 128 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 static struct state *open_state(char *directory)
 {

@@ -10,7 +10,7 @@
 #include "storage/state/keys.h"
 #include "storage/state/origins.h"
 #include "storage/state/position.h"
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum {
     KEPT_BUFFER_BYTES = 64 << 10, // larger buffers are not kept with an idle view

@@ -6,7 +6,7 @@
 // which the listing continues.
 #include <string.h>
 
-#include "storage/state/view_internal.h"
+#include "storage/view/view_internal.h"
 
 enum { LEVEL_BYTES = 12 };
 

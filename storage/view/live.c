@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each acquired view holds a reference to the holder of the state on which it was opened.
-#include "storage/state/live.h"
+#include "storage/view/live.h"
 
 #include <pthread.h>
 #include <stdlib.h>
