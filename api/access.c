@@ -11,7 +11,7 @@
 #include "api/cookie.h"
 #include "base/host_port.h"
 #include "base/log.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum { SHOWN_BYTES = 200 };
 

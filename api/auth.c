@@ -10,6 +10,7 @@
 
 #include "edge/access/root_token.h"
 #include "edge/access/token.h"
+#include "storage/view/access.h"
 
 enum { CREDENTIAL_BYTES_MAX = USER_NAME_MAX + 1 + TOKEN_TEXT_MAX };
 

@@ -6,6 +6,7 @@
 #include "api/wire/problem.h"
 #include "edge/access/access_mode.h"
 #include "storage/state/access.h"
+#include "storage/view/view.h"
 
 // A zeroed struct is ready for use.
 struct auth {

@@ -9,8 +9,8 @@
 #include "api/access.h"
 #include "api/reply.h"
 #include "base/clock.h"
-#include "storage/state/lock_entries.h"
-#include "storage/state/session.h"
+#include "storage/view/lock_entries.h"
+#include "storage/view/sessions.h"
 
 enum { NS_PER_MS = 1000000 };
 

@@ -11,8 +11,8 @@
 #include "api/submit.h"
 #include "edge/upgrade.h"
 #include "storage/command/path.h"
-#include "storage/state/quota.h"
 #include "storage/command/sum.h"
+#include "storage/view/quota.h"
 
 enum { SHOWN_BYTES = 300 };
 

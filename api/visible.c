@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "storage/command/path.h"
+#include "storage/view/access.h"
 
 #define AFTER_ALL_NAMES "/\xff" // not UTF-8
 

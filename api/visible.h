@@ -6,6 +6,7 @@
 #pragma once
 
 #include "storage/state/access.h"
+#include "storage/view/view.h"
 
 // Returns whether `path` is hidden by a `none` grant below the top, whose path has `top_length`
 // bytes.
@@ -14,7 +15,7 @@ bool visible_is_hidden(const struct principal *principal, size_t top_length, con
 
 // Like znode_visit. If `denied` is set, the znode is hidden and only its path may be shown.
 typedef bool (*visible_visit)(void *context, const struct znode *node, bool denied);
-// The arguments of a listing, as for view_tree (state.h). A hidden subtree is skipped at no cost,
+// The arguments of a listing, as for view_tree (view.h). A hidden subtree is skipped at no cost,
 // however large it is.
 struct visible_tree {
     const struct principal *principal;

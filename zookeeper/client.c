@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "storage/command/acl.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum {
     // An event closes a client that has more unread bytes than this. The longest list fits.

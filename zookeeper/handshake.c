@@ -16,7 +16,7 @@
 #include "edge/access/credential.h"
 #include "edge/monitor.h"
 #include "edge/clients/rebind.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 // Bounds of the wait for a session without a majority.
 enum { JOIN_WAIT_MIN_MS = 1000, JOIN_WAIT_MAX_MS = 2000 };

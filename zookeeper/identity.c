@@ -8,6 +8,7 @@
 
 #include "edge/access/access_mode.h"
 #include "edge/access/token.h"
+#include "storage/view/access.h"
 
 #define SUPER "super" // ZooKeeper's name for root
 

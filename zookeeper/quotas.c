@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "storage/command/path.h"
+#include "storage/view/quota.h"
 #include "zookeeper/quota_text.h"
 
 #define LIMITS "zookeeper_limits"

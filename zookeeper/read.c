@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "storage/command/acl.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 #include "zookeeper/quotas.h"
 #include "zookeeper/write.h"
 

@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "edge/hub/path_hash.h"
 #include "storage/command/path.h"
+#include "storage/view/view.h"
 #include "zookeeper/wire.h"
 
 // A path that has at least one watch.

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "storage/state/history.h"
+#include "storage/view/view.h"
 
 // The kinds of watches, as bits.
 enum zk_watch_kind {

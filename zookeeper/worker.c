@@ -22,6 +22,7 @@
 #include "edge/clients/admission.h"
 #include "edge/monitor.h"
 #include "edge/hub/session_changes.h"
+#include "storage/view/changes.h"
 #include "zookeeper/conversation.h"
 #include "zookeeper/handshake.h"
 #include "zookeeper/queue.h"

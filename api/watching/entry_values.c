@@ -6,8 +6,8 @@
 
 #include "api/access.h"
 #include "base/hash.h"
-#include "storage/state/history.h"
 #include "storage/state/lock_entries.h"
+#include "storage/view/changes.h"
 
 enum {
     CHILDREN_MAX = 200000,   // no reply lists a lock or group that has more

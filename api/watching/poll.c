@@ -12,8 +12,8 @@
 #include "api/watching/entry_values.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "storage/state/history.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
 
 enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
 enum { DEADLINE_SLACK_NS = 100 * 1000000 };

@@ -15,8 +15,8 @@
 #include "base/fifo.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "storage/state/history.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
 
 enum {
     PATHS_MAX = 1000,

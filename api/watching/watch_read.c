@@ -8,8 +8,8 @@
 #include "api/reply.h"
 #include "api/visible.h"
 #include "base/clock.h"
-#include "storage/state/history.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
 
 enum {
     MANY_CHANGES = 1000, // a transaction with this many changes handled counts as long

@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/memory.h"
-#include "storage/state/history.h"
+#include "storage/view/changes.h"
 
 enum { RETRY_MS = 100 }; // after the state could not be read
 

@@ -18,7 +18,7 @@
 #include "server/backup/scratch.h"
 #include "server/config/peer_list.h"
 #include "storage/state/restart.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum { JOURNAL_ROOM = 48 << 20 }; // the first segment and two spare ones
 

@@ -10,6 +10,7 @@
 
 #include "server/adopt/digest.h"
 #include "storage/command/path.h"
+#include "storage/view/view.h"
 
 // Legal paths have no control characters, so these collide with none.
 #define DRAFT_NOTES "/\1"

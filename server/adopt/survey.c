@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "storage/command/acl.h"
 #include "storage/command/path.h"
+#include "storage/view/view.h"
 
 enum { FAULTS_SHOWN = 10, PATH_SHOWN = 80, QUOTAS_SHOWN_BYTES = 1 << 20 };
 

@@ -14,6 +14,7 @@
 #include "server/backup/choice.h"
 #include "server/backup/survivor.h"
 #include "storage/state/members.h"
+#include "storage/view/view.h"
 
 // ---- Checking for missing members --------------------------------------------------------------
 

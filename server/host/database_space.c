@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 
 #include "server/host/memory_limit.h"
-#include "storage/state/history.h"
+#include "storage/view/past.h"
 
 enum {
     BEYOND_BYTES = 1 << 30,     // more than the largest transaction

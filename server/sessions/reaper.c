@@ -18,9 +18,9 @@
 #include "base/memory.h"
 #include "server/host/database_space.h"
 #include "server/host/fatal.h"
-#include "storage/state/access.h"
-#include "storage/state/quota.h"
-#include "storage/state/session.h"
+#include "storage/view/access.h"
+#include "storage/view/quota.h"
+#include "storage/view/sessions.h"
 
 enum {
     PAUSE_MS = 200,

@@ -15,7 +15,7 @@
 #include "server/sessions/renewals.h"
 #include "server/sessions/session_clock.h"
 #include "server/sessions/touch_frame.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum {
     HEARD_MAX = 65536,        // most sessions reported in one tick

@@ -11,7 +11,7 @@
 #include "base/failure.h"
 #include "paxos/types.h"
 #include "storage/durable/disk.h"
-#include "storage/state/state.h"
+#include "storage/view/view.h"
 
 struct checkpoint_info {
     struct state_position position; // of the state it holds

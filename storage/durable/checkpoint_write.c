@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/checkpoint_format.h"
+#include "storage/view/view.h"
 
 struct checkpoint_draft {
     struct disk *disk;

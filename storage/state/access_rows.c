@@ -6,16 +6,12 @@
 
 #include <string.h>
 
-#include "storage/state/due.h"
-#include "storage/view/view_internal.h"
-
 enum { ROW_USER = 'u', ROW_NAME = 'n', ROW_SUBJECT = 's', ROW_TOKEN = 't', ROW_HASH = 'h' };
 enum { TOKEN_DEPENDENT = 1, TOKEN_NARROWED = 2, TOKEN_FLAGS = 3 };
 enum {
     USER_KEY_BYTES = 9,
     TOKEN_KEY_BYTES = 17,
     TOKEN_ID_BYTES = 16, // user id and token id
-    DUE_KEY_BYTES = DUE_PREFIX_BYTES + 8,
 };
 
 // ---- Keys --------------------------------------------------------------------------------------
@@ -46,12 +42,12 @@ static struct bytes text_key(uint8_t key[TABLE_KEY_MAX], uint8_t kind, const voi
     return (struct bytes){.data = key, .length = 1 + length};
 }
 
-static struct bytes due_key(uint8_t key[DUE_KEY_BYTES], uint64_t deadline_us, uint64_t token)
+struct bytes token_due_key(uint8_t key[DUE_ID_KEY_BYTES], uint64_t deadline_us, uint64_t token)
 {
     key[0] = DUE_TOKEN;
     bytes_put_u64_be(key + 1, deadline_us);
     bytes_put_u64_be(key + DUE_PREFIX_BYTES, token);
-    return (struct bytes){.data = key, .length = DUE_KEY_BYTES};
+    return (struct bytes){.data = key, .length = DUE_ID_KEY_BYTES};
 }
 
 // ---- Records -----------------------------------------------------------------------------------
@@ -138,7 +134,7 @@ bool access_row_plausible(struct bytes key, struct bytes value, bool *user)
 
 bool access_due_plausible(struct bytes key, struct bytes value)
 {
-    return key.length == DUE_KEY_BYTES && *(const uint8_t *)key.data == DUE_TOKEN &&
+    return key.length == DUE_ID_KEY_BYTES && *(const uint8_t *)key.data == DUE_TOKEN &&
            value.length == 8;
 }
 
@@ -185,6 +181,25 @@ enum error user_find_subject(struct transaction *transaction, const char *subjec
                              struct user *user)
 {
     return find_user(transaction, ROW_SUBJECT, subject, length, user);
+}
+
+// No name contains NUL, so `after` plus a NUL is the smallest key after it.
+enum error user_next(struct transaction *transaction, const char *after, size_t length,
+                     struct user *user)
+{
+    uint8_t key[TABLE_KEY_MAX];
+    struct bytes first = text_key(key, ROW_NAME, after, length);
+    struct row row;
+
+    if (length > 0)
+        key[first.length++] = 0;
+    enum error error = table_seek(transaction, TABLE_ACCESS, first, &row);
+    if (error == ERROR_MISSING || (error == ERROR_OK && *(const uint8_t *)row.key.data != ROW_NAME))
+        return ERROR_NOT_FOUND;
+    if (error != ERROR_OK)
+        return error;
+    error = user_read(transaction, bytes_get_u64_be(row.value.data), user);
+    return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error;
 }
 
 enum error token_read(struct transaction *transaction, uint64_t user, uint64_t id,
@@ -330,7 +345,7 @@ enum error token_add(struct transaction *transaction, const struct token *token)
         table_put(transaction, TABLE_ACCESS, text_key(key, ROW_HASH, token->hash, TOKEN_HASH_BYTES),
                   (struct bytes){ids, sizeof ids});
     if (error == ERROR_OK && token->due_us != 0)
-        error = table_put(transaction, TABLE_DUE, due_key(key, token->due_us, token->id),
+        error = table_put(transaction, TABLE_DUE, token_due_key(key, token->due_us, token->id),
                           (struct bytes){ids, 8});
     if (error == ERROR_OK)
         return put_record(transaction, token_key(key, token->user, token->id), &record);
@@ -347,7 +362,7 @@ enum error token_remove(struct transaction *transaction, const struct token *tok
     enum error error = remove_row(transaction, TABLE_ACCESS,
                                   text_key(key, ROW_HASH, token->hash, TOKEN_HASH_BYTES));
     if (error == ERROR_OK && ids.due_us != 0)
-        error = remove_row(transaction, TABLE_DUE, due_key(key, ids.due_us, ids.id));
+        error = remove_row(transaction, TABLE_DUE, token_due_key(key, ids.due_us, ids.id));
     return error != ERROR_OK
                ? error
                : remove_row(transaction, TABLE_ACCESS, token_key(key, ids.user, ids.id));
@@ -423,96 +438,4 @@ enum error principal_read(struct transaction *transaction, const struct requeste
     if (requester->kind == REQUESTER_ROOT)
         memcpy(principal->name, USER_ROOT, sizeof USER_ROOT);
     return ERROR_OK;
-}
-
-enum error view_principal(struct view *view, const struct requester *requester,
-                          struct principal *principal)
-{
-    return principal_read(&view->transaction, requester, principal);
-}
-
-// ---- Views -------------------------------------------------------------------------------------
-
-enum error view_user(struct view *view, const char *name, size_t length, struct user *user)
-{
-    return user_find(&view->transaction, name, length, user);
-}
-
-enum error view_user_of_subject(struct view *view, const char *subject, size_t length,
-                                struct user *user)
-{
-    return user_find_subject(&view->transaction, subject, length, user);
-}
-
-enum error view_token(struct view *view, const uint8_t *hash, struct token *token)
-{
-    return token_find(&view->transaction, hash, token);
-}
-
-// Reads the user with the next name. No name contains NUL, so `after` plus a NUL is the smallest
-// key after it.
-static enum error next_user(struct transaction *transaction, const char *after, size_t length,
-                            struct user *user)
-{
-    uint8_t key[TABLE_KEY_MAX];
-    struct bytes first = text_key(key, ROW_NAME, after, length);
-    struct row row;
-
-    if (length > 0)
-        key[first.length++] = 0;
-    enum error error = table_seek(transaction, TABLE_ACCESS, first, &row);
-    if (error == ERROR_MISSING || (error == ERROR_OK && *(const uint8_t *)row.key.data != ROW_NAME))
-        return ERROR_NOT_FOUND;
-    if (error != ERROR_OK)
-        return error;
-    error = user_read(transaction, bytes_get_u64_be(row.value.data), user);
-    return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error;
-}
-
-enum error view_users(struct view *view, const char *after, size_t after_length, user_visit visit,
-                      void *context)
-{
-    size_t length = after_length < USER_NAME_MAX ? after_length : USER_NAME_MAX;
-    struct user user;
-
-    enum error error = next_user(&view->transaction, after, length, &user);
-    while (error == ERROR_OK && visit(context, &user))
-        error = next_user(&view->transaction, user.name, strlen(user.name), &user);
-    return error == ERROR_NOT_FOUND ? ERROR_OK : error;
-}
-
-enum error view_tokens(struct view *view, uint64_t user, uint64_t after, token_visit visit,
-                       void *context)
-{
-    struct token token = {.id = after};
-    enum error error;
-
-    while ((error = token_next(&view->transaction, user, token.id, &token)) == ERROR_OK) {
-        if (!visit(context, &token))
-            return ERROR_OK;
-    }
-    return error == ERROR_NOT_FOUND ? ERROR_OK : error;
-}
-
-enum error view_expired_tokens(struct view *view, uint64_t log_time_us, token_visit visit,
-                               void *context)
-{
-    struct transaction *transaction = &view->transaction;
-    uint8_t first[DUE_KEY_BYTES], last[DUE_KEY_BYTES];
-    struct token token;
-    struct row row;
-
-    due_key(last, log_time_us, 0);
-    enum error error = table_seek(transaction, TABLE_DUE, due_key(first, 0, 0), &row);
-    while (error == ERROR_OK && memcmp(row.key.data, last, DUE_PREFIX_BYTES) <= 0) {
-        const uint8_t *key = row.key.data;
-        error = token_read(transaction, bytes_get_u64_be(row.value.data),
-                           bytes_get_u64_be(key + DUE_PREFIX_BYTES), &token);
-        if (error == ERROR_NOT_FOUND)
-            return ERROR_CORRUPT;
-        if (error != ERROR_OK || !visit(context, &token))
-            return error;
-        error = table_next(transaction, TABLE_DUE, &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
 }

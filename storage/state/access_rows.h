@@ -12,7 +12,10 @@
 #pragma once
 
 #include "storage/state/access.h"
+#include "storage/state/due.h"
 #include "storage/state/tree.h"
+
+struct bytes token_due_key(uint8_t key[DUE_ID_KEY_BYTES], uint64_t deadline_us, uint64_t token);
 
 // These read one user or token. The results point into the tables: see struct transaction. Errors:
 // NOT_FOUND, CORRUPT.
@@ -24,6 +27,9 @@ enum error user_find_subject(struct transaction *transaction, const char *subjec
 enum error token_read(struct transaction *transaction, uint64_t user, uint64_t id,
                       struct token *token);
 enum error token_find(struct transaction *transaction, const uint8_t *hash, struct token *token);
+// Reads the first user whose name sorts after `after`.
+enum error user_next(struct transaction *transaction, const char *after, size_t length,
+                     struct user *user);
 // Reads the user's first token with an id above `after`.
 enum error token_next(struct transaction *transaction, uint64_t user, uint64_t after,
                       struct token *token);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writing the history. Changes are collected while a command executes, and stored as rows if it
+// The rows of the history. Changes are collected while a command executes, and stored as rows if it
 // succeeds. The oldest rows are dropped when the history is full. Private to storage/.
 //
 // A row's key is the zxid (8 bytes, big-endian) and a part number (4, big-endian). The changes of
@@ -39,6 +39,33 @@ enum error history_keep(struct transaction *transaction, struct state_position *
 // Drops the oldest changes until the rest is within the bounds. It runs after each batch, so all
 // nodes keep the same changes.
 enum error history_trim(struct transaction *transaction, struct state_position *position);
+
+struct bytes history_key(uint8_t key[HISTORY_KEY_BYTES], uint64_t zxid, uint32_t part);
+
+// Reads the record of one zxid. A record can have 32 MiB, so only a window of it is in memory.
+struct history_record {
+    struct transaction *transaction;
+    struct buffer *window;
+    struct reader reader; // in `window`, or in the row if there is only one
+    uint64_t zxid;
+    uint64_t bytes, loaded; // of the whole record, and of its parts that were read so far
+    uint64_t time_ms;
+    uint8_t user_length;
+    char user[UINT8_MAX];
+};
+
+// Reads the header of the record that begins with this row. Errors: CORRUPT.
+enum error history_record_open(struct history_record *record, struct transaction *transaction,
+                               struct buffer *window, const struct row *first);
+// Reads the next change. `path` holds the path of the previous one, and receives the new one.
+// Errors: MISSING (the record has ended), CORRUPT.
+enum error history_record_next(struct history_record *record, struct buffer *path,
+                               struct change *change);
+// Finds the first row of the next record. Requires that the table was not changed since
+// the record was opened, if it has only one part. Errors: MISSING.
+enum error history_record_skip(const struct history_record *record, struct row *row);
+// Reads only the time of the record that begins with this row. Errors: CORRUPT.
+enum error history_record_time(const struct row *first, uint64_t *time_ms);
 
 // One step of HISTORY_ERASE (erase.h).
 struct erasure {

@@ -12,7 +12,11 @@ enum due_kind {
     DUE_TTL = 3,       // as DUE_CONTAINER
     DUE_TOKEN = 4,     // token (8, big-endian) -> user (access_rows.h)
 };
-enum { DUE_PREFIX_BYTES = 9 };
+enum { DUE_PREFIX_BYTES = 9, DUE_ID_KEY_BYTES = DUE_PREFIX_BYTES + 8 };
+
+// `kind` is the enum znode_kind of a container or TTL znode.
+struct bytes node_due_key(uint8_t key[DUE_ID_KEY_BYTES], uint8_t kind, uint64_t deadline_us,
+                          uint64_t id);
 
 // Returns whether a znode has a row in the table: it is a container or TTL znode without children.
 // A container must also have had a child, so that its creator has time to use it.

@@ -11,7 +11,6 @@
 
 #include "storage/state/acl_rows.h"
 #include "storage/state/changes.h"
-#include "storage/view/view_internal.h"
 
 enum {
     CHANGE_NULL_DATA = 1,
@@ -114,7 +113,7 @@ void changes_deinit(struct changes *changes)
 
 // ---- Storing -----------------------------------------------------------------------------------
 
-static struct bytes history_key(uint8_t key[HISTORY_KEY_BYTES], uint64_t zxid, uint32_t part)
+struct bytes history_key(uint8_t key[HISTORY_KEY_BYTES], uint64_t zxid, uint32_t part)
 {
     bytes_put_u64_be(key, zxid);
     bytes_put_u32(key + 8, __builtin_bswap32(part)); // big-endian
@@ -317,21 +316,9 @@ enum error history_check_row(struct history_load *load, struct bytes key, struct
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// Reads the record of one zxid. A record can have 32 MiB, so only a window of it is in memory.
-struct record {
-    struct transaction *transaction;
-    struct buffer *window;
-    struct reader reader; // in `window`, or in the row if there is only one
-    uint64_t zxid;
-    uint64_t bytes, loaded; // of the whole record, and of its parts that were read so far
-    uint64_t time_ms;
-    uint8_t user_length;
-    char user[UINT8_MAX];
-};
-
 // Makes sure that the reader has the whole next change. Moves the table's cursor if there are
 // several parts. Returns MISSING at the end of the record.
-static enum error record_advance(struct record *record)
+static enum error record_advance(struct history_record *record)
 {
     struct reader *reader = &record->reader;
     struct buffer *window = record->window;
@@ -362,9 +349,8 @@ static enum error record_advance(struct record *record)
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
 
-// Reads the header of the record that begins with this row.
-static enum error record_open(struct record *record, struct transaction *transaction,
-                              struct buffer *window, const struct row *first)
+enum error history_record_open(struct history_record *record, struct transaction *transaction,
+                               struct buffer *window, const struct row *first)
 {
     struct reader *reader = &record->reader;
     uint32_t parts;
@@ -387,9 +373,7 @@ static enum error record_open(struct record *record, struct transaction *transac
     return ERROR_OK;
 }
 
-// Finds the first row of the next record. Requires that the table was not changed since
-// record_open, if the record has only one part. Errors: MISSING.
-static enum error record_skip(const struct record *record, struct row *row)
+enum error history_record_skip(const struct history_record *record, struct row *row)
 {
     uint8_t key[HISTORY_KEY_BYTES];
 
@@ -446,30 +430,9 @@ static void read_change(struct reader *reader, struct buffer *path, struct chang
     change->last = reader_left(reader) == 0;
 }
 
-// Hides what the reader may not read, either by the access list at the time of the change or by the
-// current one.
-static enum error hide(struct view *view, struct change *change)
-{
-    size_t length = change->path_length;
-    enum error error = view_hides(view, change->path, length, change->acl, &change->hidden);
-
-    if (error == ERROR_OK && change->kind != CHANGE_CHANGED)
-        error = view_hides(view, change->path, path_parent_length(change->path, length),
-                           change->parent_acl, &change->parent_hidden);
-    if (change->hidden) {
-        change->stat = (struct stat_fields){0};
-        change->data = NULL;
-        change->data_length = 0;
-        change->null_data = change->data_left_out = change->data_lost = false;
-    }
-    if (change->parent_hidden)
-        change->parent = (struct stat_fields){0};
-    return error;
-}
-
 // Whether the rest of the transaction deletes the znode. Another znode at its path can then have
 // the same zxid and version.
-static bool is_deleted_later(struct record rest, const struct change *change)
+static bool is_deleted_later(struct history_record rest, const struct change *change)
 {
     struct buffer path = {0}, window = {0};
     bool deleted = false;
@@ -489,115 +452,31 @@ static bool is_deleted_later(struct record rest, const struct change *change)
     return deleted;
 }
 
-// Sets *going to false if the visitor stops.
-static enum error visit_changes(struct view *view, struct record *record, change_visit visit,
-                                void *context, bool *going)
+enum error history_record_next(struct history_record *record, struct buffer *path,
+                               struct change *change)
 {
-    const struct change begun = {.zxid = record->zxid,
-                                 .time_ms = record->time_ms,
-                                 .user = record->user,
-                                 .user_length = record->user_length};
-    struct reader *reader = &record->reader;
-    enum error error = ERROR_OK;
+    enum error error = record_advance(record);
 
-    buffer_clear(&view->change_path);
-    while (*going && (error = record_advance(record)) == ERROR_OK) {
-        struct change change = begun;
-        read_change(reader, &view->change_path, &change);
-        // A command has room for few such values, so searching for each one is cheap.
-        if (!reader->failed && change.data_left_out && change.stat.data_length > HISTORY_DATA_MAX)
-            change.data_lost |= is_deleted_later(*record, &change);
-        error = reader->failed ? ERROR_CORRUPT : hide(view, &change);
-        if (error == ERROR_OK)
-            error = view_step(view, change.path_length + change.data_length);
-        if (error != ERROR_OK)
-            return error;
-        *going = visit(context, &change);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
+    if (error != ERROR_OK)
+        return error;
+    *change = (struct change){.zxid = record->zxid,
+                              .time_ms = record->time_ms,
+                              .user = record->user,
+                              .user_length = record->user_length};
+    read_change(&record->reader, path, change);
+    if (record->reader.failed)
+        return ERROR_CORRUPT;
+    // A command has room for few such values, so searching for each one is cheap.
+    if (change->data_left_out && change->stat.data_length > HISTORY_DATA_MAX)
+        change->data_lost |= is_deleted_later(*record, change);
+    return ERROR_OK;
 }
 
-enum error view_changes(struct view *view, uint64_t after, change_visit visit, void *context)
+enum error history_record_time(const struct row *first, uint64_t *time_ms)
 {
-    uint8_t key[HISTORY_KEY_BYTES];
-    struct row row;
-    bool going = true;
-
-    if (after == UINT64_MAX)
-        return ERROR_OK;
-    enum error error =
-        table_seek(&view->transaction, TABLE_HISTORY, history_key(key, after + 1, 0), &row);
-    while (error == ERROR_OK && going) {
-        struct record record;
-        error = record_open(&record, &view->transaction, &view->changes, &row);
-        if (error == ERROR_OK)
-            error = visit_changes(view, &record, visit, context, &going);
-        if (error == ERROR_OK && going)
-            error = record_skip(&record, &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
-}
-
-enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last)
-{
-    uint8_t key[HISTORY_KEY_BYTES];
-    struct row row;
-
-    enum error error =
-        table_before(&view->transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
-    *last = error == ERROR_OK ? bytes_get_u64_be(row.key.data) : 0;
-    return error == ERROR_MISSING ? ERROR_OK : error;
-}
-
-enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after)
-{
-    uint8_t key[HISTORY_KEY_BYTES];
-    struct row row;
-
-    enum error error =
-        table_before(&view->transaction, TABLE_HISTORY, history_key(key, last + 1, 0), &row);
-    while (error == ERROR_OK && bytes_get_u64_be(row.key.data) > *after) {
-        if (row.value.length >= bytes) {
-            *after = bytes_get_u64_be(row.key.data) - 1;
-            break;
-        }
-        bytes -= row.value.length;
-        error = table_previous(&view->transaction, TABLE_HISTORY, &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
-}
-
-uint64_t view_history_start(struct view *view)
-{
-    return view->position.history_start;
-}
-
-// A binary search. Zxids without changes have no row, so each step uses the first row at or after
-// the middle.
-enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
-                              bool *complete)
-{
-    uint64_t start = view->position.history_start;
-    uint64_t low = start + 1, high = view->position.zxid + 1;
-    uint8_t key[HISTORY_KEY_BYTES];
-    struct row row;
-
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        enum error error =
-            table_seek(&view->transaction, TABLE_HISTORY, history_key(key, middle, 0), &row);
-        if (error != ERROR_OK && error != ERROR_MISSING)
-            return error;
-        if (error == ERROR_OK && row.value.length < HEADER_BYTES)
-            return ERROR_CORRUPT;
-        if (error == ERROR_OK &&
-            bytes_get_u64((const uint8_t *)row.value.data + LENGTH_BYTES) < time_ms)
-            low = bytes_get_u64_be(row.key.data) + 1;
-        else
-            high = middle;
-    }
-    *position = low - 1;
-    *complete = start == 0 || *position > start;
+    if (first->value.length < HEADER_BYTES)
+        return ERROR_CORRUPT;
+    *time_ms = bytes_get_u64((const uint8_t *)first->value.data + LENGTH_BYTES);
     return ERROR_OK;
 }
 
@@ -622,7 +501,7 @@ static void append_erased(struct buffer *row, const uint8_t *start, const struct
 }
 
 // Finds out what the record has at or below the path.
-static enum error survey(struct rewrite *rewrite, struct record record, const struct op *op)
+static enum error survey(struct rewrite *rewrite, struct history_record record, const struct op *op)
 {
     enum error error;
 
@@ -646,7 +525,7 @@ static enum error survey(struct rewrite *rewrite, struct record record, const st
 // A reader takes a missing value from the znode if zxid and version match. A transaction that
 // deletes a znode and creates it again can write two values with the same version, so its values
 // get CHANGE_LOST.
-static enum error erase_record(struct rewrite *rewrite, struct record *record,
+static enum error erase_record(struct rewrite *rewrite, struct history_record *record,
                                struct state_position *position, const struct op *op)
 {
     unsigned flags = CHANGE_LEFT_OUT | (rewrite->deletes ? CHANGE_LOST : 0);
@@ -680,18 +559,18 @@ static enum error erase_values(struct transaction *transaction, struct state_pos
                                struct erasure *erasure, struct rewrite *rewrite)
 {
     uint8_t key[HISTORY_KEY_BYTES];
-    struct record record;
+    struct history_record record;
     struct row row;
 
     enum error error = table_first(transaction, TABLE_HISTORY, &row);
     while (error == ERROR_OK) {
-        error = record_open(&record, transaction, &rewrite->window, &row);
+        error = history_record_open(&record, transaction, &rewrite->window, &row);
         if (error == ERROR_OK)
             error = survey(rewrite, record, erasure->op);
         if (error != ERROR_OK || (rewrite->erases && !erasure_continues(erasure)))
             return error;
         if (!rewrite->erases) {
-            error = record_skip(&record, &row);
+            error = history_record_skip(&record, &row);
             continue;
         }
         erasure->rows += 1 + record.bytes / HISTORY_PART_BYTES;

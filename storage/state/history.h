@@ -11,6 +11,7 @@
 
 #include "storage/command/path.h"
 #include "storage/state/state.h"
+#include "storage/state/znode.h"
 
 enum {
     HISTORY_ZXIDS_MAX = 100000,   // zxids in the history
@@ -57,25 +58,6 @@ struct change {
     bool last;           // the last change of its zxid
 };
 
-// Visits the changes with a zxid above `after`, in order, until `visit` returns false. Some may be
-// missing if `after` is below view_history_start. The visitor may use the view, but not to read or
-// search a history: those functions share its cursor or buffer. Errors: CORRUPT.
-typedef bool (*change_visit)(void *context, const struct change *change);
-enum error view_changes(struct view *view, uint64_t after, change_visit visit, void *context);
-// Sets *last to the highest zxid up to `zxid` that has changes in the history, or to 0. Errors:
-// CORRUPT.
-enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last);
-// Raises *after, so that the changes after it and up to zxid `last` are stored in about `bytes`.
-// The oldest zxid of that range can have any size. Errors: CORRUPT.
-enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after);
-// Returns the zxid after which the history is complete.
-uint64_t view_history_start(struct view *view);
-// Sets *position to the zxid after which the stored changes since `time_ms` (ms since 1970) begin.
-// *complete is false if some of them may have been dropped. If the wall clock was set back, the
-// result is one of the positions at which it passed that time. Errors: CORRUPT.
-enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
-                              bool *complete);
-
 // ---- Kept histories ----------------------------------------------------------------------------
 // A *chosen history* (OP_HISTORY_KEEP) stores what each change in one subtree replaced, regardless
 // of age. Frequent changes elsewhere cannot push out its changes. Ephemerals and lock entries are
@@ -97,38 +79,3 @@ struct past_change {
     bool erased;         // `before` has no data, although its stat has a length
     struct znode before; // CHANGED, DELETED; without its name
 };
-
-struct kept_history {
-    uint64_t id;
-    uint64_t from;      // the history is complete after this zxid
-    uint64_t bytes;     // the size of its changes
-    size_t path_length; // of the subtree's root, which is a prefix of the path
-};
-
-// Finds the chosen history that covers the path. Errors: MISSING, CORRUPT.
-enum error view_past_of(struct view *view, const char *path, size_t length,
-                        struct kept_history *history);
-// Visits all chosen histories. `top` has history->path_length bytes. Errors: CORRUPT.
-typedef void (*recorded_visit)(void *context, const struct kept_history *history, const char *top);
-enum error view_recorded_pasts(struct view *view, recorded_visit visit, void *context);
-// Finds the default history. Errors: MISSING (it has not recorded its first change), CORRUPT.
-enum error view_default_past(struct view *view, struct kept_history *history);
-// Visits the changes of a history after a zxid, in order and without values, until `visit` returns
-// false. Errors: CORRUPT.
-typedef bool (*past_visit)(void *context, const struct past_change *change);
-enum error view_past_changes(struct view *view, uint64_t history, uint64_t after, past_visit visit,
-                             void *context);
-// Reads the change that precedes this zxid and index, without its value. Errors: MISSING (it is not
-// after the zxid `after`), CORRUPT.
-enum error view_past_before(struct view *view, uint64_t history, uint64_t after, uint64_t zxid,
-                            uint32_t index, struct past_change *change);
-// Like view_history_since, for a kept history.
-enum error view_past_since(struct view *view, const struct kept_history *history, uint64_t time_ms,
-                           uint64_t *position, bool *complete);
-// Reads one change of a history, with its value. Errors: CORRUPT.
-enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, uint32_t index,
-                            struct past_change *change);
-// Reads a znode and its value as they were just after `zxid`. Errors: NO_NODE, NO_AUTH,
-// HISTORY_GONE (not recorded, too long ago, or erased), CORRUPT.
-enum error view_get_at(struct view *view, const char *path, size_t length, uint64_t zxid,
-                       struct znode *node);

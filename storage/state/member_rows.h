@@ -8,6 +8,9 @@
 #include "storage/state/members.h"
 #include "storage/state/tree.h"
 
+// Errors: CORRUPT.
+enum error member_rows_read(struct transaction *transaction, const struct state_position *position,
+                            struct members *members);
 // Executes an operation on members; like operation_execute.
 enum error member_execute(struct tree *tree, const struct op *op, const struct stamp *stamp,
                           struct op_result *result);

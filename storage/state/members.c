@@ -11,7 +11,6 @@
 
 #include "storage/state/member_rows.h"
 #include "storage/state/origins.h"
-#include "storage/view/view_internal.h"
 
 enum { ROW_NUMBERS = 0, ROW_MEMBER = 1, ROW_INVITATION = 2, ROW_FREED = 3 };
 enum {
@@ -149,8 +148,8 @@ static enum error read_rows(struct transaction *transaction, struct members *mem
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static enum error read_members(struct transaction *transaction,
-                               const struct state_position *position, struct members *members)
+enum error member_rows_read(struct transaction *transaction, const struct state_position *position,
+                            struct members *members)
 {
     const struct paxos_members *voters = &position->members;
     enum error error = read_rows(transaction, members);
@@ -316,11 +315,6 @@ bool members_invites(const struct members *members, const char *address, uint64_
     const struct invitation *invitation = find_invitation(members, address);
 
     return invitation != NULL && wall_ms < invitation->until_ms;
-}
-
-enum error view_members(struct view *view, struct members *members)
-{
-    return read_members(&view->transaction, &view->position, members);
 }
 
 enum error member_has_left(struct transaction *transaction, uint16_t node, bool *left)
@@ -594,7 +588,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
     char address[MEMBER_ADDRESS_MAX];
     struct members members;
 
-    enum error error = read_members(transaction, tree->position, &members);
+    enum error error = member_rows_read(transaction, tree->position, &members);
     if (error != ERROR_OK)
         return error;
     if (members.count == 0 && (op->type == OP_MEMBER_WISH || op->type == OP_MEMBER_GONE))

@@ -66,8 +66,6 @@ struct members {
     uint32_t format;     // the active format
 };
 
-// Errors: CORRUPT.
-enum error view_members(struct view *view, struct members *members);
 // These return the member with this number or incarnation, or NULL if there is none.
 const struct member *members_find(const struct members *members, uint16_t node);
 const struct member *members_of(const struct members *members, const uint8_t incarnation[16]);

@@ -9,12 +9,10 @@
 #include <string.h>
 
 #include "storage/state/acl_rows.h"
-#include "storage/view/view_internal.h"
 
 enum {
     LINE_KEY_BYTES = 8,
     LINE_RECORD_BYTES = 20,
-    CHANGE_KEY_BYTES = 24,
     PART_BYTES = 1980,
     LENGTH_BYTES = 4,
     TIME_OFFSET = LENGTH_BYTES + 4,
@@ -34,14 +32,14 @@ static struct bytes line_key(uint8_t key[LINE_KEY_BYTES], uint64_t id)
     return (struct bytes){.data = key, .length = LINE_KEY_BYTES};
 }
 
-static struct bytes change_key(uint8_t key[CHANGE_KEY_BYTES], uint64_t id, uint64_t zxid,
-                               uint32_t index, uint32_t part)
+struct bytes past_key(uint8_t key[PAST_KEY_BYTES], uint64_t id, uint64_t zxid, uint32_t index,
+                      uint32_t part)
 {
     bytes_put_u64_be(key, id);
     bytes_put_u64_be(key + 8, zxid);
     bytes_put_u32(key + 16, __builtin_bswap32(index)); // big-endian
     bytes_put_u32(key + 20, __builtin_bswap32(part));
-    return (struct bytes){.data = key, .length = CHANGE_KEY_BYTES};
+    return (struct bytes){.data = key, .length = PAST_KEY_BYTES};
 }
 
 bool past_row_plausible(struct bytes key, struct bytes value)
@@ -49,7 +47,7 @@ bool past_row_plausible(struct bytes key, struct bytes value)
     if (key.length == LINE_KEY_BYTES)
         return value.length > LINE_RECORD_BYTES &&
                value.length <= LINE_RECORD_BYTES + ZNODE_PATH_MAX;
-    return key.length == CHANGE_KEY_BYTES && value.length >= 1 && value.length <= PART_BYTES;
+    return key.length == PAST_KEY_BYTES && value.length >= 1 && value.length <= PART_BYTES;
 }
 
 static enum error read_line(const struct row *row, struct past_line *line)
@@ -84,8 +82,8 @@ static enum error write_line(struct tree *tree, const struct past_line *line)
                      (struct bytes){row->data, row->length});
 }
 
-// Reads the records of all histories. Each record comes directly before that history's changes.
-static enum error read_lines(struct transaction *transaction, struct past_lines *lines)
+// Each record comes directly before that history's changes.
+enum error past_read_lines(struct transaction *transaction, struct past_lines *lines)
 {
     uint8_t key[LINE_KEY_BYTES];
     struct row row;
@@ -120,7 +118,7 @@ void past_deinit(struct past_lines *lines)
     buffer_deinit(&lines->data);
 }
 
-static struct past_line *find_line(struct past_lines *lines, const char *path, size_t length)
+struct past_line *past_find_line(struct past_lines *lines, const char *path, size_t length)
 {
     for (size_t i = 0; i < lines->count; i++) {
         struct past_line *line = &lines->line[i];
@@ -135,7 +133,7 @@ static struct past_line *find_line(struct past_lines *lines, const char *path, s
 // Computes the size and the number of parts of a change from its first row. Errors: CORRUPT.
 static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t *parts)
 {
-    if (first->key.length != CHANGE_KEY_BYTES || first->value.length < HEAD_BYTES ||
+    if (first->key.length != PAST_KEY_BYTES || first->value.length < HEAD_BYTES ||
         bytes_get_u32((const uint8_t *)first->key.data + 20) != 0)
         return ERROR_CORRUPT;
     *bytes = (uint64_t)bytes_get_u32(first->value.data) + LENGTH_BYTES;
@@ -146,13 +144,13 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
 // Returns MISSING if the history has no changes.
 static enum error drop_oldest(struct tree *tree, struct past_line *line)
 {
-    uint8_t key[CHANGE_KEY_BYTES];
+    uint8_t key[PAST_KEY_BYTES];
     struct row row;
     uint64_t bytes;
     uint32_t parts;
 
     enum error error =
-        table_seek(tree->transaction, TABLE_PAST, change_key(key, line->id, 0, 0, 0), &row);
+        table_seek(tree->transaction, TABLE_PAST, past_key(key, line->id, 0, 0, 0), &row);
     if (error == ERROR_OK && memcmp(row.key.data, key, LINE_KEY_BYTES) != 0)
         error = ERROR_MISSING;
     if (error == ERROR_OK)
@@ -162,11 +160,10 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
     uint64_t zxid = bytes_get_u64_be((const uint8_t *)row.key.data + 8);
     uint32_t index = __builtin_bswap32(bytes_get_u32((const uint8_t *)row.key.data + 16));
     for (uint32_t part = 0; part + TABLE_AHEAD_ROWS / 2 < parts; part += TABLE_AHEAD_ROWS)
-        table_read_ahead(tree->transaction, TABLE_PAST,
-                         change_key(key, line->id, zxid, index, part));
+        table_read_ahead(tree->transaction, TABLE_PAST, past_key(key, line->id, zxid, index, part));
     for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
-        error = table_remove(tree->transaction, TABLE_PAST,
-                             change_key(key, line->id, zxid, index, part));
+        error =
+            table_remove(tree->transaction, TABLE_PAST, past_key(key, line->id, zxid, index, part));
     if (error == ERROR_MISSING || line->changes == 0 || line->bytes < bytes)
         return ERROR_CORRUPT;
     line->changes--;
@@ -242,10 +239,10 @@ static enum error write_part(struct tree *tree, uint64_t id, uint64_t zxid, uint
 {
     const struct buffer *row = &tree->past.row;
     size_t at = (size_t)part * PART_BYTES, left = row->length - at;
-    uint8_t key[CHANGE_KEY_BYTES];
+    uint8_t key[PAST_KEY_BYTES];
 
     return (appends ? table_append : table_put)(
-        tree->transaction, TABLE_PAST, change_key(key, id, zxid, index, part),
+        tree->transaction, TABLE_PAST, past_key(key, id, zxid, index, part),
         (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
 }
 
@@ -309,12 +306,13 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
                      const struct spot *spot, const struct stamp *stamp)
 {
     struct past_lines *lines = &tree->past;
-    enum error error = lines->known ? ERROR_OK : read_lines(tree->transaction, lines);
+    enum error error = lines->known ? ERROR_OK : past_read_lines(tree->transaction, lines);
 
     if (error != ERROR_OK || spot->node.kind == ZNODE_EPHEMERAL ||
         (spot->node.flags & NODE_LOCK_ENTRY) != 0)
         return error;
-    struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
+    struct past_line *kept = past_find_line(lines, path, length),
+                     *all = default_line(tree, stamp->zxid);
     // The descendants that follow overfill the history. They would push this change out with all
     // older ones, so the rows end up the same without it.
     if (kept != NULL && lines->following > PAST_BYTES_MAX) {
@@ -385,10 +383,10 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
     enum error error = path_validate(op->path, op->path_length, tree->position->format, NULL);
 
     if (error == ERROR_OK)
-        error = read_lines(tree->transaction, &tree->past);
+        error = past_read_lines(tree->transaction, &tree->past);
     if (error != ERROR_OK)
         return error;
-    struct past_line *line = find_line(&tree->past, op->path, op->path_length);
+    struct past_line *line = past_find_line(&tree->past, op->path, op->path_length);
     bool exact = line != NULL && line->path.length == op->path_length;
     if (op->type == OP_HISTORY_KEEP && !exact)
         return keep(tree, op, stamp->zxid);
@@ -400,56 +398,9 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-static struct kept_history history_of(const struct past_line *line)
-{
-    return (struct kept_history){
-        .id = line->id, .from = line->from, .bytes = line->bytes, .path_length = line->path.length};
-}
-
-// Describes the chosen history that covers `path`, or the default history if `path` is NULL.
-static enum error describe(struct view *view, const char *path, size_t length,
-                           struct kept_history *history)
-{
-    struct past_lines lines = {0};
-    enum error error = read_lines(&view->transaction, &lines);
-    const struct past_line *line = path != NULL ? find_line(&lines, path, length) : &lines.all;
-
-    if (error == ERROR_OK && (line == NULL || line->id == 0))
-        error = ERROR_MISSING;
-    if (error == ERROR_OK)
-        *history = history_of(line);
-    past_deinit(&lines);
-    return error;
-}
-
-enum error view_past_of(struct view *view, const char *path, size_t length,
-                        struct kept_history *history)
-{
-    return describe(view, path, length, history);
-}
-
-enum error view_recorded_pasts(struct view *view, recorded_visit visit, void *context)
-{
-    struct past_lines lines = {0};
-    enum error error = read_lines(&view->transaction, &lines);
-
-    for (size_t i = 0; i < lines.count && error == ERROR_OK; i++) {
-        const struct kept_history history = history_of(&lines.line[i]);
-        visit(context, &history, (const char *)lines.line[i].path.data);
-    }
-    past_deinit(&lines);
-    return error;
-}
-
-enum error view_default_past(struct view *view, struct kept_history *history)
-{
-    return describe(view, NULL, 0, history);
-}
-
-// Reads all parts of the change at the cursor. Without `with_data`, the first part is enough if it
-// has the whole path and no access list follows.
-static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
-                         bool with_data, struct bytes *change)
+// Without `with_data`, the first part is enough if it has the whole path and no access list follows.
+enum error past_gather(struct transaction *transaction, struct buffer *whole, struct row row,
+                       bool with_data, struct bytes *change)
 {
     uint64_t bytes;
     uint32_t parts;
@@ -476,23 +427,8 @@ static enum error gather(struct transaction *transaction, struct buffer *whole, 
     return whole->length == bytes ? ERROR_OK : ERROR_CORRUPT;
 }
 
-// Hides what the reader may not read, either by the access list at the time of the change or by the
-// current one.
-static enum error hide(struct view *view, struct past_change *change)
-{
-    const struct acl acl = change->before.acl;
-    enum error error = view_hides(view, change->path, change->path_length, acl, &change->hidden);
-
-    if (change->hidden)
-        change->before = (struct znode){.denied = true, .kind = change->before.kind};
-    change->before.administered =
-        !change->hidden &&
-        view_permits(view, acl, change->path, change->path_length, PERMISSION_ADMIN);
-    return error;
-}
-
-static enum error parse(struct bytes key, struct bytes value, bool with_data,
-                        struct past_change *change)
+enum error past_parse(struct bytes key, struct bytes value, bool with_data,
+                      struct past_change *change)
 {
     const uint8_t *at = key.data;
     struct znode *before = &change->before;
@@ -521,172 +457,22 @@ static enum error parse(struct bytes key, struct bytes value, bool with_data,
     return reader.failed ? ERROR_CORRUPT : ERROR_OK;
 }
 
-static enum error decode(struct view *view, struct bytes key, struct bytes value, bool with_data,
-                         struct past_change *change)
-{
-    enum error error = parse(key, value, with_data, change);
-
-    if (error == ERROR_OK)
-        error = view_step(view, value.length);
-    return error != ERROR_OK ? error : hide(view, change);
-}
-
-static bool is_of(const struct row *row, uint64_t id)
+bool past_row_is_of(const struct row *row, uint64_t id)
 {
     return bytes_get_u64_be(row->key.data) == id;
 }
 
-static uint64_t zxid_of(const struct row *row)
+uint64_t past_row_zxid(const struct row *row)
 {
     return bytes_get_u64_be((const uint8_t *)row->key.data + LINE_KEY_BYTES);
 }
 
-enum error view_past_changes(struct view *view, uint64_t history, uint64_t after, past_visit visit,
-                             void *context)
+enum error past_row_time(const struct row *first, uint64_t *time_ms)
 {
-    uint8_t key[CHANGE_KEY_BYTES];
-    struct past_change change;
-    struct bytes value;
-    struct row row;
-
-    enum error error =
-        table_seek(&view->transaction, TABLE_PAST, change_key(key, history, after + 1, 0, 0), &row);
-    while (error == ERROR_OK && is_of(&row, history)) {
-        struct row first = row;
-        error = gather(&view->transaction, &view->changes, row, false, &value);
-        if (error == ERROR_OK)
-            error = decode(view, first.key, value, false, &change);
-        if (error != ERROR_OK || !visit(context, &change))
-            return error;
-        error = table_seek(&view->transaction, TABLE_PAST,
-                           change_key(key, history, change.zxid, change.index + 1, 0), &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
-}
-
-enum error view_past_before(struct view *view, uint64_t history, uint64_t after, uint64_t zxid,
-                            uint32_t index, struct past_change *change)
-{
-    uint8_t key[CHANGE_KEY_BYTES];
-    struct bytes first = change_key(key, history, zxid, index, 0), value;
-    struct row row;
-
-    enum error error = table_before(&view->transaction, TABLE_PAST, first, &row);
-    if (error != ERROR_OK)
-        return error;
-    if (!is_of(&row, history) || row.key.length != CHANGE_KEY_BYTES || zxid_of(&row) <= after)
-        return ERROR_MISSING;
-    memcpy(key, row.key.data, CHANGE_KEY_BYTES - sizeof(uint32_t)); // all but the part
-    if (memcmp(key, row.key.data, CHANGE_KEY_BYTES) != 0)
-        error = table_seek(&view->transaction, TABLE_PAST, first, &row);
-    if (error == ERROR_OK)
-        error = gather(&view->transaction, &view->changes, row, false, &value);
-    return error != ERROR_OK ? error : decode(view, first, value, false, change);
-}
-
-enum error view_past_since(struct view *view, const struct kept_history *history, uint64_t time_ms,
-                           uint64_t *position, bool *complete)
-{
-    uint64_t low = history->from + 1, high = view->position.zxid + 1;
-    uint8_t key[CHANGE_KEY_BYTES];
-    struct row row;
-
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        enum error error = table_seek(&view->transaction, TABLE_PAST,
-                                      change_key(key, history->id, middle, 0, 0), &row);
-        bool found = error == ERROR_OK && is_of(&row, history->id);
-        if (error != ERROR_OK && error != ERROR_MISSING)
-            return error;
-        if (found && row.value.length < HEAD_BYTES)
-            return ERROR_CORRUPT;
-        if (found && bytes_get_u64((const uint8_t *)row.value.data + TIME_OFFSET) < time_ms)
-            low = zxid_of(&row) + 1;
-        else
-            high = middle;
-    }
-    *position = low - 1;
-    *complete = history->from == 0 || *position > history->from;
+    if (first->value.length < HEAD_BYTES)
+        return ERROR_CORRUPT;
+    *time_ms = bytes_get_u64((const uint8_t *)first->value.data + TIME_OFFSET);
     return ERROR_OK;
-}
-
-enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, uint32_t index,
-                            struct past_change *change)
-{
-    uint8_t key[CHANGE_KEY_BYTES];
-    struct bytes value;
-    struct row row;
-
-    enum error error =
-        table_seek(&view->transaction, TABLE_PAST, change_key(key, history, zxid, index, 0), &row);
-    if (error == ERROR_OK)
-        error = gather(&view->transaction, &view->changes, row, true, &value);
-    if (error == ERROR_OK)
-        error = decode(view, (struct bytes){key, sizeof key}, value, true, change);
-    return error == ERROR_MISSING ? ERROR_CORRUPT : error;
-}
-
-// ---- A znode as it was -------------------------------------------------------------------------
-
-struct search {
-    const char *path;
-    size_t length;
-    bool found;
-    uint64_t zxid;
-    uint32_t index;
-    uint8_t kind;
-};
-
-static bool compare(void *context, const struct past_change *change)
-{
-    struct search *search = context;
-
-    search->found = change->path_length == search->length &&
-                    memcmp(change->path, search->path, search->length) == 0;
-    search->zxid = change->zxid;
-    search->index = change->index;
-    search->kind = change->kind;
-    return !search->found;
-}
-
-// Reads a znode without a recorded change after `zxid`. An ephemeral can still be newer, because
-// ephemerals are not recorded.
-static enum error get_unchanged(struct view *view, const char *path, size_t length, uint64_t zxid,
-                                struct znode *node)
-{
-    enum error error = view_get(view, path, length, true, node);
-
-    if (error != ERROR_OK || node->stat.mzxid <= zxid)
-        return error;
-    return node->stat.czxid > zxid ? ERROR_NO_NODE : ERROR_HISTORY_GONE;
-}
-
-// The first change after `zxid` has the old value. Without such a change, the current znode has it.
-enum error view_get_at(struct view *view, const char *path, size_t length, uint64_t zxid,
-                       struct znode *node)
-{
-    struct search search = {.path = path, .length = length};
-    struct kept_history history;
-    struct past_change change;
-
-    enum error error = view_past_of(view, path, length, &history);
-    if (error == ERROR_MISSING || (error == ERROR_OK && zxid < history.from))
-        error = view_default_past(view, &history);
-    if (error == ERROR_MISSING || (error == ERROR_OK && zxid < history.from))
-        return ERROR_HISTORY_GONE;
-    if (error == ERROR_OK)
-        error = view_past_changes(view, history.id, zxid, compare, &search);
-    if (error != ERROR_OK)
-        return error;
-    if (!search.found)
-        return get_unchanged(view, path, length, zxid, node);
-    if (search.kind == CHANGE_CREATED)
-        return ERROR_NO_NODE;
-    error = view_past_change(view, history.id, search.zxid, search.index, &change);
-    *node = change.before;
-    if (error == ERROR_OK && change.hidden)
-        return ERROR_NO_AUTH;
-    return error == ERROR_OK && change.erased ? ERROR_HISTORY_GONE : error;
 }
 
 // ---- Erasing -----------------------------------------------------------------------------------
@@ -705,7 +491,7 @@ static enum error cut_value(struct tree *tree, struct past_line *line,
     uint64_t bytes = (uint64_t)bytes_get_u32(encoded.data) + LENGTH_BYTES;
     uint64_t cut = change->before.stat.data_length;
     struct buffer *row = &tree->past.row;
-    uint8_t key[CHANGE_KEY_BYTES];
+    uint8_t key[PAST_KEY_BYTES];
     enum error error = ERROR_OK;
 
     if (bytes < HEAD_BYTES + cut || bytes - cut > encoded.length || line->bytes < cut)
@@ -717,7 +503,7 @@ static enum error cut_value(struct tree *tree, struct past_line *line,
     line->bytes -= cut;
     for (uint32_t part = 1; (uint64_t)part * PART_BYTES < bytes && error == ERROR_OK; part++)
         error = table_remove(tree->transaction, TABLE_PAST,
-                             change_key(key, line->id, change->zxid, change->index, part));
+                             past_key(key, line->id, change->zxid, change->index, part));
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     return write_parts(tree, line->id, change->zxid, change->index);
@@ -726,17 +512,17 @@ static enum error cut_value(struct tree *tree, struct past_line *line,
 // Returns MISSING if it reaches the end of the table.
 static enum error erase_values(struct tree *tree, struct past_line *line, struct erasure *erasure)
 {
-    uint8_t key[CHANGE_KEY_BYTES];
+    uint8_t key[PAST_KEY_BYTES];
     struct past_change change;
     struct bytes encoded;
     struct row row;
 
     enum error error =
-        table_seek(tree->transaction, TABLE_PAST, change_key(key, line->id, 0, 0, 0), &row);
-    while (error == ERROR_OK && is_of(&row, line->id)) {
-        error = gather(tree->transaction, &tree->past.data, row, false, &encoded);
+        table_seek(tree->transaction, TABLE_PAST, past_key(key, line->id, 0, 0, 0), &row);
+    while (error == ERROR_OK && past_row_is_of(&row, line->id)) {
+        error = past_gather(tree->transaction, &tree->past.data, row, false, &encoded);
         if (error == ERROR_OK)
-            error = parse(row.key, encoded, false, &change);
+            error = past_parse(row.key, encoded, false, &change);
         if (error == ERROR_OK && has_value_within(&change, erasure->op)) {
             if (!erasure_continues(erasure))
                 break;
@@ -745,7 +531,7 @@ static enum error erase_values(struct tree *tree, struct past_line *line, struct
         }
         if (error == ERROR_OK)
             error = table_seek(tree->transaction, TABLE_PAST,
-                               change_key(key, line->id, change.zxid, change.index + 1, 0), &row);
+                               past_key(key, line->id, change.zxid, change.index + 1, 0), &row);
     }
     return error;
 }
@@ -766,7 +552,7 @@ enum error past_erase(struct tree *tree, struct erasure *erasure)
 {
     const struct op *op = erasure->op;
     struct past_lines *lines = &tree->past;
-    enum error error = read_lines(tree->transaction, lines);
+    enum error error = past_read_lines(tree->transaction, lines);
 
     for (size_t i = 0; i <= lines->count && error == ERROR_OK && !erasure->more; i++) {
         struct past_line *line = i < lines->count ? &lines->line[i] : &lines->all;

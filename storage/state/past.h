@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stores the values that changes replace: for chosen subtrees, and since format 19 for the whole
-// tree. Private to storage/; history.h has the functions that read them.
+// tree. Private to storage/; storage/view/past.h reads them.
 //
 // TABLE_PAST: history id (8 bytes, big-endian) -> the history's record; history id, zxid (8), index
 // (4), part (4) -> what a change replaced, in parts as in changes.h. A full history drops its
@@ -22,6 +22,27 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
 // Drops the cached records of the histories, for example because their rows were rolled back.
 void past_forget(struct past_lines *lines);
 void past_deinit(struct past_lines *lines);
+
+// Reads the records of all histories. Errors: CORRUPT.
+enum error past_read_lines(struct transaction *transaction, struct past_lines *lines);
+// Returns the chosen history that covers the path, or NULL.
+struct past_line *past_find_line(struct past_lines *lines, const char *path, size_t length);
+
+enum { PAST_KEY_BYTES = 24 };
+struct bytes past_key(uint8_t key[PAST_KEY_BYTES], uint64_t id, uint64_t zxid, uint32_t index,
+                      uint32_t part);
+// Returns whether the row belongs to the history with this id.
+bool past_row_is_of(const struct row *row, uint64_t id);
+// These read the first row of a change. Errors: CORRUPT.
+uint64_t past_row_zxid(const struct row *row);
+enum error past_row_time(const struct row *first, uint64_t *time_ms);
+// Joins the parts of the change whose first row is at the cursor. *change points into the row or
+// into `whole`. Errors: CORRUPT.
+enum error past_gather(struct transaction *transaction, struct buffer *whole, struct row row,
+                       bool with_data, struct bytes *change);
+// Decodes a change that was joined. Errors: CORRUPT.
+enum error past_parse(struct bytes key, struct bytes value, bool with_data,
+                      struct past_change *change);
 
 // Validates a row from a checkpoint.
 bool past_row_plausible(struct bytes key, struct bytes value);

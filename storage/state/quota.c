@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "storage/view/view_internal.h"
+#include "storage/command/principal.h"
 
 enum {
     ROW_QUOTA = 'q',
@@ -37,8 +37,7 @@ struct tally {
 
 // ---- Rows --------------------------------------------------------------------------------------
 
-// Builds the key for a path. A path that is too long for a key is truncated.
-static struct bytes quota_key(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length)
+struct bytes quota_key(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length)
 {
     size_t taken = length < TABLE_KEY_MAX - 2 ? length : TABLE_KEY_MAX - 2;
 
@@ -59,8 +58,7 @@ bool quota_row_plausible(struct bytes key, struct bytes value)
            value.length <= RECORD_BYTES + ZNODE_PATH_MAX;
 }
 
-// `mark` may be NULL.
-static enum error decode(const struct row *row, struct quota *quota, struct buffer *mark)
+enum error quota_decode(const struct row *row, struct quota *quota, struct buffer *mark)
 {
     const char *path = (const char *)row->key.data + 1;
     struct reader reader;
@@ -104,8 +102,8 @@ static enum error write_row(struct tree *tree, const struct counted *counted)
 }
 
 // Finds the quota that covers the path. Only the last quota at or before the path can do so.
-static enum error find(struct transaction *transaction, const char *path, size_t length,
-                       struct quota *quota, struct buffer *mark)
+enum error quota_find(struct transaction *transaction, const char *path, size_t length,
+                      struct quota *quota, struct buffer *mark)
 {
     uint8_t bytes[TABLE_KEY_MAX];
     struct bytes key = quota_key(bytes, path, length);
@@ -115,7 +113,7 @@ static enum error find(struct transaction *transaction, const char *path, size_t
     enum error error = table_before(transaction, TABLE_ACCESS, key, &row);
     if (error != ERROR_OK || !quota_row_is(row.key))
         return error != ERROR_OK ? error : ERROR_MISSING;
-    error = decode(&row, quota, mark);
+    error = quota_decode(&row, quota, mark);
     if (error != ERROR_OK)
         return error;
     return path_is_within(path, length, quota->path, quota->path_length) ? ERROR_OK : ERROR_MISSING;
@@ -200,7 +198,7 @@ enum error quota_note(struct tree *tree, const char *path, size_t length, int no
 
     if (tree->position->quota_count == 0 || (nodes == 0 && bytes == 0))
         return ERROR_OK;
-    enum error error = find(tree->transaction, path, length, quota, &counted.mark);
+    enum error error = quota_find(tree->transaction, path, length, quota, &counted.mark);
     bool ahead = error == ERROR_OK && quota->counting &&
                  path_order(path, length, (const char *)counted.mark.data, counted.mark.length) > 0;
     if (error == ERROR_OK && !quota->counting)
@@ -381,7 +379,7 @@ enum error quota_execute(struct tree *tree, const struct op *op, const struct st
     enum error error = path_validate(op->path, op->path_length, tree->position->format, NULL);
     if (error != ERROR_OK)
         return error;
-    error = find(tree->transaction, op->path, op->path_length, &counted.quota, &counted.mark);
+    error = quota_find(tree->transaction, op->path, op->path_length, &counted.quota, &counted.mark);
     bool exists = error == ERROR_OK && counted.quota.path_length == op->path_length;
     if (error == ERROR_OK && !exists && op->type == OP_QUOTA_PUT) {
         error = ERROR_BAD_ARGUMENTS; // inside another quota
@@ -401,32 +399,4 @@ enum error quota_execute(struct tree *tree, const struct op *op, const struct st
     }
     buffer_deinit(&counted.mark);
     return error;
-}
-
-// ---- Reading -----------------------------------------------------------------------------------
-
-enum error view_quota(struct view *view, const char *path, size_t length, struct quota *quota)
-{
-    return find(&view->transaction, path, length, quota, NULL);
-}
-
-enum error view_quotas(struct view *view, const char *after, size_t after_length, quota_visit visit,
-                       void *context)
-{
-    uint8_t bytes[TABLE_KEY_MAX];
-    struct bytes key = quota_key(bytes, after, after_length);
-    struct quota quota;
-    struct row row;
-
-    bytes[key.length++] = 0;
-    if (view->position.quota_count == 0)
-        return ERROR_OK;
-    enum error error = table_seek(&view->transaction, TABLE_ACCESS, key, &row);
-    while (error == ERROR_OK && quota_row_is(row.key)) {
-        error = decode(&row, &quota, NULL);
-        if (error != ERROR_OK || !visit(context, &quota))
-            return error;
-        error = table_next(&view->transaction, TABLE_ACCESS, &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
 }

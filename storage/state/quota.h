@@ -20,11 +20,3 @@ struct quota {
     uint64_t bytes;
     bool counting; // the first count is not finished, so the limits are not enforced yet
 };
-
-// Finds the quota that covers a path. Errors: MISSING, CORRUPT.
-enum error view_quota(struct view *view, const char *path, size_t length, struct quota *quota);
-// Visits the quotas in path order until `visit` returns false. Starts after the path `after`, or at
-// the first quota if its length is 0.
-typedef bool (*quota_visit)(void *context, const struct quota *quota);
-enum error view_quotas(struct view *view, const char *after, size_t after_length, quota_visit visit,
-                       void *context);

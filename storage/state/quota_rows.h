@@ -9,6 +9,14 @@
 #include "storage/state/quota.h"
 #include "storage/state/tree.h"
 
+// Builds the key for a path. A path that is too long for a key is truncated.
+struct bytes quota_key(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length);
+// `mark` receives the last path that was counted, and may be NULL. Errors: CORRUPT.
+enum error quota_decode(const struct row *row, struct quota *quota, struct buffer *mark);
+// Reads the quota that covers a path. Errors: MISSING, CORRUPT.
+enum error quota_find(struct transaction *transaction, const char *path, size_t length,
+                      struct quota *quota, struct buffer *mark);
+
 // Adds `nodes` and `bytes`, which may be negative, to the usage of the quota that covers the path.
 // Call it before the znode changes. Errors: QUOTA_EXCEEDED, unless tree->quotas.deferred is set.
 enum error quota_note(struct tree *tree, const char *path, size_t length, int nodes, int64_t bytes);

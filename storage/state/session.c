@@ -9,19 +9,16 @@
 #include "base/assert.h"
 #include "storage/state/access_rows.h"
 #include "storage/state/sessions.h"
-#include "storage/view/view_internal.h"
-
-enum { SESSION_KEY_BYTES = 8, EPHEMERAL_KEY_BYTES = 16, ANCESTORS_BYTES = 16 };
 
 // ---- Rows --------------------------------------------------------------------------------------
 
-static struct bytes session_key(uint8_t key[SESSION_KEY_BYTES], uint64_t id)
+struct bytes session_key(uint8_t key[SESSION_KEY_BYTES], uint64_t id)
 {
     bytes_put_u64_be(key, id);
     return (struct bytes){.data = key, .length = SESSION_KEY_BYTES};
 }
 
-static struct bytes ephemeral_key(uint8_t key[EPHEMERAL_KEY_BYTES], uint64_t session, uint64_t node)
+struct bytes ephemeral_key(uint8_t key[EPHEMERAL_KEY_BYTES], uint64_t session, uint64_t node)
 {
     bytes_put_u64_be(key, session);
     bytes_put_u64_be(key + 8, node);
@@ -66,8 +63,7 @@ enum error session_decode(struct bytes key, struct bytes value, struct session_i
     return reader_done(&reader) ? ERROR_OK : ERROR_CORRUPT;
 }
 
-static enum error session_read(struct transaction *transaction, uint64_t id,
-                               struct session_info *info)
+enum error session_read(struct transaction *transaction, uint64_t id, struct session_info *info)
 {
     uint8_t bytes[SESSION_KEY_BYTES];
     struct bytes key = session_key(bytes, id), value;
@@ -402,48 +398,4 @@ enum error session_execute(struct tree *tree, const struct op *op, const struct 
     if (error != ERROR_OK)
         return error;
     return close_session(tree, op->session.id, stamp, result);
-}
-
-// ---- Views -------------------------------------------------------------------------------------
-
-enum error view_session(struct view *view, uint64_t id, struct session_info *info)
-{
-    return session_read(&view->transaction, id, info);
-}
-
-enum error view_sessions(struct view *view, uint64_t after, session_visit visit, void *context)
-{
-    uint8_t key[SESSION_KEY_BYTES];
-    struct session_info info;
-    struct row row;
-
-    if (after == UINT64_MAX)
-        return ERROR_OK;
-    enum error error =
-        table_seek(&view->transaction, TABLE_SESSION, session_key(key, after + 1), &row);
-    while (error == ERROR_OK) {
-        error = session_decode(row.key, row.value, &info);
-        if (error != ERROR_OK || !visit(context, &info))
-            return error;
-        error = table_next(&view->transaction, TABLE_SESSION, &row);
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
-}
-
-enum error view_session_nodes(struct view *view, uint64_t id, uint64_t after, owned_visit visit,
-                              void *context)
-{
-    uint8_t key[EPHEMERAL_KEY_BYTES];
-    struct row row;
-
-    if (after == UINT64_MAX)
-        return ERROR_OK;
-    enum error error =
-        table_seek(&view->transaction, TABLE_EPHEMERAL, ephemeral_key(key, id, after + 1), &row);
-    while (error == ERROR_OK && memcmp(row.key.data, key, 8) == 0 &&
-           visit(context, bytes_get_u64_be((const uint8_t *)row.key.data + 8),
-                 (const char *)row.value.data + ANCESTORS_BYTES,
-                 row.value.length - ANCESTORS_BYTES))
-        error = table_next(&view->transaction, TABLE_EPHEMERAL, &row);
-    return error == ERROR_MISSING ? ERROR_OK : error;
 }

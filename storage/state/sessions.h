@@ -15,6 +15,13 @@ enum {
     SESSION_RECORD_MAX = SESSION_RECORD_BYTES + SESSION_NAME_MAX + SESSION_ADDRESS_MAX,
 };
 
+enum { SESSION_KEY_BYTES = 8, EPHEMERAL_KEY_BYTES = 16, ANCESTORS_BYTES = 16 };
+
+struct bytes session_key(uint8_t key[SESSION_KEY_BYTES], uint64_t id);
+struct bytes ephemeral_key(uint8_t key[EPHEMERAL_KEY_BYTES], uint64_t session, uint64_t node);
+// Errors: SESSION_EXPIRED (no session has this id), CORRUPT.
+enum error session_read(struct transaction *transaction, uint64_t id, struct session_info *info);
+
 // Checks that the command's session exists, that the proof matches, and that the requester may use
 // the session. Also checks that no newer connection has taken it over (`tenure`). Errors:
 // SESSION_EXPIRED, SESSION_DENIED.

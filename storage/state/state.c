@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening, transactions and loading of the state. Execution is in execute.c, and reading in view.c.
+// Opening, transactions and loading of the state. Execution is in execute.c.
 #include "storage/state/state.h"
 
 #include <stdlib.h>
@@ -90,7 +90,8 @@ void state_close(struct state *state)
         return;
     if (state->writer.handle != NULL)
         transaction_abort(&state->writer);
-    view_free_idle(state);
+    if (state->free_idle != NULL)
+        state->free_idle(state);
     tables_close(state->tables);
     tree_deinit(&state->tree);
     redo_deinit(&state->redo);

@@ -6,7 +6,7 @@
 // journal. So it is never synced, and this module does not provide durability. The only exception
 // is state_save (adopt.h).
 // Thread: one writer (state_begin .. state_commit on the same thread); any number of readers, each
-// through a view.
+// through a view (storage/view/view.h).
 #pragma once
 
 #include "base/failure.h"
@@ -123,95 +123,6 @@ bool state_is_at(const struct state *state, const struct state_position *positio
 // Returns the position inside the open write transaction.
 const struct state_position *state_writing_position(const struct state *state);
 
-// ---- Views: consistent reads -------------------------------------------------------------------
-
-struct view; // one read transaction
-
-// Never hold a view across a wait or a send. Thread: any, one thread per view.
-enum error view_open(struct state *state, struct view **view);
-void view_close(struct view *view);
-const struct state_position *view_position(const struct view *view);
-
-// Sets the requester for which the view reads. Later reads of a znode's stat or data, current or
-// past, apply the access lists (acl.h) for it, so callers need no check of their own. view_nearest
-// and view_rows ignore the lists. By default, a view reads for an unauthenticated client. The
-// principal is borrowed until the view is closed or gets another reader.
-struct principal;
-void view_read_for(struct view *view, const struct principal *reader);
-// Makes the view ignore access lists, for the node's own reads.
-void view_read_all(struct view *view);
-
-// Lets the owner of a view interrupt reads of znodes and of the histories. The view calls
-// `may_continue` after about every hundred rows. Once `stopped` is set, these reads fail with
-// OVERLOADED.
-struct view_meter {
-    bool (*may_continue)(struct view_meter *meter);
-    uint64_t steps; // since the last call
-    bool stopped;
-};
-// The meter is borrowed until the view is closed or gets another one. NULL removes it.
-void view_set_meter(struct view *view, struct view_meter *meter);
-
-// One znode from a listing or a get. The pointers are valid until the view is closed, but `data`
-// and `name` only until the next call with the same view. In a visitor, `name` is valid only during
-// that call.
-struct znode {
-    const char *name; // last component (children) or the full path (tree), not NUL-terminated
-    size_t name_length;
-    struct stat_fields stat;
-    uint8_t kind;          // enum znode_kind
-    uint64_t ttl_ms;       // of a TTL znode, else 0
-    int32_t next_sequence; // number of the next sequential child
-    bool null_data;        // the data is null, which differs from empty
-    bool lock_entry;       // a lock entry or group member; its czxid is a token (lock_entries.h)
-    bool denied;         // the reader may not read it: only `name`, `kind` and `lock_entry` are set
-    struct acl acl;      // its access list
-    bool administered;   // the reader may set `acl`, and so may see the digests in it
-    const uint8_t *data; // stat.data_length bytes; NULL unless asked for
-};
-
-// Reads the pzxid of the znode at `path`, or of its deepest existing ancestor. Errors: NO_NODE (the
-// path does not start with '/'), CORRUPT.
-enum error view_nearest(struct view *view, const char *path, size_t length, uint64_t *pzxid);
-// Reads a znode's access list and stat. The reader needs PERMISSION_READ or PERMISSION_ADMIN.
-// Errors: as view_get.
-enum error view_acl(struct view *view, const char *path, size_t length, struct znode *node);
-// Computes the set of enum acl_permission (acl.h) that the znode's access list gives `principal`.
-// `admin` on the path gives all permissions. Errors: NO_NODE, CORRUPT.
-enum error view_permissions(struct view *view, const struct principal *principal, const char *path,
-                            size_t length, uint32_t *permissions);
-// Reads a znode. Errors: NO_NODE (even for an illegal path, as in ZooKeeper), NO_AUTH (by its
-// access list), CORRUPT.
-enum error view_get(struct view *view, const char *path, size_t length, bool with_data,
-                    struct znode *node);
-
-// Visits the children in byte order of their names until `visit` returns false. Starts after the
-// name `after`, or at the first child if it is NULL. The cost depends on the page size, not on the
-// number of children. `parent` receives the znode itself. Sets *more if `visit` returned false; the
-// refused child belongs to the next page. A reader that may read the parent gets all names, but
-// some children may be `denied`. Errors: as view_get.
-typedef bool (*znode_visit)(void *context, const struct znode *node);
-enum error view_children(struct view *view, const char *path, size_t length, const char *after,
-                         size_t after_length, bool with_data, znode_visit visit, void *context,
-                         struct znode *parent, bool *more);
-
-// Visits the znode and its descendants down to `depth` levels (UINT32_MAX: all): parents first,
-// children in byte order. Starts after the full path `after`, which need not exist. node->name is
-// the full path. Access lists are not inherited, so the children of a `denied` znode are still
-// visited. Errors: NO_NODE, CORRUPT.
-enum error view_tree(struct view *view, const char *path, size_t length, const char *after,
-                     size_t after_length, uint32_t depth, bool with_data, znode_visit visit,
-                     void *context, bool *more);
-
-// Reads the stored outcome of an idempotency key. Returns ERROR_OK with a result that is marked as
-// replayed (one reference). Errors: MISSING (there is none, or it has expired), CORRUPT.
-enum error view_key(struct view *view, const void *key, size_t length, struct hash128 *identity,
-                    struct blob **result);
-
-// Sets *next to the sequence number of the next command to execute for this start of this node, or
-// to 0 if none was executed.
-enum error view_origin(struct view *view, uint16_t node, uint64_t boot, uint64_t *next);
-
 // How far the commands of each node were executed, according to the rows of a checkpoint.
 struct executed {
     size_t count;
@@ -224,25 +135,9 @@ struct executed {
 // Adds a row of TABLE_ORIGIN to `executed`, and ignores other rows. Accepts arbitrary bytes.
 void executed_note(struct executed *executed, uint8_t table, const uint8_t *key, size_t key_length,
                    const uint8_t *value, size_t value_length);
-// Sets *forgotten if the view has executed commands that `later` lacks, although `later` is at the
-// same slot or a higher one. Commands are never undone, so the two states then come from different
-// logs. Errors: CORRUPT.
-enum error view_is_forgotten(struct view *view, const struct executed *later, bool *forgotten);
-
-// Counts the ephemeral znodes, including lock entries without a session.
-enum error view_ephemerals(struct view *view, uint64_t *count);
-// Computes an upper bound for the size of all names, stats and values. It differs between nodes.
-enum error view_tree_bytes(struct view *view, uint64_t *bytes);
-
-// view_rows visits every row of every table in key order, for checkpoints. `table` is
-// 0..STATE_TABLES-1; the last table, which holds the position, is left out. Errors: CORRUPT, after
-// the last row, if the digest of the rows differs from the position's.
-enum { STATE_TABLES = 13 };
-typedef enum error (*row_visit)(void *context, uint8_t table, const void *key, size_t key_length,
-                                const void *value, size_t value_length);
-enum error view_rows(struct view *view, row_visit visit, void *context);
-
 // ---- Loading a checkpoint into an empty state --------------------------------------------------
+
+enum { STATE_TABLES = 13 }; // the last one holds the position, and is in no checkpoint
 
 // state_load_begin empties all tables. Rows must arrive in the order of tables and keys, and a
 // malformed row is CORRUPT. state_load_end makes the state visible, or returns CORRUPT if the

@@ -25,12 +25,13 @@ struct state {
     struct principal principal; // the requester of the current command
     // The generation in which `principal` was looked up; UINT64_MAX: look it up again.
     uint64_t auth_zxid;
-    struct buffer row;     // scratch: a row of a table other than TABLE_NODE
-    pthread_mutex_t lock;  // guards idle
-    struct view *idle;     // closed views, ready for reuse
-    uint64_t loaded_bytes; // since the last commit while loading
-    uint64_t loaded_id;    // greatest id among the loaded rows
-    bool loaded_stems;     // there are long names, which format 18 does not have
+    struct buffer row;                      // scratch: a row of a table other than TABLE_NODE
+    pthread_mutex_t lock;                   // guards the next two
+    struct view *idle;                      // closed views, ready for reuse
+    void (*free_idle)(struct state *state); // NULL until the first view is closed
+    uint64_t loaded_bytes;                  // since the last commit while loading
+    uint64_t loaded_id;                     // greatest id among the loaded rows
+    bool loaded_stems;                      // there are long names, which format 18 does not have
     struct history_load loaded_history;
     uint64_t loaded_ephemerals; // ephemeral znodes
     uint64_t loaded_counted;    // the sum of the sessions' counts; must equal `loaded_ephemerals`
@@ -51,6 +52,3 @@ struct delivery {
 // Like state_execute. Returns MUST_REDO if a command has failed and only redo.h can take it back.
 #define MUST_REDO ERROR_OVERLOADED
 enum error execute_entry(struct state *state, const struct entry *entry, struct delivery *delivery);
-
-// Frees the idle views.
-void view_free_idle(struct state *state);

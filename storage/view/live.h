@@ -3,7 +3,7 @@
 // replace the state while readers finish with the old one.
 #pragma once
 
-#include "storage/state/state.h"
+#include "storage/view/view.h"
 
 struct live;
 

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "storage/state/acl_rows.h"
 #include "storage/state/keys.h"
+#include "storage/state/member_rows.h"
 #include "storage/state/origins.h"
 #include "storage/state/position.h"
 #include "storage/view/view_internal.h"
@@ -31,16 +32,6 @@ static struct view *take_idle(struct state *state)
     return view;
 }
 
-static void put_idle(struct view *view)
-{
-    struct state *state = view->state;
-
-    pthread_mutex_lock(&state->lock);
-    view->next = state->idle;
-    state->idle = view;
-    pthread_mutex_unlock(&state->lock);
-}
-
 static void trim(struct buffer *buffer)
 {
     if (buffer->capacity > KEPT_BUFFER_BYTES)
@@ -59,6 +50,25 @@ static void view_free(struct view *view)
     buffer_deinit(&view->near_path);
     buffer_deinit(&view->near_steps);
     free(view);
+}
+
+static void free_idle(struct state *state)
+{
+    struct view *view;
+
+    while ((view = take_idle(state)) != NULL)
+        view_free(view);
+}
+
+static void put_idle(struct view *view)
+{
+    struct state *state = view->state;
+
+    pthread_mutex_lock(&state->lock);
+    view->next = state->idle;
+    state->idle = view;
+    state->free_idle = free_idle;
+    pthread_mutex_unlock(&state->lock);
 }
 
 static enum error read_position(struct view *view)
@@ -112,14 +122,6 @@ void view_close(struct view *view)
     trim(&view->near_path);
     trim(&view->near_steps);
     put_idle(view);
-}
-
-void view_free_idle(struct state *state)
-{
-    struct view *view;
-
-    while ((view = take_idle(state)) != NULL)
-        view_free(view);
 }
 
 const struct state_position *view_position(const struct view *view)
@@ -473,4 +475,9 @@ enum error view_is_forgotten(struct view *view, const struct executed *later, bo
         *forgotten |= here.boot > by->boot || (here.boot == by->boot && here.next > by->next);
     }
     return error;
+}
+
+enum error view_members(struct view *view, struct members *members)
+{
+    return member_rows_read(&view->transaction, &view->position, members);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "storage/state/state_internal.h"
+#include "storage/view/view.h"
 
 struct view {
     struct view *next; // in state->idle

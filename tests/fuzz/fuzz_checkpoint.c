@@ -9,8 +9,9 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "storage/state/session.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/changes.h"
+#include "storage/view/sessions.h"
 #include "tests/lib/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

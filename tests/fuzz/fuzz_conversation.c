@@ -12,6 +12,7 @@
 #include "tests/unit/storage/fixture.h"
 #include "zookeeper/conversation.h"
 #include "zookeeper/queue.h"
+#include "storage/view/changes.h"
 #include "zookeeper/jute.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "storage/command/command.h"
-#include "storage/state/state.h"
 #include "tests/sim/world.h"
+#include "storage/view/view.h"
 
 struct model;
 struct access_model;

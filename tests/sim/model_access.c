@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/access.h"
+#include "storage/view/access.h"
 #include "tests/sim/oracle.h"
 
 enum { GRANTS = 2, PATH_BYTES = 16 };

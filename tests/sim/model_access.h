@@ -3,8 +3,8 @@
 #pragma once
 
 #include "storage/command/command.h"
-#include "storage/state/state.h"
 #include "tests/sim/world.h"
+#include "storage/view/view.h"
 
 struct access_model;
 

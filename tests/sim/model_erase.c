@@ -7,8 +7,9 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/history.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
+#include "storage/view/past.h"
 #include "tests/sim/tenant.h"
 
 struct noted_erasure {

@@ -2,8 +2,8 @@
 // The part of the model that knows which values and changes HISTORY_ERASE has erased.
 #pragma once
 
-#include "storage/state/state.h"
 #include "tests/sim/world.h"
+#include "storage/view/view.h"
 
 struct erase_model {
     struct buffer erasures; // all executed erasures, as struct noted_erasure

@@ -11,7 +11,7 @@
 #include "storage/command/acl.h"
 #include "storage/state/history.h"
 #include "storage/command/path.h"
-#include "storage/state/quota.h"
+#include "storage/view/quota.h"
 #include "tests/sim/tenant.h"
 
 enum { ROOT = TENANT_ZNODES, LIST_BYTES = 200, KEPT_BYTES = 16 };

@@ -13,7 +13,7 @@
 #include "server/sessions/session_clock.h"
 #include "server/sessions/session_expiry.h"
 #include "server/sessions/touch_frame.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
 

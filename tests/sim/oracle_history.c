@@ -7,8 +7,8 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "storage/state/history.h"
 #include "storage/state/members.h"
+#include "storage/view/changes.h"
 #include "tests/sim/lock_client.h"
 #include "tests/sim/session_client.h"
 #include "tests/sim/model.h"

@@ -7,7 +7,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/access.h"
+#include "storage/view/access.h"
+#include "storage/view/sessions.h"
 
 enum {
     PATH_BYTES = 32,

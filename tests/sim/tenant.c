@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "storage/command/acl.h"
 #include "storage/state/lock_entries.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum {
     DATA_USUAL = 60,

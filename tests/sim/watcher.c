@@ -12,6 +12,7 @@
 #include "api/handlers.h"
 #include "base/assert.h"
 #include "base/memory.h"
+#include "storage/view/access.h"
 #include "tests/sim/notifier.h"
 #include "tests/sim/workload.h"
 

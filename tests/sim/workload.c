@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "storage/view/sessions.h"
 #include "tests/sim/node_sessions.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/user_client.h"

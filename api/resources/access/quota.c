@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/quotas: the limits on znodes and bytes at and below a path, and the current usage.
-#include "storage/state/quota.h"
 
 #include "api/access.h"
 #include "api/read.h"
@@ -11,6 +10,7 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "storage/command/path.h"
+#include "storage/view/quota.h"
 
 enum { BODY_VALUES_MAX = 8 };
 

@@ -12,6 +12,7 @@
 #include "api/handlers.h"
 #include "api/submit.h"
 #include "edge/access/credential.h"
+#include "storage/view/access.h"
 
 static const int64_t ttl_max_ms = INT64_C(10) * 365 * 24 * 3600 * 1000;
 

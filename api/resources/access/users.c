@@ -12,6 +12,7 @@
 #include "api/handlers.h"
 #include "api/resources/list_page.h"
 #include "api/submit.h"
+#include "storage/view/access.h"
 
 static enum error check_name(const struct request *request, struct problem *problem)
 {

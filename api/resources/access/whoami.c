@@ -11,6 +11,7 @@
 #include "edge/access/credential.h"
 #include "storage/command/acl.h"
 #include "storage/command/path.h"
+#include "storage/view/access.h"
 
 static enum error check_path(const struct request *request, struct problem *problem)
 {

@@ -13,9 +13,10 @@
 #include "api/visible.h"
 #include "api/watching/event.h"
 #include "base/clock.h"
-#include "storage/state/history.h"
 #include "storage/command/path.h"
 #include "storage/state/lock_entries.h"
+#include "storage/view/changes.h"
+#include "storage/view/past.h"
 
 enum {
     ITEMS_DEFAULT = 100,

@@ -13,6 +13,8 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "storage/command/path.h"
+#include "storage/view/access.h"
+#include "storage/view/changes.h"
 
 enum {
     ZNODE_EXTRA_BYTES = 64, // for the allocator and the map

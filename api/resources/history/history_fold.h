@@ -9,7 +9,7 @@
 
 #include "api/request.h"
 #include "base/map.h"
-#include "storage/state/history.h"
+#include "storage/view/past.h"
 
 enum {
     FOLD_CHANGES_MAX = 300000,

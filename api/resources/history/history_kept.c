@@ -4,7 +4,7 @@
 #include "api/handlers.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "storage/state/history.h"
+#include "storage/view/past.h"
 
 static void explain(struct request *request, struct problem *problem)
 {

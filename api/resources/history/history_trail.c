@@ -11,6 +11,8 @@
 #include "api/resources/history/history.h"
 #include "api/visible.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
+#include "storage/view/past.h"
 
 enum {
     // The watch history stores paths in a shortened form, so its own size limit does not bound the

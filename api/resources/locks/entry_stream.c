@@ -35,7 +35,7 @@
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/memory.h"
-#include "storage/state/lock_entries.h"
+#include "storage/view/lock_entries.h"
 
 enum {
     HEARTBEATS = 6,    // minimum number of heartbeats per timeout

@@ -23,6 +23,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "storage/state/lock_entries.h"
+#include "storage/view/sessions.h"
 
 enum {
     TIMEOUT_MS = 10000,

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/lock_entries.h"
+#include "storage/view/lock_entries.h"
 
 enum { QUEUE_ENTRIES_MAX = 100000 }; // the most entries read of one queue; more: TOO_MANY_NODES
 

@@ -16,6 +16,7 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/utf8.h"
+#include "storage/view/sessions.h"
 
 enum {
     BODY_VALUES_MAX = 20,

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/random.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum {
     HEARTBEATS_PER_S = 1000, // target for all sessions of this node, if their timeouts allow

@@ -16,6 +16,7 @@
 #include "api/visible.h"
 #include "base/memory.h"
 #include "storage/command/path.h"
+#include "storage/view/access.h"
 
 #define LINES "application/x-ndjson"
 

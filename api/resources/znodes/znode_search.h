@@ -5,7 +5,7 @@
 
 #include "api/wire/json_writer.h"
 #include "base/needle.h"
-#include "storage/state/state.h"
+#include "storage/view/view.h"
 
 struct search {
     struct needle needle;

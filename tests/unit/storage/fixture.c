@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "storage/view/view.h"
 
 enum { NODE = 1, BOOT = 1 };
 

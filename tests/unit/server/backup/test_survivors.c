@@ -12,6 +12,7 @@
 #include "storage/durable/journal.h"
 #include "storage/state/members.h"
 #include "storage/state/restart.h"
+#include "storage/view/view.h"
 #include "tests/unit/storage/fixture.h"
 
 // The directory of node 1, in a cluster whose initial members are 1, 2 and 3.

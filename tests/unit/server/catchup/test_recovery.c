@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "storage/command/command.h"
 #include "storage/durable/identity.h"
+#include "storage/view/view.h"
 #include "tests/lib/disk_fake.h"
 #include "tests/lib/scratch.h"
 #include "tests/unit/cmocka_test.h"

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "storage/view/view.h"
 
 enum {
     ZNODES = 55,         // znodes in a checkpoint

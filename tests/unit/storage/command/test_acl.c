@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/access.h"
-#include "storage/state/history.h"
+#include "storage/view/access.h"
+#include "storage/view/changes.h"
 #include "tests/unit/storage/fixture.h"
 
 #define DIGEST "user:smGaoVKd/cQkjm7b88GyorAUz20="

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A PUT that adds to a number.
+#include "storage/view/view.h"
 #include "tests/unit/storage/fixture.h"
 
 #include <string.h>

@@ -14,9 +14,10 @@
 #include "base/memory.h"
 #include "storage/durable/checkpoint_format.h"
 #include "storage/state/position.h"
-#include "storage/state/session.h"
 #include "storage/state/state_internal.h"
 #include "storage/state/tree.h"
+#include "storage/view/changes.h"
+#include "storage/view/sessions.h"
 
 // ---- A disk over a temporary directory ---------------------------------------------------------
 

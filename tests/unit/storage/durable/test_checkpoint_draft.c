@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "storage/durable/checkpoint.h"
+#include "storage/view/view.h"
 #include "tests/lib/disk_fake.h"
 #include "tests/unit/cmocka_test.h"
 #include "tests/unit/storage/fixture.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "storage/durable/checkpoint_transfer.h"
+#include "storage/view/view.h"
 #include "tests/lib/disk_fake.h"
 
 enum { NODES = 200, PIECE = 30000 };

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "storage/state/access.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
+#include "storage/view/access.h"
 
 static const struct requester root = {.kind = REQUESTER_ROOT},
                               open_client = {.kind = REQUESTER_OPEN};

@@ -8,8 +8,8 @@
 
 #include "base/memory.h"
 #include "storage/state/history.h"
-#include "storage/state/lock_entries.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/lock_entries.h"
 
 enum { NAME_ROOM = 16 };
 

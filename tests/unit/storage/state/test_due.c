@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "storage/state/history.h"
-#include "storage/state/session.h"
+#include "storage/view/sessions.h"
 
 enum { TEXT_BYTES = 1024 };
 

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "storage/state/history.h"
+#include "storage/view/changes.h"
+#include "storage/view/past.h"
 
 enum { TEXT_BYTES = 4096, LONG_BYTES = 9000 };
 

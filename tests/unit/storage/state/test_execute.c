@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "storage/view/view.h"
 
 // ---- Origins -----------------------------------------------------------------------------------
 

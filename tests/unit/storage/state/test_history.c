@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "storage/state/history.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/changes.h"
 
 enum { KEPT = 64, TEXT_BYTES = 4096 };
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/lock_entries.h"
 #include "storage/state/restart.h"
-#include "storage/state/session.h"
+#include "storage/view/lock_entries.h"
+#include "storage/view/sessions.h"
 
 static const uint8_t proof[SESSION_PROOF_BYTES] = "nobody is ever told this";
 static const struct session_binding binding = {.node = 1, .boot = 2, .counter = 3};

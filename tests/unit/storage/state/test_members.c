@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "storage/state/members.h"
+#include "storage/view/view.h"
 
 static struct op op_on_member(enum op_type type, uint16_t node, char disk, const char *address)
 {

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/history.h"
 #include "storage/state/position.h"
-#include "storage/state/session.h"
+#include "storage/view/changes.h"
+#include "storage/view/sessions.h"
 
 enum {
     SEEDS = 20,

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "storage/state/session.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/view.h"
 
 // Erases the histories, and returns the size of the remaining rows.
 static uint64_t bytes_without_past(struct fixture *fixture)

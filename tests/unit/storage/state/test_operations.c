@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/view.h"
 
 // ---- The first start ---------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/history.h"
+#include "storage/view/past.h"
 
 enum { TEXT_BYTES = 4096 };
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/quota.h"
+#include "storage/view/quota.h"
 
 enum { WIDE = 150, DEEP = 160 }; // counting takes more than two steps
 

@@ -4,10 +4,10 @@
 
 #include <string.h>
 
-#include "storage/state/history.h"
 #include "storage/state/members.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
+#include "storage/view/changes.h"
 
 enum { LATER = 1000000 };
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/state/history.h"
-#include "storage/state/session.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/changes.h"
+#include "storage/view/sessions.h"
 
 enum { TEXT_BYTES = 2048 };
 

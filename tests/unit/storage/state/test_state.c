@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "storage/state/state_internal.h"
+#include "storage/view/view.h"
 
 enum { SEEDS = 6, COMMANDS = 400, OPS_MAX = 7, BIG_BYTES = 9000 };
 

@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "storage/state/tree.h"
+#include "storage/view/view.h"
 
 enum { DEEP_LEVELS = 20000 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads: snapshots, listings, and pages that together equal the whole.
+#include "storage/view/view.h"
 #include "tests/unit/storage/fixture.h"
 
 #include <pthread.h>

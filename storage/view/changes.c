@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads the history of changes for watchers.
+#include "storage/view/changes.h"
+
+#include "storage/state/changes.h"
+#include "storage/view/view_internal.h"
+
+// Hides what the reader may not read, either by the access list at the time of the change or by the
+// current one.
+static enum error hide(struct view *view, struct change *change)
+{
+    size_t length = change->path_length;
+    enum error error = view_hides(view, change->path, length, change->acl, &change->hidden);
+
+    if (error == ERROR_OK && change->kind != CHANGE_CHANGED)
+        error = view_hides(view, change->path, path_parent_length(change->path, length),
+                           change->parent_acl, &change->parent_hidden);
+    if (change->hidden) {
+        change->stat = (struct stat_fields){0};
+        change->data = NULL;
+        change->data_length = 0;
+        change->null_data = change->data_left_out = change->data_lost = false;
+    }
+    if (change->parent_hidden)
+        change->parent = (struct stat_fields){0};
+    return error;
+}
+
+// Sets *going to false if the visitor stops.
+static enum error visit_changes(struct view *view, struct history_record *record,
+                                change_visit visit, void *context, bool *going)
+{
+    struct change change;
+    enum error error = ERROR_OK;
+
+    buffer_clear(&view->change_path);
+    while (*going &&
+           (error = history_record_next(record, &view->change_path, &change)) == ERROR_OK) {
+        error = hide(view, &change);
+        if (error == ERROR_OK)
+            error = view_step(view, change.path_length + change.data_length);
+        if (error != ERROR_OK)
+            return error;
+        *going = visit(context, &change);
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error view_changes(struct view *view, uint64_t after, change_visit visit, void *context)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct row row;
+    bool going = true;
+
+    if (after == UINT64_MAX)
+        return ERROR_OK;
+    enum error error =
+        table_seek(&view->transaction, TABLE_HISTORY, history_key(key, after + 1, 0), &row);
+    while (error == ERROR_OK && going) {
+        struct history_record record;
+        error = history_record_open(&record, &view->transaction, &view->changes, &row);
+        if (error == ERROR_OK)
+            error = visit_changes(view, &record, visit, context, &going);
+        if (error == ERROR_OK && going)
+            error = history_record_skip(&record, &row);
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct row row;
+
+    enum error error =
+        table_before(&view->transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
+    *last = error == ERROR_OK ? bytes_get_u64_be(row.key.data) : 0;
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct row row;
+
+    enum error error =
+        table_before(&view->transaction, TABLE_HISTORY, history_key(key, last + 1, 0), &row);
+    while (error == ERROR_OK && bytes_get_u64_be(row.key.data) > *after) {
+        if (row.value.length >= bytes) {
+            *after = bytes_get_u64_be(row.key.data) - 1;
+            break;
+        }
+        bytes -= row.value.length;
+        error = table_previous(&view->transaction, TABLE_HISTORY, &row);
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+uint64_t view_history_start(struct view *view)
+{
+    return view->position.history_start;
+}
+
+// A binary search. Zxids without changes have no row, so each step uses the first row at or after
+// the middle.
+enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
+                              bool *complete)
+{
+    uint64_t start = view->position.history_start;
+    uint64_t low = start + 1, high = view->position.zxid + 1;
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct row row;
+
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        enum error error =
+            table_seek(&view->transaction, TABLE_HISTORY, history_key(key, middle, 0), &row);
+        if (error != ERROR_OK && error != ERROR_MISSING)
+            return error;
+        uint64_t then_ms = UINT64_MAX;
+        if (error == ERROR_OK && history_record_time(&row, &then_ms) != ERROR_OK)
+            return ERROR_CORRUPT;
+        if (then_ms < time_ms)
+            low = bytes_get_u64_be(row.key.data) + 1;
+        else
+            high = middle;
+    }
+    *position = low - 1;
+    *complete = start == 0 || *position > start;
+    return ERROR_OK;
+}
