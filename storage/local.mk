@@ -63,11 +63,12 @@ storage_libstorage_a_SOURCES = \
 	storage/state/znode.h \
 	storage/view/access.c storage/view/access.h \
 	storage/view/changes.c storage/view/changes.h \
+	storage/view/history.c storage/view/history.h \
 	storage/view/live.c storage/view/live.h \
 	storage/view/lock_entries.c storage/view/lock_entries.h \
-	storage/view/past.c storage/view/past.h \
 	storage/view/quota.c storage/view/quota.h \
 	storage/view/sessions.c storage/view/sessions.h \
+	storage/view/timeline.c storage/view/timeline.h \
 	storage/view/tree.c \
 	storage/view/view.c storage/view/view.h \
 	storage/view/view_internal.h

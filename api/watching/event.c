@@ -64,11 +64,11 @@ void event_text(struct event_writer *writer, const char *name, const char *text)
     json_member_string(&writer->json, name, text);
 }
 
-void event_origin(struct json_writer *json, const struct change *change)
+void event_origin(struct json_writer *json, uint64_t time_ms, const char *user, size_t user_length)
 {
-    json_member_number(json, "time", change->time_ms);
-    if (change->user_length > 0)
-        json_member_text(json, "user", change->user, change->user_length);
+    json_member_number(json, "time", time_ms);
+    if (user_length > 0)
+        json_member_text(json, "user", user, user_length);
 }
 
 void event_boolean(struct event_writer *writer, const char *name, bool value)

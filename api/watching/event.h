@@ -34,7 +34,7 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
 void event_data(struct event_writer *writer, const uint8_t *data, size_t length, bool null_data);
 void event_text(struct event_writer *writer, const char *name, const char *text);
 // Adds the time of the change, and its user if that has a name.
-void event_origin(struct json_writer *json, const struct change *change);
+void event_origin(struct json_writer *json, uint64_t time_ms, const char *user, size_t user_length);
 void event_boolean(struct event_writer *writer, const char *name, bool value);
 void event_number(struct event_writer *writer, const char *name, uint64_t number);
 // Closes the open event, if there is one.

@@ -17,6 +17,7 @@
 #include "base/random.h"
 #include "storage/command/path.h"
 #include "storage/view/changes.h"
+#include "storage/view/history.h"
 
 enum {
     PATHS_MAX = 1000,
@@ -126,9 +127,10 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 static enum stream_step begin_at_time(struct watch *watch, struct view *view)
 {
     uint64_t start = visible_past_start(&watch->request->auth.principal, view);
+    const struct history_info watched = history_watched(view);
     bool complete;
 
-    enum error error = view_history_since(view, watch->since_ms, &watch->position, &complete);
+    enum error error = history_since(view, &watched, watch->since_ms, &watch->position, &complete);
     if (error != ERROR_OK)
         return watch_fail(watch, error);
     if (watch->position < start) {

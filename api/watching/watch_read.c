@@ -239,7 +239,7 @@ static void write_node(struct reading *reading, const struct change *change)
 
     event_open(&watch->writer, event_name(change->kind), change->path, change->path_length,
                change->zxid);
-    event_origin(&watch->writer.json, change);
+    event_origin(&watch->writer.json, change->time_ms, change->user, change->user_length);
     reply_write_stat(&watch->writer.json, &change->stat);
     counter_add(&watch->service->metrics.events, 1);
     if (!watch->with_data || change->kind == CHANGE_DELETED)
@@ -253,7 +253,7 @@ static void write_node(struct reading *reading, const struct change *change)
 static void write_children(struct watch *watch, const struct change *change, size_t parent_length)
 {
     event_open(&watch->writer, "children", change->path, parent_length, change->zxid);
-    event_origin(&watch->writer.json, change);
+    event_origin(&watch->writer.json, change->time_ms, change->user, change->user_length);
     reply_write_stat(&watch->writer.json, &change->parent);
     counter_add(&watch->service->metrics.events, 1);
 }

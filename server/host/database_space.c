@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 
 #include "server/host/memory_limit.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 enum {
     BEYOND_BYTES = 1 << 30,     // more than the largest transaction
@@ -51,27 +51,22 @@ bool database_is_far_too_small(uint64_t limit, uint64_t znode_bytes)
     return znode_bytes > limit + (limit / 8 > UNDER_WAY_BYTES ? limit / 8 : UNDER_WAY_BYTES);
 }
 
-static void add_recorded(void *context, const struct kept_history *history, const char *top)
-{
-    struct database_usage *usage = context;
-
-    (void)top;
-    usage->recorded++;
-    usage->old_bytes += history->bytes;
-}
-
 enum error database_usage_read(struct view *view, struct database_usage *usage)
 {
     const struct state_position *position = view_position(view);
-    struct kept_history history = {0};
+    struct timeline timeline;
 
     *usage = (struct database_usage){.znodes = position->node_count,
                                      .old_bytes = position->history_bytes,
                                      .can_erase = position->format >= FORMAT_19};
-    enum error error = view_default_past(view, &history);
-    if (error == ERROR_OK || error == ERROR_MISSING)
-        error = view_recorded_pasts(view, add_recorded, usage);
-    usage->old_bytes = smaller(usage->old_bytes + history.bytes, position->data_bytes);
+    enum error error = timeline_open(
+        &timeline, view, "/", 1, TIMELINE_ORDER(HISTORY_CHOSEN, HISTORY_BELOW, HISTORY_DEFAULT));
+    for (size_t i = 0; i < timeline.count; i++) {
+        usage->recorded += timeline.histories[i].kind != HISTORY_DEFAULT;
+        usage->old_bytes += timeline.histories[i].bytes;
+    }
+    timeline_deinit(&timeline);
+    usage->old_bytes = smaller(usage->old_bytes, position->data_bytes);
     usage->znode_bytes = position->data_bytes - usage->old_bytes;
     return error;
 }

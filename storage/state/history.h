@@ -7,11 +7,15 @@
 // also records the parent's new stat. The kinds of change are the same for every cause: sequential
 // and ephemeral znodes, closed sessions, expiry. A zxid that changed no znode, for example one that
 // opened a session, has no changes.
+//
+// A *chosen history* (OP_HISTORY_KEEP) stores what each change in one subtree replaced, regardless
+// of age. Frequent changes elsewhere cannot push out its changes. Ephemerals and lock entries are
+// not recorded. Since format 19, the *default history* does the same for the whole tree, in
+// addition to the chosen ones.
 #pragma once
 
 #include "storage/command/path.h"
 #include "storage/state/state.h"
-#include "storage/state/znode.h"
 
 enum {
     HISTORY_ZXIDS_MAX = 100000,   // zxids in the history
@@ -56,26 +60,4 @@ struct change {
     const uint8_t *data; // CREATED, CHANGED: the data written; NULL if it has no bytes
     size_t data_length;  // 0 if the data was left out; stat.data_length has the real length
     bool last;           // the last change of its zxid
-};
-
-// ---- Kept histories ----------------------------------------------------------------------------
-// A *chosen history* (OP_HISTORY_KEEP) stores what each change in one subtree replaced, regardless
-// of age. Frequent changes elsewhere cannot push out its changes. Ephemerals and lock entries are
-// not recorded. Since format 19, the *default history* does the same for the whole tree, in
-// addition to the chosen ones.
-
-// What a change replaced. The pointers are valid during the visit, or until the next call with the
-// same view.
-struct past_change {
-    uint64_t zxid;
-    uint32_t index; // among the changes of its zxid in this history
-    uint64_t time_ms;
-    const char *user; // not NUL-terminated
-    size_t user_length;
-    uint8_t kind; // enum change_kind
-    const char *path;
-    size_t path_length;
-    bool hidden;         // as in struct change; `before` then has only `kind` and `denied`
-    bool erased;         // `before` has no data, although its stat has a length
-    struct znode before; // CHANGED, DELETED; without its name
 };

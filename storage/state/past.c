@@ -118,7 +118,7 @@ void past_deinit(struct past_lines *lines)
     buffer_deinit(&lines->data);
 }
 
-struct past_line *past_find_line(struct past_lines *lines, const char *path, size_t length)
+static struct past_line *find_line(struct past_lines *lines, const char *path, size_t length)
 {
     for (size_t i = 0; i < lines->count; i++) {
         struct past_line *line = &lines->line[i];
@@ -311,8 +311,7 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
     if (error != ERROR_OK || spot->node.kind == ZNODE_EPHEMERAL ||
         (spot->node.flags & NODE_LOCK_ENTRY) != 0)
         return error;
-    struct past_line *kept = past_find_line(lines, path, length),
-                     *all = default_line(tree, stamp->zxid);
+    struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
     // The descendants that follow overfill the history. They would push this change out with all
     // older ones, so the rows end up the same without it.
     if (kept != NULL && lines->following > PAST_BYTES_MAX) {
@@ -386,7 +385,7 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
         error = past_read_lines(tree->transaction, &tree->past);
     if (error != ERROR_OK)
         return error;
-    struct past_line *line = past_find_line(&tree->past, op->path, op->path_length);
+    struct past_line *line = find_line(&tree->past, op->path, op->path_length);
     bool exact = line != NULL && line->path.length == op->path_length;
     if (op->type == OP_HISTORY_KEEP && !exact)
         return keep(tree, op, stamp->zxid);
@@ -398,7 +397,8 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// Without `with_data`, the first part is enough if it has the whole path and no access list follows.
+// Without `with_data`, the first part is enough if it has the whole path and no access list
+// follows.
 enum error past_gather(struct transaction *transaction, struct buffer *whole, struct row row,
                        bool with_data, struct bytes *change)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stores the values that changes replace: for chosen subtrees, and since format 19 for the whole
-// tree. Private to storage/; storage/view/past.h reads them.
+// tree. Private to storage/; storage/view/history.h reads them.
 //
 // TABLE_PAST: history id (8 bytes, big-endian) -> the history's record; history id, zxid (8), index
 // (4), part (4) -> what a change replaced, in parts as in changes.h. A full history drops its
@@ -9,6 +9,7 @@
 
 #include "storage/state/history.h"
 #include "storage/state/tree.h"
+#include "storage/state/znode.h"
 
 // Executes HISTORY_KEEP or HISTORY_FORGET; like operation_execute.
 enum error past_execute(struct tree *tree, const struct op *op, const struct stamp *stamp,
@@ -25,8 +26,19 @@ void past_deinit(struct past_lines *lines);
 
 // Reads the records of all histories. Errors: CORRUPT.
 enum error past_read_lines(struct transaction *transaction, struct past_lines *lines);
-// Returns the chosen history that covers the path, or NULL.
-struct past_line *past_find_line(struct past_lines *lines, const char *path, size_t length);
+// What a change replaced. The pointers lead into the bytes that were decoded.
+struct past_change {
+    uint64_t zxid;
+    uint32_t index; // among the changes of its zxid in this history
+    uint64_t time_ms;
+    const char *user; // not NUL-terminated
+    size_t user_length;
+    uint8_t kind; // enum change_kind
+    const char *path;
+    size_t path_length;
+    bool erased;         // `before` has no data, although its stat has a length
+    struct znode before; // CHANGED, DELETED; without its name
+};
 
 enum { PAST_KEY_BYTES = 24 };
 struct bytes past_key(uint8_t key[PAST_KEY_BYTES], uint64_t id, uint64_t zxid, uint32_t index,

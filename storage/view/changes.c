@@ -100,32 +100,3 @@ uint64_t view_history_start(struct view *view)
 {
     return view->position.history_start;
 }
-
-// A binary search. Zxids without changes have no row, so each step uses the first row at or after
-// the middle.
-enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
-                              bool *complete)
-{
-    uint64_t start = view->position.history_start;
-    uint64_t low = start + 1, high = view->position.zxid + 1;
-    uint8_t key[HISTORY_KEY_BYTES];
-    struct row row;
-
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        enum error error =
-            table_seek(&view->transaction, TABLE_HISTORY, history_key(key, middle, 0), &row);
-        if (error != ERROR_OK && error != ERROR_MISSING)
-            return error;
-        uint64_t then_ms = UINT64_MAX;
-        if (error == ERROR_OK && history_record_time(&row, &then_ms) != ERROR_OK)
-            return ERROR_CORRUPT;
-        if (then_ms < time_ms)
-            low = bytes_get_u64_be(row.key.data) + 1;
-        else
-            high = middle;
-    }
-    *position = low - 1;
-    *complete = start == 0 || *position > start;
-    return ERROR_OK;
-}

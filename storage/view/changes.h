@@ -18,8 +18,3 @@ enum error view_last_change(struct view *view, uint64_t zxid, uint64_t *last);
 enum error view_changes_back(struct view *view, uint64_t last, size_t bytes, uint64_t *after);
 // Returns the zxid after which the history is complete.
 uint64_t view_history_start(struct view *view);
-// Sets *position to the zxid after which the stored changes since `time_ms` (ms since 1970) begin.
-// *complete is false if some of them may have been dropped. If the wall clock was set back, the
-// result is one of the positions at which it passed that time. Errors: CORRUPT.
-enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
-                              bool *complete);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Views: consistent reads of the state. This header has znodes and whole states. The other headers of
-// the folder have the other kinds of rows.
+// Views: consistent reads of the state. This header has znodes and whole states. The other headers
+// of the folder have the other kinds of rows.
 #pragma once
 
 #include "storage/state/state.h"

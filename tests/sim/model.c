@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "storage/command/path.h"
 #include "storage/view/changes.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 #include "storage/view/sessions.h"
 #include "tests/sim/model_access.h"
 #include "tests/sim/model_counter.h"
@@ -644,7 +644,7 @@ static uint64_t zxid_before(const struct model *model, size_t at)
     return model->changes[at].zxid;
 }
 
-static bool compare_past_row(void *context, const struct past_change *row)
+static bool compare_past_row(void *context, const struct history_change *row)
 {
     struct past_rows *rows = context;
     const struct model *model = rows->model;
@@ -653,7 +653,7 @@ static bool compare_past_row(void *context, const struct past_change *row)
     if (rows->at == model->change_count || expected->zxid != row->zxid ||
         expected->kind != row->kind || strlen(expected->path) != row->path_length ||
         memcmp(expected->path, row->path, row->path_length) != 0 ||
-        (row->kind != CHANGE_CREATED && row->before.stat.mzxid != zxid_before(model, rows->at)))
+        (row->kind != CHANGE_CREATED && row->node.stat.mzxid != zxid_before(model, rows->at)))
         DIFFERS(model, "the history of %s has a wrong change of %.*s at zxid %" PRIu64,
                 rows->top->path, (int)row->path_length, row->path, row->zxid);
     rows->at++;
@@ -674,21 +674,24 @@ static const struct model_node *history_root(const struct model *model,
     return NULL;
 }
 
-// A full history drops its oldest changes, so compare only those after `history.from`.
+// A full history drops its oldest changes, so compare only those after its `from`.
 static void compare_past(const struct model *model, const struct model_node *node,
                          struct view *view)
 {
     const struct model_node *top = history_root(model, node);
     struct past_rows rows = {.model = model, .top = top};
-    struct kept_history history;
+    struct timeline timeline;
 
-    enum error error = view_past_of(view, node->path, node->length, &history);
-    if ((error == ERROR_OK) != (top != NULL) || (error == ERROR_OK && history.from < top->kept))
+    enum error error =
+        timeline_open(&timeline, view, node->path, node->length, TIMELINE_ORDER(HISTORY_CHOSEN));
+    uint64_t id = timeline.histories[0].id, from = timeline_from(&timeline);
+    timeline_deinit(&timeline);
+    if (error != ERROR_OK || (id != 0) != (top != NULL) || (top != NULL && from < top->kept))
         DIFFERS(model, "the history of %s is %s", node->path, top != NULL ? "not kept" : "kept");
     if (top != node)
         return;
-    pass_others(&rows, history.from);
-    error = view_past_changes(view, history.id, history.from, compare_past_row, &rows);
+    pass_others(&rows, from);
+    error = history_read(view, id, from, compare_past_row, &rows);
     if (error != ERROR_OK || rows.at != model->change_count)
         DIFFERS(model, "the history of %s lacks a change", node->path);
 }

@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "storage/command/path.h"
 #include "storage/view/changes.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 #include "tests/sim/tenant.h"
 
 struct noted_erasure {
@@ -65,31 +65,29 @@ static bool check_change(void *context, const struct change *change)
     return true;
 }
 
-static bool check_past_change(void *context, const struct past_change *change)
+static bool check_past_change(void *context, const struct history_change *change)
 {
-    bool had_value = change->kind != CHANGE_CREATED && change->before.stat.data_length > 0;
+    bool had_value = change->kind != CHANGE_CREATED && change->node.stat.data_length > 0;
 
     check(context, change->zxid, change->path, change->path_length, had_value,
-          had_value && !change->erased);
+          had_value && change->has_value);
     return true;
 }
 
 void erase_model_compare(struct erase_model *model, struct world *world, struct view *view)
 {
     struct comparison comparison = {.model = model, .world = world};
-    struct kept_history kept;
-    char path[TENANT_PATH_BYTES];
+    struct timeline timeline;
 
     if (model->compared == model->erasures.length)
         return;
     model->compared = model->erasures.length;
     ASSERT(view_changes(view, 0, check_change, &comparison) == ERROR_OK);
-    if (view_default_past(view, &kept) == ERROR_OK)
-        ASSERT(view_past_changes(view, kept.id, 0, check_past_change, &comparison) == ERROR_OK);
-    for (size_t i = 0; i < TENANT_ZNODES; i++) {
-        tenant_path(i, path);
-        if (view_past_of(view, path, strlen(path), &kept) == ERROR_OK &&
-            kept.path_length == strlen(path))
-            ASSERT(view_past_changes(view, kept.id, 0, check_past_change, &comparison) == ERROR_OK);
-    }
+    ASSERT(timeline_open(&timeline, view, "/", 1,
+                         TIMELINE_ORDER(HISTORY_DEFAULT, HISTORY_CHOSEN, HISTORY_BELOW)) ==
+           ERROR_OK);
+    for (size_t i = 0; i < timeline.count; i++)
+        ASSERT(history_read(view, timeline.histories[i].id, 0, check_past_change, &comparison) ==
+               ERROR_OK);
+    timeline_deinit(&timeline);
 }

@@ -3,7 +3,6 @@
 // oldest first, so a page cannot be written in the order in which it is read.
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "api/long_read.h"
 #include "api/read.h"
@@ -14,9 +13,7 @@
 #include "api/watching/event.h"
 #include "base/clock.h"
 #include "storage/command/path.h"
-#include "storage/state/lock_entries.h"
 #include "storage/view/changes.h"
-#include "storage/view/past.h"
 
 enum {
     ITEMS_DEFAULT = 100,
@@ -63,46 +60,22 @@ static bool is_full(const struct history_page *page)
             request->reply.body.length >= request->service->limits.page_bytes);
 }
 
-void history_open_item(struct json_writer *json, const struct change *change)
+void history_open_item(struct json_writer *json, const struct history_change *change)
 {
     json_open(json, '{');
     json_member_number(json, "zxid", change->zxid);
-    event_origin(json, change);
+    event_origin(json, change->time_ms, change->user, change->user_length);
     json_member_string(json, "event", event_name(change->kind));
     json_member_text(json, "path", change->path, change->path_length);
-    json_member_integer(json, "version", change->stat.version);
+    json_member_integer(json, "version", change->version);
 }
 
 // ---- The watch history --------------------------------------------------------------------------
-
-bool history_names_entry(const struct change *change)
-{
-    const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
-    size_t length = change->path_length - (size_t)(name - change->path);
-    char ours[LOCK_ENTRY_NAME_MAX];
-    struct lock_entry_name parsed;
-
-    return lock_entry_name_read(name, length, &parsed) &&
-           lock_entry_name_write(ours, &parsed) == length && memcmp(ours, name, length) == 0;
-}
-
-// An entry with a TTL has no owner. Once it is deleted, only its name identifies it as an entry.
-bool history_is_ephemeral(struct view *view, const struct change *change)
-{
-    struct znode now;
-
-    return change->stat.owner != 0 ||
-           (history_names_entry(change) &&
-            (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
-             now.lock_entry));
-}
 
 // A page is assembled from windows of zxids. Each window is read twice, oldest first: once to count
 // its changes, and once to write those that fit.
 struct window {
     const struct history_page *page;
-    uint64_t zxid; // of the previous change
-    uint32_t index;
     uint32_t scanned;
     uint32_t matches;
     uint32_t skipped;               // second pass: the oldest matches, which do not fit
@@ -112,7 +85,7 @@ struct window {
     struct history_position oldest; // the oldest change written
 };
 
-static void write_change(struct window *window, const struct change *change)
+static void write_change(struct window *window, const struct history_change *change)
 {
     struct json_writer json = {.into = window->items};
 
@@ -121,13 +94,11 @@ static void write_change(struct window *window, const struct change *change)
     json_close(&json, '}');
 }
 
-static bool visit(void *context, const struct change *change)
+static bool visit(void *context, const struct history_change *change)
 {
     struct window *window = context;
 
-    window->index = change->zxid == window->zxid ? window->index + 1 : 0;
-    window->zxid = change->zxid;
-    if (!is_before(&window->page->before, change->zxid, window->index))
+    if (!is_before(&window->page->before, change->zxid, change->index))
         return false;
     window->scanned++;
     if (change->hidden ||
@@ -138,7 +109,7 @@ static bool visit(void *context, const struct change *change)
     if (window->matches++ < window->skipped || window->items == NULL)
         return true;
     if (window->offsets.length == 0)
-        window->oldest = (struct history_position){.zxid = change->zxid, .index = window->index};
+        window->oldest = (struct history_position){.zxid = change->zxid, .index = change->index};
     write_change(window, change);
     return true;
 }
@@ -180,14 +151,14 @@ static enum error take_window(struct history_page *page, struct view *view, uint
     struct window window = {.page = page};
     struct buffer items = {0};
 
-    enum error error = view_changes(view, start, visit, &window);
+    enum error error = history_read(view, WATCHED_ID, start, visit, &window);
     page->scanned += window.scanned;
     uint32_t skipped = window.matches - count_fitting(page, &window);
     buffer_deinit(&window.lengths);
     if (error == ERROR_OK && window.matches > 0) {
         page->list.more = skipped > 0;
         window = (struct window){.page = page, .items = &items, .skipped = skipped};
-        error = view_changes(view, start, visit, &window);
+        error = history_read(view, WATCHED_ID, start, visit, &window);
         append_newest_first(page, &window);
     }
     page->before = page->list.more ? window.oldest : (struct history_position){.zxid = start + 1};
@@ -225,64 +196,37 @@ static enum error take_windows(struct history_page *page, struct view *view)
 
 // ---- Kept histories -----------------------------------------------------------------------------
 
-// Versions wrap around and skip -1.
-int32_t history_next_version(int32_t version)
-{
-    return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
-}
-
-int32_t history_version_after(const struct past_change *change)
-{
-    int32_t version = change->before.stat.version;
-
-    if (change->kind == CHANGE_DELETED)
-        return version;
-    return change->kind == CHANGE_CREATED ? 0 : history_next_version(version);
-}
-
-static void write_kept(struct history_page *page, const struct past_change *change)
+static void write_kept(struct history_page *page, const struct history_change *change)
 {
     struct json_writer json = {.into = &page->request->reply.body, .comma = page->list.count++ > 0};
-    const struct change item = {.zxid = change->zxid,
-                                .time_ms = change->time_ms,
-                                .user = change->user,
-                                .user_length = change->user_length,
-                                .kind = change->kind,
-                                .path = change->path,
-                                .path_length = change->path_length,
-                                .stat.version = history_version_after(change)};
 
-    history_open_item(&json, &item);
-    if (change->erased) {
+    history_open_item(&json, change);
+    if (change->has_value)
+        reply_write_data(&json, &change->node, ENCODING_AUTO);
+    else if (change->kind != CHANGE_CREATED)
         json_member_boolean(&json, "data_omitted", true);
-    } else if (change->kind != CHANGE_CREATED) {
-        reply_write_data(&json, &change->before, ENCODING_AUTO);
-    }
     json_close(&json, '}');
 }
 
 // Steps back from page->before, and stops at the first change that is too old or does not fit.
-static enum error take_kept(struct history_page *page, struct view *view,
-                            const struct kept_history *history)
+static enum error take_kept(struct history_page *page, struct view *view, uint64_t history)
 {
-    struct history_position at = page->before;
-    struct past_change change;
+    struct history_change change = {
+        .history = history, .zxid = page->before.zxid, .index = page->before.index};
     enum error error;
 
-    while ((error = view_past_before(view, history->id, page->first, at.zxid, at.index, &change)) ==
-               ERROR_OK &&
+    while ((error = history_previous(view, page->first, &change)) == ERROR_OK &&
            change.time_ms >= page->since_ms) {
-        at = (struct history_position){.zxid = change.zxid, .index = change.index};
         if (change.hidden || !history_is_shown(page->request, change.path, change.path_length))
             continue;
         page->list.more = is_full(page);
         if (page->list.more)
             return ERROR_OK;
-        error = view_past_change(view, history->id, at.zxid, at.index, &change);
+        error = history_load_value(view, &change);
         if (error != ERROR_OK)
             return error;
         write_kept(page, &change);
-        page->before = at;
+        page->before = (struct history_position){.zxid = change.zxid, .index = change.index};
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
@@ -362,57 +306,62 @@ static void page_deinit(void *kept)
 
 // Determines how far back the page may go, and whether that covers the requested range.
 static enum error find_first(struct history_page *page, struct view *view,
-                             const struct kept_history *kept)
+                             const struct history_info *history)
 {
     const struct query *query = &page->request->query;
-    uint64_t start = kept->id != 0 ? kept->from : view_history_start(view);
+    const struct history_info watched = history_watched(view);
     uint64_t allowed = visible_past_start(&page->request->auth.principal, view);
+    uint64_t start = history->from > allowed ? history->from : allowed;
     uint64_t ago_ms = (uint64_t)query->value[QUERY_SINCE], position = 0;
     bool reaches_back = false;
 
-    if (start < allowed)
-        start = allowed;
     page->first = query->since.zxid > start ? query->since.zxid : start;
     page->complete = query->since.zxid >= start;
     if (ago_ms == 0)
         return ERROR_OK;
     page->since_ms = clock_wall_ms() - ago_ms;
-    enum error error = view_history_since(view, page->since_ms, &position, &page->complete);
-    if (kept->id == 0 && position > start)
+    enum error error = history_since(view, &watched, page->since_ms, &position, &page->complete);
+    if (history->id == WATCHED_ID && position > start)
         page->first = position;
     page->complete = page->complete && position >= start;
-    if (error == ERROR_OK && kept->id != 0)
-        error = view_past_since(view, kept, page->since_ms, &position, &reaches_back);
+    if (error == ERROR_OK && history->id != WATCHED_ID)
+        error = history_since(view, history, page->since_ms, &position, &reaches_back);
     page->complete |= reaches_back && position > page->first;
     return error;
 }
 
-// Chooses the first history that has the changes just before `end`: the recorded history of the
-// path, the watch history (id 0), or the default history.
-static enum error choose(const struct request *request, struct view *view, uint64_t end,
-                         struct kept_history *kept)
+// Chooses the history of the page, and finds where the page may end. With ?at, it is the first
+// history that has the changes just before `end`, or else the last one.
+static enum error choose(struct history_page *page, struct view *view, uint64_t end, uint64_t *id)
 {
-    bool continues = query_has(&request->query, QUERY_AT);
+    const struct request *request = page->request;
+    struct timeline timeline;
 
-    enum error error = view_past_of(view, request_path(request), request->path_length, kept);
-    if (error == ERROR_OK && continues && end <= kept->from)
-        *kept = (struct kept_history){0};
-    if (error != ERROR_CORRUPT && kept->id == 0 && continues && end <= view_history_start(view))
-        error = view_default_past(view, kept);
-    return error == ERROR_MISSING ? ERROR_OK : error;
+    enum error error =
+        timeline_open(&timeline, view, request_path(request), request->path_length,
+                      TIMELINE_ORDER(HISTORY_CHOSEN, HISTORY_WATCHED, HISTORY_DEFAULT));
+    if (error == ERROR_OK) {
+        const struct history_info *history = query_has(&request->query, QUERY_AT)
+                                                 ? timeline_reaching(&timeline, end)
+                                                 : &timeline.histories[0];
+        if (history == NULL)
+            history = &timeline.histories[timeline.count - 1];
+        *id = history->id;
+        error = find_first(page, view, history);
+    }
+    timeline_deinit(&timeline);
+    return error;
 }
 
 static void write_page(struct history_page *page, struct view *view)
 {
     struct request *request = page->request;
     uint64_t end = view_position(view)->zxid, at = (uint64_t)request->query.value[QUERY_AT];
-    struct kept_history kept = {0};
+    uint64_t history = WATCHED_ID;
 
     if (query_has(&request->query, QUERY_AT) && at < end)
         end = at;
-    enum error error = choose(request, view, end, &kept);
-    if (error == ERROR_OK)
-        error = find_first(page, view, &kept);
+    enum error error = choose(page, view, end, &history);
     const struct history_position newest = {.zxid = end + 1};
     if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
         page->before = newest; // a client can forge a cursor with any zxid
@@ -420,11 +369,11 @@ static void write_page(struct history_page *page, struct view *view)
     json_open(&json, '{');
     json_member_text(&json, "path", request_path(request), request->path_length);
     json_member_number(&json, "from", page->first);
-    json_member_boolean(&json, "kept", kept.id != 0);
+    json_member_boolean(&json, "kept", history != WATCHED_ID);
     json_key(&json, "changes");
     json_open(&json, '[');
     if (error == ERROR_OK)
-        error = kept.id != 0 ? take_kept(page, view, &kept) : take_windows(page, view);
+        error = history != WATCHED_ID ? take_kept(page, view, history) : take_windows(page, view);
     json_close(&json, ']');
     json_member_boolean(&json, "complete", page->complete);
     buffer_printf(&page->list.last, "%" PRIu64 ".%" PRIu32, page->before.zxid, page->before.index);

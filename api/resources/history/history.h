@@ -5,7 +5,7 @@
 #include "api/wire/json_writer.h"
 #include "api/request.h"
 #include "api/resources/list_page.h"
-#include "storage/state/history.h"
+#include "storage/view/timeline.h"
 
 // Checks that the client may see the tree as it was at zxid `at`. Errors: HISTORY_GONE.
 enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
@@ -15,14 +15,8 @@ enum error history_explain_gone(const char *path, size_t length, struct problem 
 
 // Returns whether `path` is in the requested subtree and no grant hides it.
 bool history_is_shown(const struct request *request, const char *path, size_t length);
-// Returns whether the znode is named like a lock entry or a group member.
-bool history_names_entry(const struct change *change);
-// Returns whether the znode is ephemeral, a lock entry or a group member.
-bool history_is_ephemeral(struct view *view, const struct change *change);
-int32_t history_next_version(int32_t version);
-int32_t history_version_after(const struct past_change *change);
 // Opens a JSON object and writes the members that every listed change has.
-void history_open_item(struct json_writer *json, const struct change *change);
+void history_open_item(struct json_writer *json, const struct history_change *change);
 
 // Validates the path, ?since and ?limit of a GET, and fills in `list` with list_page_parse.
 enum error history_parse(const struct request *request, struct list_page *list,

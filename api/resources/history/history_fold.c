@@ -14,7 +14,6 @@
 #include "base/random.h"
 #include "storage/command/path.h"
 #include "storage/view/access.h"
-#include "storage/view/changes.h"
 
 enum {
     ZNODE_EXTRA_BYTES = 64, // for the allocator and the map
@@ -24,86 +23,14 @@ enum {
 
 enum life { LIFE_UNKNOWN, LIFE_LASTING, LIFE_EXPIRING };
 
-// A scan of one history, up to the zxid `until`.
 struct scan {
     struct fold *fold;
-    const struct fold_source *source;
-    uint64_t until;
     enum error error;
 };
 
 static enum life life_of(const struct znode *node)
 {
     return node->kind == ZNODE_PERSISTENT ? LIFE_LASTING : LIFE_EXPIRING;
-}
-
-// ---- The histories ------------------------------------------------------------------------------
-
-static void add_source(void *context, const struct kept_history *history, const char *top)
-{
-    struct fold *fold = context;
-    const char *path = request_path(fold->request);
-    size_t length = fold->request->path_length;
-
-    if (!path_is_within(path, length, top, history->path_length) &&
-        !path_is_within(top, history->path_length, path, length))
-        return;
-    struct fold_source *source = &fold->sources[fold->source_count++];
-    source->history = *history;
-    buffer_append(&source->top, top, history->path_length);
-}
-
-static enum error find_sources(struct fold *fold)
-{
-    struct kept_history all = {.from = view_position(fold->view)->zxid};
-    const struct kept_history watches = {.from = view_history_start(fold->view), .path_length = 1};
-
-    enum error error = view_default_past(fold->view, &all);
-    if (error == ERROR_OK)
-        add_source(fold, &all, "/");
-    if (error == ERROR_OK || error == ERROR_MISSING)
-        error = view_recorded_pasts(fold->view, add_source, fold);
-    add_source(fold, &watches, "/");
-    for (size_t i = 0; i < fold->source_count; i++)
-        fold->sources[i].until = all.from;
-    if (all.id != 0)
-        fold->sources[0].until = UINT64_MAX;
-    return error;
-}
-
-static bool covers(const struct fold_source *source, const char *path, size_t length)
-{
-    return path_is_within(path, length, (const char *)source->top.data, source->top.length);
-}
-
-static bool is_kept(const struct fold *fold, const struct change *change)
-{
-    for (size_t i = 0; i < fold->source_count; i++) {
-        const struct fold_source *source = &fold->sources[i];
-        if (source->history.id != 0 && change->zxid > source->history.from &&
-            covers(source, change->path, change->path_length))
-            return true;
-    }
-    return false;
-}
-
-// Finds a zxid up to which all changes are older than `time_ms`, and the later ones are not. Sets
-// *position to 0 if no history goes back that far.
-static enum error find_position(const struct fold *fold, uint64_t time_ms, uint64_t *position)
-{
-    enum error error = ERROR_OK;
-
-    *position = 0;
-    for (size_t i = 0; i < fold->source_count && time_ms > 0 && error == ERROR_OK; i++) {
-        const struct kept_history *history = &fold->sources[i].history;
-        uint64_t found = 0;
-        bool complete = false;
-        error = history->id == 0 ? view_history_since(fold->view, time_ms, &found, &complete)
-                                 : view_past_since(fold->view, history, time_ms, &found, &complete);
-        if (complete && found > *position)
-            *position = found;
-    }
-    return error;
 }
 
 // ---- Collecting changes -------------------------------------------------------------------------
@@ -187,103 +114,60 @@ static struct fold_value describe(const struct fold *fold, const uint8_t *data, 
                                .null = null};
 }
 
-static bool take_watched(void *context, const struct change *change)
+// Adds a change, unless it is before the period and its znode has no later one.
+static void add_taken(struct fold *fold, const struct history_change *change, bool with_value)
 {
-    struct scan *scan = context;
-    struct fold *fold = scan->fold;
-
-    if (change->zxid > scan->until)
-        return false;
-    if (!history_is_shown(fold->request, change->path, change->path_length))
-        return true;
-    if (!has_room(scan, change->path, change->path_length))
-        return false;
-    if (history_is_ephemeral(fold->view, change)) {
-        if (change->kind == CHANGE_CREATED && history_names_entry(change))
-            mark_ancestors(fold, change->zxid, change->path, change->path_length, true);
-        return true;
-    }
-    if (is_kept(fold, change))
-        return true;
+    const struct znode *node = &change->node;
+    bool watched = change->history == WATCHED_ID;
     struct fold_change taken = {.znode =
                                     znode_of(fold, change->zxid, change->path, change->path_length),
                                 .zxid = change->zxid,
                                 .time_ms = change->time_ms,
-                                .version = change->stat.version,
+                                .version = change->version,
                                 .kind = change->kind,
+                                .life = (uint8_t)(watched ? LIFE_UNKNOWN : life_of(node)),
                                 .hidden = change->hidden,
-                                .czxid = change->stat.czxid};
+                                .index = change->index,
+                                .czxid = node->stat.czxid,
+                                .history = change->history};
+
     if (taken.znode == NULL)
-        return true;
-    fold->lacks_before |= change->kind != CHANGE_CREATED;
-    if (change->kind != CHANGE_DELETED && !change->hidden && !change->data_left_out) {
-        taken.value = describe(fold, change->data, change->data_length, change->null_data);
+        return;
+    fold->lacks_before |= watched && change->kind != CHANGE_CREATED;
+    if (with_value) {
+        taken.value = describe(fold, node->data, node->stat.data_length, node->null_data);
         taken.value.data = (uint32_t)fold->bytes.length;
-        if (change->data_length <= FOLD_VALUE_MAX)
-            buffer_append(&fold->bytes, change->data, change->data_length);
     }
+    if (with_value && watched && taken.value.length <= FOLD_VALUE_MAX)
+        buffer_append(&fold->bytes, node->data, taken.value.length);
     add_change(fold, &taken, change->user, change->user_length);
-    return true;
 }
 
-static bool take_kept(void *context, const struct past_change *head)
+static bool take(void *context, const struct history_change *found)
 {
     struct scan *scan = context;
     struct fold *fold = scan->fold;
-    struct past_change change = *head;
-    uint64_t history = scan->source->history.id;
+    struct history_change change = *found;
+    bool created = change.kind == CHANGE_CREATED;
 
-    if (change.zxid > scan->until)
-        return false;
     if (!history_is_shown(fold->request, change.path, change.path_length))
         return true;
-    bool has_value = change.kind != CHANGE_CREATED && !change.hidden && !change.erased &&
-                     life_of(&change.before) == LIFE_LASTING;
-    if (has_room(scan, change.path, change.path_length) && has_value)
-        scan->error = view_past_change(fold->view, history, head->zxid, head->index, &change);
-    if (scan->error != ERROR_OK)
+    if (!has_room(scan, change.path, change.path_length))
         return false;
-    const struct znode *before = &change.before;
-    if (change.kind == CHANGE_CREATED && before->kind == ZNODE_CONTAINER)
-        mark_ancestors(fold, change.zxid, change.path, change.path_length, false);
-    struct fold_change taken = {.znode =
-                                    znode_of(fold, change.zxid, change.path, change.path_length),
-                                .zxid = change.zxid,
-                                .time_ms = change.time_ms,
-                                .version = history_version_after(&change),
-                                .kind = change.kind,
-                                .life = (uint8_t)life_of(before),
-                                .hidden = change.hidden,
-                                .index = change.index,
-                                .czxid = before->stat.czxid,
-                                .history = history};
-    if (taken.znode == NULL)
+    if (history_is_ephemeral(fold->view, &change)) {
+        if (created && history_names_entry(&change))
+            mark_ancestors(fold, change.zxid, change.path, change.path_length, true);
         return true;
-    if (has_value)
-        taken.value = describe(fold, before->data, before->stat.data_length, before->null_data);
-    add_change(fold, &taken, change.user, change.user_length);
+    }
+    if (timeline_repeats(&fold->timeline, &change))
+        return true;
+    bool with_value = change.has_value && life_of(&change.node) == LIFE_LASTING;
+    if (with_value && (scan->error = history_load_value(fold->view, &change)) != ERROR_OK)
+        return false;
+    if (created && change.node.kind == ZNODE_CONTAINER)
+        mark_ancestors(fold, change.zxid, change.path, change.path_length, false);
+    add_taken(fold, &change, with_value);
     return true;
-}
-
-// Adds the changes of one history in a range of zxids. Errors: TOO_MANY_NODES (a limit), CORRUPT.
-static enum error take_range(struct fold *fold, const struct fold_source *source, uint64_t after,
-                             uint64_t until)
-{
-    struct scan scan = {
-        .fold = fold, .source = source, .until = until < source->until ? until : source->until};
-    enum error error = ERROR_OK;
-
-    if (after < source->history.from)
-        after = source->history.from;
-    // Skip an empty range: scanning it would read the next transaction, which can be large.
-    if (source->history.id == 0 && after < scan.until)
-        error = view_last_change(fold->view, scan.until, &scan.until);
-    if (error != ERROR_OK || after >= scan.until)
-        return error;
-    error = source->history.id == 0
-                ? view_changes(fold->view, after, take_watched, &scan)
-                : view_past_changes(fold->view, source->history.id, after, take_kept, &scan);
-    return error != ERROR_OK ? error : scan.error;
 }
 
 // Removes all but the first `count` changes.
@@ -302,14 +186,16 @@ static void drop_changes(struct fold *fold, size_t count)
     fold->storage.length = count * sizeof *fold->changes;
 }
 
-// Adds the changes of all histories in a range of zxids, or none of them.
+// Adds the changes of all histories in a range of zxids, or none of them. Errors: TOO_MANY_NODES
+// (a limit), OVERLOADED, CORRUPT.
 static enum error take_whole(struct fold *fold, uint64_t after, uint64_t until)
 {
     size_t count = fold->count, bytes = fold->bytes.length, path_bytes = fold->path_bytes;
-    enum error error = ERROR_OK;
+    struct scan scan = {.fold = fold};
 
-    for (size_t i = 0; i < fold->source_count && error == ERROR_OK; i++)
-        error = take_range(fold, &fold->sources[i], after, until);
+    enum error error = timeline_read(&fold->timeline, after, until, take, &scan);
+    if (error == ERROR_OK)
+        error = scan.error;
     fold->most = fold->count;
     if (error != ERROR_OK) {
         drop_changes(fold, count);
@@ -407,21 +293,13 @@ static enum error link_changes(struct fold *fold)
 
 // ---- How far back the list goes -----------------------------------------------------------------
 
-static bool note_time(uint64_t *from_time_ms, uint64_t time_ms)
+static bool note_time(void *context, const struct history_change *change)
 {
-    if (time_ms < *from_time_ms)
-        *from_time_ms = time_ms + 1;
+    uint64_t *from_time_ms = context;
+
+    if (change->time_ms < *from_time_ms)
+        *from_time_ms = change->time_ms + 1;
     return false;
-}
-
-static bool note_watched_time(void *context, const struct change *change)
-{
-    return note_time(context, change->time_ms);
-}
-
-static bool note_kept_time(void *context, const struct past_change *change)
-{
-    return note_time(context, change->time_ms);
 }
 
 // Returns an upper bound for the time of `zxid`. It is exact if that zxid set the user's grants.
@@ -441,24 +319,15 @@ static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
 // than that of the next known change.
 static enum error find_from_time(struct fold *fold, uint64_t read_after)
 {
-    uint64_t from = UINT64_MAX, *time_ms = &fold->from_time_ms;
+    const struct timeline *timeline = &fold->timeline;
+    uint64_t from = timeline_from(timeline), *time_ms = &fold->from_time_ms;
     enum error error = ERROR_OK;
 
-    for (size_t i = 0; i < fold->source_count; i++) {
-        const struct fold_source *source = &fold->sources[i];
-        if (source->history.from < from &&
-            covers(source, request_path(fold->request), fold->request->path_length))
-            from = source->history.from;
-    }
     from = from > read_after ? from : read_after;
     from = from > fold->allowed ? from : fold->allowed;
     *time_ms = from > 0 ? latest_time(fold, from) + 1 : 0;
-    for (size_t i = 0; i < fold->source_count && from > 0 && error == ERROR_OK; i++) {
-        uint64_t history = fold->sources[i].history.id;
-        error = history == 0
-                    ? view_changes(fold->view, from, note_watched_time, time_ms)
-                    : view_past_changes(fold->view, history, from, note_kept_time, time_ms);
-    }
+    for (size_t i = 0; i < timeline->count && from > 0 && error == ERROR_OK; i++)
+        error = history_read(fold->view, timeline->histories[i].id, from, note_time, time_ms);
     return error;
 }
 
@@ -470,9 +339,11 @@ static enum error read_back_from(struct fold *fold, const struct request *reques
                           .view = view,
                           .seed = random_u64(),
                           .allowed = visible_past_start(&request->auth.principal, view)};
-    enum error error = find_sources(fold);
+    enum error error = timeline_open(
+        &fold->timeline, view, request_path(request), request->path_length,
+        TIMELINE_ORDER(HISTORY_DEFAULT, HISTORY_CHOSEN, HISTORY_BELOW, HISTORY_WATCHED));
     if (error == ERROR_OK)
-        error = find_position(fold, start_ms, &fold->floor);
+        error = timeline_since(&fold->timeline, start_ms, &fold->floor);
     if (error == ERROR_OK)
         error = take_all(fold, newest, after);
     if (*after <= fold->floor)
@@ -489,7 +360,8 @@ enum error fold_read(struct fold *fold, const struct request *request, struct vi
 
     enum error error = read_back_from(fold, request, view, start_ms, newest, &read_after);
     if (error == ERROR_OK && read_after > 0 && query_has(&request->query, QUERY_TIME))
-        error = find_position(fold, (uint64_t)request->query.value[QUERY_TIME] + 1, &end);
+        error =
+            timeline_since(&fold->timeline, (uint64_t)request->query.value[QUERY_TIME] + 1, &end);
     if (error == ERROR_OK && end > 0 && end < newest && end <= read_after) {
         fold_deinit(fold);
         error = read_back_from(fold, request, view, start_ms, end, &read_after);
@@ -513,8 +385,7 @@ void fold_deinit(struct fold *fold)
             free(link);
         }
     }
-    for (size_t i = 0; i < fold->source_count; i++)
-        buffer_deinit(&fold->sources[i].top);
+    timeline_deinit(&fold->timeline);
     map_deinit(&fold->znodes);
     buffer_deinit(&fold->storage);
     buffer_deinit(&fold->bytes);
@@ -525,9 +396,9 @@ void fold_deinit(struct fold *fold)
 // Returns the change whose `value` is the znode's value before `change`, or NULL.
 static const struct fold_change *holder_before(const struct fold_change *change)
 {
-    const struct fold_change *holder = change->history != 0 ? change : change->older;
+    const struct fold_change *holder = change->history != WATCHED_ID ? change : change->older;
 
-    bool fits = holder == change || (holder != NULL && holder->history == 0);
+    bool fits = holder == change || (holder != NULL && holder->history == WATCHED_ID);
     return fits && holder->value.known ? holder : NULL;
 }
 
@@ -536,23 +407,23 @@ static const struct fold_change *holder_after(const struct fold_change *change)
 {
     const struct fold_change *newer = change->newer;
 
-    if (change->history == 0 && change->value.known)
+    if (change->history == WATCHED_ID && change->value.known)
         return change;
-    return newer != NULL && newer->history != 0 && newer->value.known ? newer : NULL;
+    return newer != NULL && newer->history != WATCHED_ID && newer->value.known ? newer : NULL;
 }
 
 static bool load_held(const struct fold *fold, const struct fold_change *holder, struct znode *node)
 {
     const struct fold_value *value = &holder->value;
-    struct past_change kept = {.before = {.stat.data_length = value->length,
-                                          .null_data = value->null,
-                                          .data = fold->bytes.data + value->data}};
 
-    if (value->length > FOLD_VALUE_MAX ||
-        (holder->history != 0 && view_past_change(fold->view, holder->history, holder->zxid,
-                                                  holder->index, &kept) != ERROR_OK))
+    if (value->length > FOLD_VALUE_MAX)
         return false;
-    *node = kept.before;
+    if (holder->history != WATCHED_ID)
+        return history_replaced(fold->view, holder->history, holder->zxid, holder->index, node) ==
+               ERROR_OK;
+    *node = (struct znode){.stat.data_length = value->length,
+                           .null_data = value->null,
+                           .data = fold->bytes.data + value->data};
     return true;
 }
 

@@ -9,7 +9,7 @@
 
 #include "api/request.h"
 #include "base/map.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 enum {
     FOLD_CHANGES_MAX = 300000,
@@ -43,7 +43,7 @@ struct fold_change {
     uint32_t index; // in a kept history
     uint32_t user;  // offset into fold.bytes: u8 length, name
     uint64_t czxid;
-    uint64_t history; // 0: the watch history
+    uint64_t history; // its id
     // Adjacent changes of the znode, while it exists and is not hidden.
     struct fold_change *older, *newer;
     // The watch history stores the value that a change wrote. A kept history stores the value that
@@ -65,12 +65,7 @@ struct fold {
     uint64_t seed;         // hash seed, so that clients cannot provoke collisions
 
     // The rest is private.
-    struct fold_source {
-        struct kept_history history; // id 0: the watch history
-        struct buffer top;
-        uint64_t until; // later changes come from a preferred history
-    } sources[PASTS_MAX + 2];
-    size_t source_count;
+    struct timeline timeline;
     uint64_t allowed;  // the client may not see changes up to this zxid
     uint64_t floor;    // changes up to this zxid are older than the period
     bool lacks_before; // a change in the period needs an older one for its previous value

@@ -4,7 +4,7 @@
 #include "api/handlers.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 static void explain(struct request *request, struct problem *problem)
 {
@@ -20,7 +20,7 @@ static void explain(struct request *request, struct problem *problem)
 
 static void finish_keep(struct request *request)
 {
-    struct kept_history history = {0};
+    struct timeline timeline = {0};
     struct problem problem = {0};
     struct op_result outcome;
     struct live_view view;
@@ -29,11 +29,13 @@ static void finish_keep(struct request *request)
         return;
     problem.error = live_acquire(request->service->live, &view);
     if (problem.error == ERROR_OK) {
-        problem.error =
-            view_past_of(view.view, request_path(request), request->path_length, &history);
+        problem.error = timeline_open(&timeline, view.view, request_path(request),
+                                      request->path_length, TIMELINE_ORDER(HISTORY_CHOSEN));
         live_release(request->service->live, &view);
     }
-    if (problem.error != ERROR_OK && problem.error != ERROR_MISSING) {
+    uint64_t from = timeline.count > 0 ? timeline_from(&timeline) : 0;
+    timeline_deinit(&timeline);
+    if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
@@ -41,7 +43,7 @@ static void finish_keep(struct request *request)
     struct json_writer json = reply_json(request, made ? 201 : 200);
     json_open(&json, '{');
     json_member_text(&json, "path", request_path(request), request->path_length);
-    json_member_number(&json, "from", made ? request->reply.zxid : history.from);
+    json_member_number(&json, "from", made ? request->reply.zxid : from);
     json_close(&json, '}');
     json_end(&json);
 }

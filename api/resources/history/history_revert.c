@@ -165,7 +165,7 @@ static enum error encode_restore(struct plan *plan, const struct trail_step *ste
             "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
             (int)(op.path_length < 300 ? op.path_length : 300), op.path);
     take_value(&op, &then);
-    if (exists && (plan->trail.history == 0 || same_lifetime(&now, &then) ||
+    if (exists && (plan->trail.history == WATCHED_ID || same_lifetime(&now, &then) ||
                    keeps_children(plan, step, &now))) {
         op.type = OP_SET;
         bind_to(&op, &now);
@@ -409,7 +409,7 @@ static void reply_plan(const struct plan *plan)
     }
     write_list(plan, &json, true);
     write_list(plan, &json, false);
-    if (plan->trail.history == 0 && plan->counts[OP_CREATE] > 0) {
+    if (plan->trail.history == WATCHED_ID && plan->counts[OP_CREATE] > 0) {
         json_member_boolean(&json, "ttl_unknown", true);
     }
     json_close(&json, '}');

@@ -62,12 +62,12 @@ static void write_value(struct json_writer *json, const char *name, const struct
 static void write_item(struct selection *selection, const struct fold_change *change)
 {
     struct json_writer json = {.into = &selection->text, .comma = selection->count > 0};
-    struct change item = {.zxid = change->zxid,
-                          .time_ms = change->time_ms,
-                          .kind = change->kind,
-                          .path = change->znode->path,
-                          .path_length = change->znode->path_length,
-                          .stat.version = change->version};
+    struct history_change item = {.zxid = change->zxid,
+                                  .time_ms = change->time_ms,
+                                  .kind = change->kind,
+                                  .path = change->znode->path,
+                                  .path_length = change->znode->path_length,
+                                  .version = change->version};
     struct znode value;
 
     item.user = fold_user(&selection->fold, change, &item.user_length);

@@ -11,8 +11,6 @@
 #include "api/resources/history/history.h"
 #include "api/visible.h"
 #include "storage/command/path.h"
-#include "storage/view/changes.h"
-#include "storage/view/past.h"
 
 enum {
     // The watch history stores paths in a shortened form, so its own size limit does not bound the
@@ -77,24 +75,10 @@ static uint64_t memory_of(const struct trail *trail)
            trail->storage.length / sizeof *trail->steps * SORT_BYTES;
 }
 
-// Compares the time of a change with ?time, and returns whether the change is in the subtree.
-static bool note_change(struct scan *scan, uint64_t zxid, uint64_t time_ms, const char *path,
-                        size_t length)
+static bool is_within(const struct trail *trail, const struct history_change *change)
 {
-    const struct request *request = scan->trail->request;
-
-    if (scan->later == 0 && time_ms > (uint64_t)request->query.value[QUERY_TIME])
-        scan->later = zxid;
-    scan->earlier |= scan->later == 0;
-    return path_is_within(path, length, request_path(request), request->path_length);
-}
-
-static void store_path(struct trail *trail, struct trail_step *step, const char *path,
-                       size_t length)
-{
-    step->path = (uint32_t)trail->bytes.length;
-    step->path_length = (uint16_t)length;
-    buffer_append(&trail->bytes, path, length);
+    return path_is_within(change->path, change->path_length, request_path(trail->request),
+                          trail->request->path_length);
 }
 
 static bool add_step(struct scan *scan, const struct trail_step *step)
@@ -111,26 +95,31 @@ static bool add_step(struct scan *scan, const struct trail_step *step)
     return scan->error == ERROR_OK;
 }
 
-static struct trail_step step_of_kept(struct trail *trail, const struct past_change *change)
+// The watch history needs a guess: an empty znode that is deleted some time after its last child
+// was probably the container of an unused lock.
+static bool is_expiring(const struct history_change *change)
 {
-    struct trail_step step = {.zxid = change->zxid,
-                              .time_ms = change->time_ms,
-                              .index = change->index,
-                              .kind = change->kind,
-                              .expires = change->before.kind != ZNODE_PERSISTENT};
+    const struct stat_fields *stat = &change->node.stat;
 
-    store_path(trail, &step, change->path, change->path_length);
-    return step;
+    if (change->history != WATCHED_ID)
+        return change->node.kind != ZNODE_PERSISTENT;
+    return change->kind == CHANGE_DELETED && stat->data_length == 0 && stat->cversion != 0 &&
+           stat->pzxid != change->zxid;
 }
 
-static bool take_kept(void *context, const struct past_change *change)
+// Stores the path of the step.
+static struct trail_step step_of(struct trail *trail, const struct history_change *change)
 {
-    struct scan *scan = context;
+    const struct trail_step step = {.zxid = change->zxid,
+                                    .time_ms = change->time_ms,
+                                    .index = change->index,
+                                    .path = (uint32_t)trail->bytes.length,
+                                    .path_length = (uint16_t)change->path_length,
+                                    .kind = change->kind,
+                                    .expires = is_expiring(change)};
 
-    if (!note_change(scan, change->zxid, change->time_ms, change->path, change->path_length))
-        return true;
-    const struct trail_step step = step_of_kept(scan->trail, change);
-    return add_step(scan, &step);
+    buffer_append(&trail->bytes, change->path, change->path_length);
+    return step;
 }
 
 // No undo needs a value that was written after its moment.
@@ -143,37 +132,36 @@ static bool is_after_moment(const struct scan *scan, uint64_t zxid)
     return query_has(query, QUERY_AT) && zxid > (uint64_t)query->value[QUERY_AT];
 }
 
-static bool take_watched(void *context, const struct change *change)
+static void store_written(struct scan *scan, const struct history_change *change)
+{
+    const struct znode *node = &change->node;
+    struct buffer *bytes = &scan->trail->bytes;
+    bool known = change->has_value && !is_after_moment(scan, change->zxid);
+    const struct written written = {.acl_length = (uint32_t)node->acl.length,
+                                    .length = known ? node->stat.data_length : 0,
+                                    .next_sequence = node->next_sequence,
+                                    .known = known,
+                                    .hidden = change->hidden,
+                                    .null = node->null_data};
+
+    buffer_append(bytes, &written, sizeof written);
+    buffer_append(bytes, node->acl.data, written.acl_length);
+    buffer_append(bytes, node->data, written.length);
+}
+
+static bool take(void *context, const struct history_change *change)
 {
     struct scan *scan = context;
     struct trail *trail = scan->trail;
-    const struct stat_fields *stat = &change->stat;
 
-    if (!note_change(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
-        history_is_ephemeral(trail->view, change))
+    if (scan->later == 0 && change->time_ms > (uint64_t)trail->request->query.value[QUERY_TIME])
+        scan->later = change->zxid;
+    scan->earlier |= scan->later == 0;
+    if (!is_within(trail, change) || history_is_ephemeral(trail->view, change))
         return true;
-    struct trail_step step = {
-        .zxid = change->zxid,
-        .time_ms = change->time_ms,
-        .index = (uint32_t)(trail->storage.length / sizeof step),
-        .kind = change->kind,
-        // A guess: an empty znode that is deleted some time after its last child was probably the
-        // container of an unused lock.
-        .expires = change->kind == CHANGE_DELETED && stat->data_length == 0 &&
-                   stat->cversion != 0 && stat->pzxid != change->zxid};
-    bool known = change->kind != CHANGE_DELETED && !change->data_left_out &&
-                 !is_after_moment(scan, change->zxid);
-    const struct written written = {
-        .acl_length = (uint32_t)change->acl.length,
-        .length = known ? (uint32_t)change->data_length : 0,
-        .next_sequence = (int32_t)(((uint32_t)stat->cversion + stat->num_children) / 2),
-        .known = known,
-        .hidden = change->hidden,
-        .null = change->null_data};
-    store_path(trail, &step, change->path, change->path_length);
-    buffer_append(&trail->bytes, &written, sizeof written);
-    buffer_append(&trail->bytes, change->acl.data, written.acl_length);
-    buffer_append(&trail->bytes, change->data, written.length);
+    const struct trail_step step = step_of(trail, change);
+    if (change->history == WATCHED_ID)
+        store_written(scan, change);
     return add_step(scan, &step);
 }
 
@@ -204,7 +192,7 @@ static void sort_steps(struct trail *trail)
     trail->count = trail->storage.length / sizeof *steps;
     if (trail->count > 0)
         qsort_r(steps, trail->count, sizeof *steps, compare, trail);
-    for (size_t i = 1; i < trail->count && trail->history == 0; i++) {
+    for (size_t i = 1; i < trail->count && trail->history == WATCHED_ID; i++) {
         if (compare_paths(trail, &steps[i - 1], &steps[i]) == 0)
             steps[i].before = steps[i - 1].path + steps[i - 1].path_length;
     }
@@ -216,10 +204,7 @@ static enum error collect(struct scan *scan)
 
     buffer_clear(&trail->bytes);
     buffer_clear(&trail->storage);
-    enum error error =
-        trail->history != 0
-            ? view_past_changes(trail->view, trail->history, scan->from, take_kept, scan)
-            : view_changes(trail->view, scan->from, take_watched, scan);
+    enum error error = history_read(trail->view, trail->history, scan->from, take, scan);
     if (error != ERROR_OK || scan->error != ERROR_OK)
         return error != ERROR_OK ? error : scan->error;
     sort_steps(trail);
@@ -236,36 +221,24 @@ static const uint8_t *read_written(const struct trail *trail, size_t offset,
     return trail->bytes.data + offset + sizeof *written;
 }
 
-static struct past_change watched_before(const struct trail *trail, const struct trail_step *step)
-{
-    struct written own, previous = {0};
-    const uint8_t *acl = read_written(trail, step->path + step->path_length, &own), *data = acl;
-
-    if (step->before != 0)
-        data = read_written(trail, step->before, &previous);
-    return (struct past_change){.hidden = own.hidden || previous.hidden,
-                                .erased = !previous.known,
-                                .before = {.stat.data_length = previous.length,
-                                           .next_sequence = own.next_sequence,
-                                           .null_data = previous.null,
-                                           .acl = {acl, own.acl_length},
-                                           .data = data + previous.acl_length}};
-}
-
 enum error trail_before(const struct trail *trail, const struct trail_step *step,
                         struct znode *before)
 {
-    struct past_change change = {0};
-    enum error error = ERROR_OK;
+    struct written own, previous = {0};
 
-    if (trail->history == 0)
-        change = watched_before(trail, step);
-    else
-        error = view_past_change(trail->view, trail->history, step->zxid, step->index, &change);
-    *before = change.before;
-    if (error == ERROR_OK && change.hidden)
+    if (trail->history != WATCHED_ID)
+        return history_replaced(trail->view, trail->history, step->zxid, step->index, before);
+    const uint8_t *acl = read_written(trail, step->path + step->path_length, &own), *data = acl;
+    if (step->before != 0)
+        data = read_written(trail, step->before, &previous);
+    *before = (struct znode){.stat.data_length = previous.length,
+                             .next_sequence = own.next_sequence,
+                             .null_data = previous.null,
+                             .acl = {acl, own.acl_length},
+                             .data = data + previous.acl_length};
+    if (own.hidden || previous.hidden)
         return ERROR_NO_AUTH;
-    return error == ERROR_OK && change.erased ? ERROR_HISTORY_GONE : error;
+    return previous.known ? ERROR_OK : ERROR_HISTORY_GONE;
 }
 
 bool trail_same_value(const struct znode *now, const struct znode *then)
@@ -318,17 +291,14 @@ static uint64_t find_last(const struct trail *trail)
 // Like find_last, but steps back through a kept history. Returns MISSING if no change matters.
 static enum error find_last_kept(struct trail *trail, uint64_t from, uint64_t *last)
 {
-    const struct request *request = trail->request;
-    struct past_change change = {.zxid = trail->zxid + 1};
+    struct history_change change = {.history = trail->history, .zxid = trail->zxid + 1};
     enum error error;
 
-    while ((error = view_past_before(trail->view, trail->history, from, change.zxid, change.index,
-                                     &change)) == ERROR_OK) {
-        if (!path_is_within(change.path, change.path_length, request_path(request),
-                            request->path_length))
+    while ((error = history_previous(trail->view, from, &change)) == ERROR_OK) {
+        if (!is_within(trail, &change))
             continue;
         buffer_clear(&trail->bytes);
-        const struct trail_step step = step_of_kept(trail, &change);
+        const struct trail_step step = step_of(trail, &change);
         *last = step.zxid;
         if (matters(trail, &step))
             break;
@@ -343,17 +313,16 @@ static void set_moment_by_time(const struct scan *scan)
 
 // Finds the moment first, and reads only the changes after it. Returns MISSING if the history does
 // not go back that far.
-static enum error try_kept(struct trail *trail, const struct kept_history *history)
+static enum error try_kept(struct trail *trail, const struct history_info *history)
 {
     const struct query *query = &trail->request->query;
     struct scan scan = {.trail = trail, .from = (uint64_t)query->value[QUERY_AT]};
     bool reaches = scan.from >= history->from;
     enum error error = ERROR_OK;
 
-    trail->history = history->id;
     if (query_has(query, QUERY_TIME)) {
-        error = view_past_since(trail->view, history, (uint64_t)query->value[QUERY_TIME] + 1,
-                                &scan.from, &reaches);
+        error = history_since(trail->view, history, (uint64_t)query->value[QUERY_TIME] + 1,
+                              &scan.from, &reaches);
     } else if (!query_has(query, QUERY_AT)) {
         error = find_last_kept(trail, history->from, &scan.from);
         scan.from--;
@@ -369,12 +338,11 @@ static enum error try_kept(struct trail *trail, const struct kept_history *histo
 }
 
 // Like try_kept. The watch history is read whole, because an old value can be anywhere in it.
-static enum error try_watched(struct trail *trail)
+static enum error try_watched(struct trail *trail, const struct history_info *history)
 {
     const struct query *query = &trail->request->query;
-    struct scan scan = {.trail = trail, .from = view_history_start(trail->view)};
+    struct scan scan = {.trail = trail, .from = history->from};
 
-    trail->history = 0;
     trail->at = (uint64_t)query->value[QUERY_AT];
     if (query_has(query, QUERY_AT) && trail->at < scan.from)
         return ERROR_MISSING;
@@ -390,19 +358,29 @@ static enum error try_watched(struct trail *trail)
     return last != 0 ? ERROR_OK : ERROR_MISSING;
 }
 
-static enum error try_histories(struct trail *trail)
+static enum error open_timeline(const struct trail *trail, struct timeline *timeline)
 {
     const struct request *request = trail->request;
-    struct kept_history history;
+    const enum history_kind order[] = {HISTORY_CHOSEN, HISTORY_DEFAULT,
+                                       request->query.value[QUERY_INEXACT] ? HISTORY_WATCHED : 0,
+                                       0};
 
-    enum error error =
-        view_past_of(trail->view, request_path(request), request->path_length, &history);
+    return timeline_open(timeline, trail->view, request_path(request), request->path_length, order);
+}
+
+static enum error try_histories(struct trail *trail)
+{
+    struct timeline timeline;
+
+    enum error error = open_timeline(trail, &timeline);
     if (error == ERROR_OK)
-        error = try_kept(trail, &history);
-    if (error == ERROR_MISSING && (error = view_default_past(trail->view, &history)) == ERROR_OK)
-        error = try_kept(trail, &history);
-    if (error == ERROR_MISSING && request->query.value[QUERY_INEXACT])
-        error = try_watched(trail);
+        error = ERROR_MISSING;
+    for (size_t i = 0; i < timeline.count && error == ERROR_MISSING; i++) {
+        const struct history_info *history = &timeline.histories[i];
+        trail->history = history->id;
+        error = (history->id == WATCHED_ID ? try_watched : try_kept)(trail, history);
+    }
+    timeline_deinit(&timeline);
     return error;
 }
 
@@ -460,17 +438,17 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
 // erased them.
 static bool is_current(const struct trail *trail)
 {
-    const struct request *request = trail->request;
-    struct kept_history history;
+    struct timeline timeline;
+    bool reaches = false;
 
-    if (trail->history == 0)
-        return view_history_start(trail->view) <= trail->at &&
-               (!trail->restores || view_position(trail->view)->zxid == trail->zxid + 1);
-    enum error error =
-        view_past_of(trail->view, request_path(request), request->path_length, &history);
-    if (error != ERROR_OK || history.id != trail->history)
-        error = view_default_past(trail->view, &history);
-    return error == ERROR_OK && history.id == trail->history && history.from <= trail->at;
+    if (open_timeline(trail, &timeline) == ERROR_OK) {
+        for (size_t i = 0; i < timeline.count; i++)
+            reaches |= timeline.histories[i].id == trail->history &&
+                       timeline.histories[i].from <= trail->at;
+    }
+    timeline_deinit(&timeline);
+    return reaches && (trail->history != WATCHED_ID || !trail->restores ||
+                       view_position(trail->view)->zxid == trail->zxid + 1);
 }
 
 enum error trail_resume(struct trail *trail, const struct request *request, struct view *view,

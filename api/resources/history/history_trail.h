@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/request.h"
-#include "storage/state/history.h"
+#include "storage/view/timeline.h"
 
 // A change of a znode.
 struct trail_step {
@@ -24,7 +24,7 @@ struct trail {
     struct view *view;
     uint64_t zxid; // the trail has no change after this one
     uint64_t at;   // the moment: all changes after this zxid are undone
-    // The history that the steps come from. 0 is the watch history, which has the values that
+    // The id of the history that the steps come from. The watch history has the values that
     // changes wrote, but does not record whether a znode had a TTL or was a container.
     uint64_t history;
     struct trail_step *steps; // each znode's first change after the moment, parents first

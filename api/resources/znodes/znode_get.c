@@ -12,7 +12,7 @@
 #include "api/resources/znodes/znode_export.h"
 #include "api/resources/znodes/znode_list.h"
 #include "base/utf8.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 static enum error check_fits(const struct request *request, enum view_kind view,
                              struct problem *problem)

@@ -1,4 +1,4 @@
-# Unit tests of storage/state/ and of checkpoints.
+# Unit tests of the replicated state, its views and checkpoints.
 STATE_FIXTURE = tests/unit/storage/fixture.c tests/unit/storage/fixture.h
 
 check_PROGRAMS += tests/unit/storage/command/test_sum
@@ -50,6 +50,10 @@ tests_unit_storage_state_test_tree_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/storage/db/test_tables
 tests_unit_storage_db_test_tables_SOURCES = tests/unit/storage/db/test_tables.c $(STATE_FIXTURE)
 tests_unit_storage_db_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/storage/view/test_timeline
+tests_unit_storage_view_test_timeline_SOURCES = tests/unit/storage/view/test_timeline.c $(STATE_FIXTURE)
+tests_unit_storage_view_test_timeline_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/view/test_view
 tests_unit_storage_view_test_view_SOURCES = tests/unit/storage/view/test_view.c $(STATE_FIXTURE)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "storage/view/changes.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 enum { TEXT_BYTES = 4096, LONG_BYTES = 9000 };
 

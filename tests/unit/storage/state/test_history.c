@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "storage/state/state_internal.h"
 #include "storage/view/changes.h"
+#include "storage/view/history.h"
 
 enum { KEPT = 64, TEXT_BYTES = 4096 };
 
@@ -261,7 +262,9 @@ static struct point since(struct fixture *fixture, uint64_t time_ms)
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_history_since(view, time_ms, &point.position, &point.complete), ERROR_OK);
+    const struct history_info watched = history_watched(view);
+    assert_int_equal(history_since(view, &watched, time_ms, &point.position, &point.complete),
+                     ERROR_OK);
     view_close(view);
     return point;
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/view/past.h"
+#include "storage/view/timeline.h"
 
 enum { TEXT_BYTES = 4096 };
 
@@ -16,20 +16,28 @@ static enum error keep(struct fixture *fixture, const char *path)
     return run(fixture, op_make(OP_HISTORY_KEEP, path));
 }
 
-static struct kept_history history_of(struct fixture *fixture, const char *path)
+// Returns a history with id 0 if there is none of this kind.
+static struct history_info find_history(struct fixture *fixture, const char *path,
+                                        enum history_kind kind)
 {
-    struct kept_history history = {0};
+    struct timeline timeline;
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    enum error error = view_past_of(view, path, strlen(path), &history);
+    assert_int_equal(timeline_open(&timeline, view, path, strlen(path), TIMELINE_ORDER(kind)),
+                     ERROR_OK);
+    timeline_deinit(&timeline);
     view_close(view);
-    assert_true(error == ERROR_OK || error == ERROR_MISSING);
-    return history;
+    return timeline.histories[0];
+}
+
+static struct history_info history_of(struct fixture *fixture, const char *path)
+{
+    return find_history(fixture, path, HISTORY_CHOSEN);
 }
 
 // Appends "zxid+/path " for each change, as in test_history.c.
-static bool append(void *context, const struct past_change *change)
+static bool append(void *context, const struct history_change *change)
 {
     char *text = context;
     size_t at = strlen(text);
@@ -42,12 +50,12 @@ static bool append(void *context, const struct past_change *change)
 static void check_changes(struct fixture *fixture, const char *path, uint64_t after,
                           const char *expected)
 {
-    struct kept_history history = history_of(fixture, path);
+    struct history_info history = history_of(fixture, path);
     char text[TEXT_BYTES] = "";
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_past_changes(view, history.id, after, append, text), ERROR_OK);
+    assert_int_equal(history_read(view, history.id, after, append, text), ERROR_OK);
     view_close(view);
     assert_string_equal(text, expected);
 }
@@ -69,7 +77,7 @@ static void check_then(struct fixture *fixture, const char *path, uint64_t zxid,
     view_close(view);
 }
 
-static bool take_index(void *context, const struct past_change *change)
+static bool take_index(void *context, const struct history_change *change)
 {
     *(uint32_t *)context = change->index;
     return true;
@@ -87,9 +95,9 @@ static void rolled_back_command_does_not_advance_the_change_index(void **state)
     assert_int_equal(RUN_MULTI(fixture, op_set("/c", "1", -1), op_check("/c", 99)),
                      ERROR_BAD_VERSION);
     run(fixture, op_set("/c", "2", -1));
-    struct kept_history history = history_of(fixture, "/c");
+    struct history_info history = history_of(fixture, "/c");
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_past_changes(view, history.id, 0, take_index, &index), ERROR_OK);
+    assert_int_equal(history_read(view, history.id, 0, take_index, &index), ERROR_OK);
     view_close(view);
     assert_int_equal(index, 0); // as on a node that loaded a checkpoint between the commands
 }
@@ -259,7 +267,7 @@ static void values_of_any_length_come_back(void **context)
 
 // ---- The default history ------------------------------------------------------------------------
 
-static bool count_change(void *context, const struct past_change *change)
+static bool count_change(void *context, const struct history_change *change)
 {
     (void)change;
     ++*(uint32_t *)context;
@@ -267,15 +275,15 @@ static bool count_change(void *context, const struct past_change *change)
 }
 
 // Returns the default history, with id 0 if there is none. Stores its number of changes in `count`.
-static struct kept_history default_history(struct fixture *fixture, uint32_t *count)
+static struct history_info default_history(struct fixture *fixture, uint32_t *count)
 {
-    struct kept_history history = {0};
+    struct history_info history = find_history(fixture, "/", HISTORY_DEFAULT);
     struct view *view;
 
     *count = 0;
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    if (view_default_past(view, &history) == ERROR_OK)
-        assert_int_equal(view_past_changes(view, history.id, history.from, count_change, count),
+    if (history.id != 0)
+        assert_int_equal(history_read(view, history.id, history.from, count_change, count),
                          ERROR_OK);
     view_close(view);
     return history;
