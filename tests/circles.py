@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fails unless the files that call each other in a circle are exactly those that docs/architecture.md lists.
+"""Fails unless the files that call each other in a circle are exactly those that docs/architecture.md lists, and
+unless each file calls only into its own folder and those before it in the table of folders.
 Usage: circles.py BUILD. It reads the symbols of the object files, so a call through a pointer is not a call here."""
 import collections
 import pathlib
@@ -45,17 +46,27 @@ def circles_in(calls):
     return {frozenset(other for other in reached[file] if file in reached.get(other, ())) for file in calls} - {frozenset()}
 
 
+def upward_calls(calls, folders):
+    """A header in a lower folder can declare a function of a higher one, so the includes do not show all of these."""
+    rank = {file: folders.index(file.rpartition('/')[0] + '/') for file in set(calls).union(*calls.values())}
+    return sorted(f'{file} calls {other}, whose folder is later in the table' for file in calls for other in calls[file] if rank[other] > rank[file])
+
+
 def main(build):
     document = (SOURCE / 'docs/architecture.md').read_text(encoding='utf-8')
     layers = re.findall(r'[a-z]+', re.search(r'\(`(base < .*?)`\)', document).group(1))
     rows = re.findall(r'^\| `([a-z/]+)` \| (.*?) \|', document.partition('## Circles')[2].partition('\n## ')[0], re.MULTILINE)
     listed = {frozenset(folder + name for name in re.findall(r'`(.*?)`', names)) for folder, names in rows}
-    found = set().union(*(circles_in(calls_in(build, layer)) for layer in layers))
+    folders = re.findall(r'^\| `([a-z/]+)` \|', document.partition('## Circles')[0], re.MULTILINE)
+    calls = {file: called for layer in layers for file, called in calls_in(build, layer).items()}
+    found, upward = circles_in(calls), upward_calls(calls, folders)
+    for fault in upward:
+        print(fault)
     for circles, fault in ((found - listed, 'these files call each other; move a function to break the circle'),
                            (listed - found, 'docs/architecture.md lists a circle that does not exist')):
         for circle in circles:
             print(f'{fault}:', *sorted(circle))
-    if found != listed:
+    if found != listed or upward:
         sys.exit(1)
     print('circles: 1 passed')
 

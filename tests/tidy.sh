@@ -20,22 +20,29 @@ report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | awk -
     {split($1, from, "/"); split($3, to, "/")}
     from[1] != to[1] && height[to[1]] >= height[from[1]]')" 'includes a layer that is not below its own in docs/architecture.md'
 
-# The table in docs/architecture.md lists the public headers of each component, or says `all`. Only the component itself
-# and the components in its subfolders may include its other headers.
-public_headers=$(sed -n 's/^| `\([a-z/]*\/\)` |.*| \(.*\) |$/\1 \2/p' docs/architecture.md | awk '
-    $2 ~ /^all/ {print " includes " $1; next}
-    {for (i = 2; i <= NF; i++) if (split($i, word, "`") == 3) print " includes " $1 word[2]}')
-report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | awk -F '[:"]' '
-    {component = $3; sub("[^/]*$", "", component)} index($1, component) != 1 {print $1 " includes " $3}' |
-    grep -vF "${public_headers:-none}")" 'includes a header that docs/architecture.md does not list as public'
+# The table in docs/architecture.md orders the folders of each layer, and lists their public headers. Only a folder and
+# its subfolders may include its other headers.
+report "$({ sed -n '/^## Circles/q; s/^| `\([a-z/]*\/\)` |.*| \(.*\) |$/row \1 \2/p' docs/architecture.md
+    grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | tr ':"' '  '; } | awk '
+    function folder(path) {sub("[^/]*$", "", path); return path}
+    function layer(path) {sub("/.*", "", path); return path}
+    $1 == "row" {rank[$2] = NR; public[$2] = $0; next}
+    {from = folder($1); to = folder($3); listed = index(public[to], "`" substr($3, length(to) + 1) "`") > 0}
+    layer(from) == layer(to) && rank[to] > rank[from] {print $1 " includes " $3 ", whose folder is later in the table"}
+    index(from, to) == 1 || layer(from) == layer(to) && public[to] ~ /for its layer/ {next}
+    public[to] ~ /^row [^ ]* all/ ? listed : !listed {print $1 " includes " $3 ", which is not public"}')" \
+    'includes that the table in docs/architecture.md does not allow'
 report "$(find $folders -name '*.[ch]' | sed 's|[^/]*$||' | sort -u | while read -r component; do
     grep -qF "| \`$component\` |" docs/architecture.md || echo "$component"; done)" 'folder that is not in the table of components in docs/architecture.md'
+report "$(find $folders -name '*.c' | sed 's|[^/]*$||' | sort | uniq -c | awk '$1 > 25 && $2 != "cli/subcommands/" {print $2 ": " $1}')" \
+    'folder with more than 25 .c files: divide it'
 report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.h' |
     sed 's/:#include "/ /; s/"$//' | tsort 2>&1 >/dev/null)" 'headers that include each other in a cycle'
 
-report "$(grep -rln '<lmdb.h>' --include='*.[ch]' $folders | grep -v 'storage/state/tables')" '<lmdb.h> outside storage/state/tables'
+report "$(grep -rln '<lmdb.h>' --include='*.[ch]' $folders | grep -v 'storage/db/tables')" '<lmdb.h> outside storage/db/tables'
 report "$(grep -rln '<microhttpd.h>' --include='*.[ch]' $folders | grep -v '^api/http/')" '<microhttpd.h> outside api/http/'
 report "$(grep -rln '<nghttp2/' --include='*.[ch]' $folders | grep -v '^paxos/net/')" '<nghttp2/> outside paxos/net/'
+report "$(grep -rln '<curl/' --include='*.[ch]' $folders | grep -v '^cli/client/')" '<curl/> outside cli/client/'
 report "$(grep -nE '#include (<(time|pthread|unistd|stdio|uv|sys/.*)\.h>|"paxos/net/)' paxos/*.[ch])" 'the core is pure: no clock, thread, file or socket'
 
 # Forbidden calls, unfinished work, sizes, and files that the build would miss.

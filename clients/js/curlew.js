@@ -4,6 +4,8 @@
 //
 // It is one file, so that a page loads it with one request and a program can copy it. Each part
 // uses only those above it: values, time, requests, writes, entries, watches, Client, CurlewValue.
+// Tabs do not share a stream, because a shared worker cannot come from another origin, and plain
+// HTTP has no Web Locks.
 
 // ---- Values -------------------------------------------------------------------------------------
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Addresses and their connections. Each step has a limit in time, which http.client alone cannot give."""
+"""Addresses and their connections. Each step has a limit in time, which http.client alone cannot give.
+A larger library would not do: rule 6 needs control over each socket, and the retries must be those of this client."""
 from __future__ import annotations
 
 import contextlib
