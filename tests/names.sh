@@ -31,7 +31,7 @@ for document in "$@"; do
         grep -q "('$name'," tests/mutants/mutants.py || missing "$document" mutant "$name"
     done
     for name in $(grep -oE 'oracles? "[^.;|)]*' "$document" | grep -oE '"[a-z0-9-]+"' | sort -u); do
-        grep -qF "$name" tests/sim/*.c || missing "$document" oracle "$(echo "$name" | tr -d '"')"
+        grep -rqF "$name" tests/sim --include='*.c' || missing "$document" oracle "$(echo "$name" | tr -d '"')"
     done
 done
 exit $violations

@@ -51,9 +51,9 @@ $(MUTATED_SOURCES) $(MUTATED_PARTS): $(MUTATED)/stamp
 	@:
 $(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/edge/*/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
 	$(AM_V_GEN)/usr/bin/python3 $(srcdir)/tests/mutants/mutants.py generate $(srcdir) $(MUTATED) && touch $@
-tests/sim/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub_hub.c
-tests/sim/tests_mutants_sim-history_short.$(OBJEXT): $(MUTATED)/storage_state_history.c
-tests/sim/tests_mutants_sim-past_short.$(OBJEXT): $(MUTATED)/storage_state_past.c
-tests/sim/tests_mutants_sim-quota_step.$(OBJEXT): $(MUTATED)/storage_state_quota.c
+tests/sim/node/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub_hub.c
+tests/sim/node/tests_mutants_sim-history_short.$(OBJEXT): $(MUTATED)/storage_state_history.c
+tests/sim/node/tests_mutants_sim-past_short.$(OBJEXT): $(MUTATED)/storage_state_past.c
+tests/sim/node/tests_mutants_sim-quota_step.$(OBJEXT): $(MUTATED)/storage_state_quota.c
 CLEANFILES += $(MUTATED_SOURCES) $(MUTATED_PARTS) $(MUTATED)/stamp
 EXTRA_DIST += tests/mutants/mutants.py

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "tests/sim/faults.h"
-#include "tests/sim/oracle.h"
+#include "tests/sim/checks/oracle.h"
 
 enum { TRIES = 20, PROPOSALS_MAX = 64 };
 

@@ -2,7 +2,7 @@
 // The voters of each epoch according to the decided log, and random changes of the voters.
 #pragma once
 
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 // A bit set of node indexes.
 typedef uint32_t node_set;

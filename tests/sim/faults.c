@@ -2,7 +2,7 @@
 // When faults happen, what they do, and how they end.
 #include "tests/sim/faults.h"
 
-#include "tests/sim/handshake.h"
+#include "tests/sim/node/handshake.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,10 +13,10 @@
 #include "tests/sim/trigger.h"
 #include "tests/sim/epochs.h"
 #include "tests/sim/network.h"
-#include "tests/sim/oracle.h"
-#include "tests/sim/lock_client.h"
-#include "tests/sim/watcher.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/checks/oracle.h"
+#include "tests/sim/clients/lock_client.h"
+#include "tests/sim/clients/watcher.h"
+#include "tests/sim/clients/workload.h"
 
 void faults_start(struct world *world)
 {

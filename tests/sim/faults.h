@@ -2,7 +2,7 @@
 // Fault injection: the kinds of faults, when they occur, and how they are healed.
 #pragma once
 
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 // F(NAME, name, weight in the random choice, alone: also applies to a single node)
 #define FAULTS(F)                                                                                  \

@@ -39,4 +39,4 @@ tests_sim_marks_LDFLAGS = --coverage
 tests_sim_marks_SOURCES = $(tests_sim_sim_SOURCES) $(MARKED)
 tests_sim_marks_LDADD = $(tests_sim_sim_LDADD)
 CLEANFILES += paxos/tests_sim_marks-*.gc?? server/catchup/tests_sim_marks-*.gc?? server/replication/tests_sim_marks-*.gc?? server/sessions/tests_sim_marks-*.gc?? \
-	tests/sim/tests_sim_marks-*.gc??
+	tests/sim/tests_sim_marks-*.gc?? tests/sim/*/tests_sim_marks-*.gc??

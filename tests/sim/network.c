@@ -11,9 +11,9 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "server/replication/forward.h"
-#include "tests/sim/node_sessions.h"
-#include "tests/sim/handshake.h"
-#include "tests/sim/oracle.h"
+#include "tests/sim/node/node_sessions.h"
+#include "tests/sim/node/handshake.h"
+#include "tests/sim/checks/oracle.h"
 #include "tests/sim/releases.h"
 #include "tests/sim/uplink.h"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "paxos/net/peers.h"
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 struct packet;
 struct uplinks;

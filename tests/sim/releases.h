@@ -2,7 +2,7 @@
 // Nodes of two releases in one cluster, and the switch of the format.
 #pragma once
 
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 // The formats that a node announces when it connects.
 struct release_hello {

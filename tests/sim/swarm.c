@@ -9,7 +9,7 @@
 #include "storage/state/session.h"
 #include "tests/sim/trigger.h"
 #include "tests/sim/faults.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/clients/workload.h"
 
 static const struct {
     uint32_t weight;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "paxos/message.h"
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 // In half of the seeds, chooses a final trigger, which ends the fault phase when it fires.
 void trigger_draw(struct world *world);

@@ -16,7 +16,7 @@
 #include "tests/sim/epochs.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/network.h"
-#include "tests/sim/oracle.h"
+#include "tests/sim/checks/oracle.h"
 
 enum {
     CLOCK_SPEEDUP = 20,     // speed of the rules' clock, relative to the node's

@@ -2,7 +2,7 @@
 // Members and voter changes by the daemon's rules, based on the replicated state.
 #pragma once
 
-#include "tests/sim/node.h"
+#include "tests/sim/node/node.h"
 
 // Starts and stops member registration, in seeds that use the voter rules. Call the first after the
 // driver is created, and the second after it is freed.

@@ -12,17 +12,17 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "tests/sim/trigger.h"
-#include "tests/sim/node_sessions.h"
+#include "tests/sim/node/node_sessions.h"
 #include "tests/sim/epochs.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/network.h"
-#include "tests/sim/notifier.h"
-#include "tests/sim/oracle.h"
+#include "tests/sim/node/notifier.h"
+#include "tests/sim/checks/oracle.h"
 #include "tests/sim/voter_changes.h"
 #include "tests/sim/uplink.h"
-#include "tests/sim/lock_client.h"
-#include "tests/sim/watcher.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/clients/lock_client.h"
+#include "tests/sim/clients/watcher.h"
+#include "tests/sim/clients/workload.h"
 
 #define CONVERGE_NS  (60 * SECOND_NS)      // time limit for converging after the faults
 #define LOOK_NS      (20 * MILLISECOND_NS) // interval between checks for convergence
