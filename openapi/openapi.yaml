@@ -1305,8 +1305,8 @@ paths:
       description: |
         Also succeeds for a lock that no client holds. The entries in the lock's queue are the children of its znode.
         Entries created by ZooKeeper client libraries are included, but have no token. The reply lists at most 1,000
-        holders and 1,000 waiting clients. With `wait`, the node replies as soon as an entry is added or removed, or
-        gets another label.
+        holders and 1,000 waiting clients. With `wait`, the node replies as soon as an entry is added or removed. A new
+        label ends the wait too; in a long queue that can take up to 1 s.
       parameters:
         - name: raw
           in: query
@@ -1671,8 +1671,8 @@ paths:
       summary: List the members of a group
       description: |
         Lists the entries with a `ttl` and all ephemeral children of the group's znode. This includes those that
-        ZooKeeper client libraries have registered. With `wait`, the node replies as soon as a member joins, leaves
-        or gets another address.
+        ZooKeeper client libraries have registered. With `wait`, the node replies as soon as a member joins or
+        leaves. A new address ends the wait too; in a large group that can take up to 1 s.
       parameters:
         - name: view
           in: query

@@ -3,7 +3,7 @@
 // they give.
 //
 // Entries only add permissions, so their order does not matter. Lists are not inherited. They apply
-// in addition to the grants (access.h): a user without a grant for the subtree gets nothing from a
+// in addition to the grants (grants.h): a user without a grant for the subtree gets nothing from a
 // list, and a user with `admin` there needs no entry.
 #pragma once
 
