@@ -3,55 +3,8 @@
 import {ask, below, button, change, clock, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
 import {check, kindByLook, kindByName} from './check.js';
 import {editor, keepDraft} from './draft.js';
+import {LONG, makeSheet} from './edit-sheet.js';
 import {apply, changesOf, drawPieces, indexIn, isJson, merge, onlySpace, packerOf, setOut} from './text.js';
-
-const ROW = 20; // pixels, as in style.css
-const LONG = 20000; // characters
-
-// Browsers are slow with long text in a field, so it holds only the part between `head` and `tail`.
-function makeSheet() {
-	const field = make('textarea.field', {'aria-label': 'Value', spellcheck: 'false', wrap: 'off', onscroll: draw});
-	const numbers = make('div.numbers', {'aria-hidden': true});
-	const slider = input('Part', {type: 'range', onchange: () => show(whole(), whole().length * slider.value / 100 | 0)});
-	const part = make('label.own', 'Only a part of this long text is shown: ', slider);
-	const whole = () => head + field.value + tail;
-	let head = '';
-	let tail = '';
-	let marked = 0;
-
-	function draw() {
-		const top = Math.floor(field.scrollTop / ROW);
-		const first = top + head.split('\n').length;
-		numbers.style.top = `${12 - field.scrollTop % ROW}px`;
-		numbers.replaceChildren(...field.value.split('\n').slice(top, top + 200).map((_, i) => make(first + i === marked ? 'p.gone' : 'p', first + i)));
-	}
-
-	function mark(line) {
-		marked = line;
-		draw();
-	}
-
-	function show(text, at = 0) {
-		const cut = (i) => i > 0 ? i + (text.slice(i, i + 200).indexOf('\n') + 1 || Number(/[\udc00-\udfff]/.test(text[i]))) : 0;
-		part.hidden = text.length < 10 * LONG;
-		head = part.hidden ? '' : text.slice(0, cut(at - LONG));
-		tail = part.hidden ? '' : text.slice(cut(at + LONG));
-		field.value = text.slice(head.length, text.length - tail.length);
-		slider.value = 100 * at / text.length;
-		draw();
-	}
-
-	function jump(at) {
-		if (!part.hidden) show(whole(), at);
-		at -= head.length;
-		field.blur();
-		field.setSelectionRange(at, at);
-		field.focus();
-		field.scrollTop = field.value.slice(0, at).split('\n').length * ROW - field.clientHeight / 2;
-	}
-
-	return {field, whole, show, mark, jump, sheet: [part, make('div.sheet', numbers, field)]};
-}
 
 // `what` is {page, path, node, etag} or {page, path, create}, maybe with `text` and `select`. `done` gets the path if it was saved.
 export function openEdit(article, shell, what, done) {
