@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The editor: changes a value or creates a znode.
-import {ask, below, button, change, clock, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
+import {ask, below, button, change, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
 import {check, kindByLook, kindByName} from './check.js';
 import {editor, keepDraft} from './draft.js';
+import {clashOf, clashView, deletedView} from './edit-conflict.js';
 import {LONG, makeSheet} from './edit-sheet.js';
-import {apply, changesOf, drawPieces, indexIn, isJson, merge, onlySpace, packerOf, setOut} from './text.js';
+import {changesOf, drawPieces, indexIn, isJson, onlySpace, packerOf, setOut} from './text.js';
 
 // `what` is {page, path, node, etag} or {page, path, create}, maybe with `text` and `select`. `done` gets the path if it was saved.
 export function openEdit(article, shell, what, done) {
@@ -166,31 +167,24 @@ export function openEdit(article, shell, what, done) {
 		else if (reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved in the meantime.`);
 	}
 
-	const choice = (kind, text, key, does, act) => make('div', button(text, key, act, kind), make('p', does));
-
-	function drawRefusal(why, more, choices, below = '') {
+	function drawRefusal({section, pieces}) {
 		if (over.signal.aborted) return;
 		note.textContent = `You began with version ${version}.`;
-		article.replaceChildren(title(), note, make('section.clash', {'aria-label': 'Not saved', tabindex: -1}, make('p', make('b', `Not saved: ${why}`), more),
-			make('div.choices', choices, choice('', 'Continue editing', '', 'Saves nothing, keeps your text.', drawEditor))), question, below);
+		article.replaceChildren(title(), note, section, question, pieces);
 		find('.clash').focus(); // not a button, which a typed space would press
 	}
 
-	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Create it again', '', 'Creates it with your text.', () => store(text(), null))]);
+	const drawDeleted = () => drawRefusal(deletedView({create: () => store(text(), null), goBack: drawEditor}));
 
 	function drawClash(reply) {
-		const {data, stat, encoding} = reply.data;
 		const mine = text();
-		const merged = merge(before, mine, data ?? '');
-		const lines = apply(merged);
-		const both = (packerOf(mine) && packerOf(data) || String)(lines);
-		const takes = !merged.clash && encoding !== 'base64';
-		if (takes && unsure && holds(reply, both)) return finish(path());
-		const theirs = `version ${stat.version}`;
-		drawRefusal(`${other} saved first.`, ` That was ${theirs} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
-			[takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', () => checkAndStore(both, reply.etag, lines)),
-				choice('', 'Mine only', '', `Undoes what ${theirs} changed.`, () => store(mine, reply.etag))],
-			drawPieces(merged, {base: `version ${version}`, mine: 'you', theirs}));
+		const clash = clashOf(before, mine, reply.data);
+		if (clash.takes && unsure && holds(reply, clash.both)) return finish(path());
+		drawRefusal(clashView(clash, version, other, {
+			takeBoth: () => checkAndStore(clash.both, reply.etag, clash.lines),
+			takeMine: () => store(mine, reply.etag),
+			goBack: drawEditor,
+		}));
 	}
 
 	function finish(target) {
