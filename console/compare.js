@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares a subtree ("here") with another path, cluster or file ("there"), and copies lines from there.
 import {button, change, confirmBriefly, count, curl, encodePath, find, input, levelAt, linkTo, make, pathText, plural, read, znode} from './base.js';
-import {drawAsk, fail, lookUp, readFile, readPath, ZNODES_MAX} from './share.js';
+import {fail, lookUp, readFile, readPath, ZNODES_MAX} from './compare-sides.js';
+import {drawAsk} from './share.js';
 import {colour, differences, hasNameTwice, isJson, linesOf} from './text.js';
 
 const SHOWN = 100; // znodes
