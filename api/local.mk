@@ -111,7 +111,7 @@ CONSOLE_FILES = console/index.html console/app.js console/around.js console/base
 	console/compare-znodes.js console/compare.js console/draft.js console/edit-conflict.js console/edit-sheet.js \
 	console/edit.js console/events.js console/groups.js console/history.js console/home.js console/icon.svg \
 	console/list.js console/locks.js console/node.js console/search.js console/sessions.js console/share.js \
-	console/style.css console/text.js console/tree.js console/value.js console/worker.js
+	console/style.css console/text.js console/tree.js console/value.js console/worker.js console/yaml-reader.js
 CLIENT_SCRIPT = clients/js/curlew.js
 EXTRA_DIST += $(CONSOLE_FILES) $(CLIENT_SCRIPT)
 CLEANFILES += api/console_files.c
