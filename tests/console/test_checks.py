@@ -134,7 +134,7 @@ def apply(look):
 
 def test_json_is_checked_exactly_as_the_browser_parses_it(apply):
     dice = random.Random(SEED)
-    texts = ['', ' ', '[' * 20000 + ']' * 20000, '\ufeff1', '"\u2028"', '1 2', '[,]', '{,}', '[}', '{"a"}', '{"a":}', '[1,]', '-', '01', '1.', '"\\u12"']
+    texts = ['', ' ', '[' * 20000 + ']' * 20000, ' \ufeff1', '"\u2028"', '1 2', '[,]', '{,}', '[}', '{"a"}', '{"a":}', '[1,]', '-', '01', '1.', '"\\u12"']
     for _ in range(4000):
         text = json.dumps(value(dice, 3, []), indent=dice.choice([None, 1]), ensure_ascii=dice.random() < 0.5)
         texts.append(mutated(dice, text, '{}[],:"\\ \n\t\r0-+.eEux\0\u00a0\x0b'))
