@@ -19,6 +19,7 @@ function fail(why, at) {
  */
 export function checkJson(text) {
 	const token = /[ \t\n\r]*("(?:[^"\\\0-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*"|[^\s"{}[\],:]+|.|$)/sy;
+	token.lastIndex = text[0] === '\ufeff' ? 1 : 0; // a node skips a byte order mark too
 	/** @type {string[]} */
 	const open = [];
 	for (let want = 'value', last = ''; ;) {

@@ -2,12 +2,12 @@
 // Decides whether a value is JSON or YAML, and runs the check for that format.
 import {checkJson} from './check-json.js';
 import {checkYaml} from './check-yaml.js';
-import {isJson} from './text.js';
+import {isJson, withoutMark} from './text.js';
 
 export function check(kind, text) {
 	try {
 		if (kind) (kind === 'JSON' ? checkJson : checkYaml)(text);
-	} catch ({why, at}) { // no `why`: a stack overflow
+	} catch ({why, at}) { // no `why`: the check gave up
 		return why && {why, at, line: text.slice(0, at).split('\n').length};
 	}
 }
@@ -15,7 +15,8 @@ export function check(kind, text) {
 export const kindByName = (name) => /\.json$/i.test(name) ? 'JSON' : /\.ya?ml$/i.test(name) ? 'YAML' : '';
 
 // Guesses the format. Logs can have a colon or an object in each line, too.
-export function kindByLook(name, text) {
+export function kindByLook(name, value) {
+	const text = withoutMark(value);
 	if (/\.(log|txt|md|properties|jsonl)$/i.test(name)) return '';
 	if (/^\s*\{\s*"/.test(text) ? !/^\{.*\}\s*\n\S/.test(text) : isJson(text)) return 'JSON';
 	const start = text.slice(0, 4000).replace(/^ *(#.*)?\r?\n/gm, '');

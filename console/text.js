@@ -37,9 +37,13 @@ export function setOut(text) {
 	return lines;
 }
 
+// A node skips a byte order mark at the start of JSON, but JSON.parse refuses it.
+const markOf = (text) => text[0] === '\ufeff' ? text[0] : '';
+export const withoutMark = (text) => text.slice(markOf(text).length);
+
 export function isJson(text) {
 	try {
-		const value = JSON.parse(text);
+		const value = JSON.parse(withoutMark(text));
 		return typeof value === 'object' && value !== null;
 	} catch {
 		return false;
@@ -50,7 +54,7 @@ export const linesOf = (text) => (text.length <= SET_OUT_MAX && isJson(text) ? s
 
 // If `model` is single-line JSON, returns a function that writes JSON in its style.
 export const packerOf = (model) => isJson(model) && ['', ' '].map((space) => (text) => !isJson(text) ? text
-	: tokensOf(text).map((token) => token === ',' || token === ':' ? token + space : token.trim()).join('') + model.slice(model.trimEnd().length))
+	: markOf(model) + tokensOf(text).map((token) => token === ',' || token === ':' ? token + space : token.trim()).join('') + model.slice(model.trimEnd().length))
 	.find((pack) => pack(model) === model);
 
 function kindOf(token, next) {
@@ -108,7 +112,7 @@ function mergeLines(base, mine, theirs) {
 
 // JSON.parse keeps only the last of duplicate members.
 const countTokens = (text) => tokensOf(text).filter((token) => token.trim()).length;
-export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(text)));
+export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(withoutMark(text))));
 
 // Two different changes clash if they overlap, or one is an insertion next to the other. So does a JSON member that
 // both sides added. If lines clash, JSON is formatted and merged again.
