@@ -173,9 +173,9 @@ class Tab:
         try:
             return self.call('Runtime.evaluate', expression=attempt, returnByValue=True)['result']['value']
         except Refused as refused:
-            if 'navigated' not in str(refused):
+            if 'navigated' not in str(refused) and 'default execution context' not in str(refused):
                 raise
-            return False  # the page navigated away during the call
+            return False  # the page navigated away during the call, or a new window has no document yet
 
     def text(self):
         return self.run('document.body.innerText')
