@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame around all screens: routing, the top bar, keyboard shortcuts and the worker's messages.
+//
+// The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
+// even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawSilence, drawTide} from './around.js';
 import {ask, authorised, button, copy, count, facts, find, identity, input, login, make, onLogin, pathTitle, read} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Unsaved texts. A draft is kept in the tab's storage, and sent to the console of another node if this one fails.
+// It travels as a message between windows, because the content policy allows requests only to the page's own node.
 import {confirmBriefly} from './base.js';
 
 export const editor = {draft: null}; // returns the draft of the open editor

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Polls and watches for all tabs together, because a browser opens only six connections per host. One stream is for the
 // paths on screen, one for the feed. Tabs send what they show, and receive the changes. While no tab is visible,
-// nothing is requested.
+// nothing is requested. It does not use /curlew.js, because it needs single levels of a huge tree and sampled events.
 
 const root = new URL('..', self.location.href);
 const POLL_MS = 2000;
