@@ -2,17 +2,13 @@
 """Setup for all suites: timeouts that fit the machine, turns, slices of the long tests, and removal of the files of
 passed tests."""
 import contextlib
-import pathlib
 import shutil
 import signal
-import sys
 import zlib
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent / 'lib'))
-
-import pace  # noqa: E402
+from harness import pace
 
 # Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)

@@ -97,8 +97,8 @@ all-tests: $(bin_PROGRAMS) $(check_PROGRAMS) $(check_DATA) $(TIMED_TESTS)
 threaded-tests: $(bin_PROGRAMS) $(THREADED_TESTS)
 
 EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tests/cluster tests/containers tests/conftest.py tests/pytest.ini \
-	tests/clients tests/browsers tests/examples \
-	tests/suite tests/tidy.sh tests/circles.py tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h $(wildcard $(srcdir)/tests/lib/*.py)
+	tests/harness tests/clients tests/browsers tests/examples \
+	tests/suite tests/tidy.sh tests/circles.py tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h
 
 # Running the tests leaves these files in the folders above.
 dist-hook:

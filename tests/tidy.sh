@@ -69,7 +69,7 @@ report "$(grep -m 1 '^## ' CHANGELOG.md | grep -vxF "## $version")" "CHANGELOG.m
 report "$(find $folders -name '*.c' -exec awk '
     /^{/ {start = FNR} /^}/ && start {if (FNR - start > 70) print FILENAME ":" start ": " FNR - start " lines"; start = 0}' {} +)" 'function longer than 70 lines'
 
-report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/rest/examples.py'
+report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/harness/examples.py'
 report "$(grep -rnE '^.{101}' $folders tests --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
 report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
 

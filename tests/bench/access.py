@@ -6,15 +6,11 @@ import os
 import pathlib
 import statistics
 import subprocess
-import sys
 import tempfile
 
-from measure import BUILD, ROOT, ROUNDS, SECONDS, baseline, curlewd, load, request, row, setting
+from harness.certificates import make_authority, make_certificate
+from measure import BUILD, ROUNDS, SECONDS, baseline, curlewd, load, request, row, setting
 from nodes import priced
-
-sys.path.insert(0, str(ROOT / "tests/rest"))
-
-from certificates import make_authority, make_certificate  # noqa: E402
 
 PARTS = ["tokens", "tls", "handshakes"]
 PAIRS = 5 * ROUNDS  # many pairs of loads, to detect a difference of 2%

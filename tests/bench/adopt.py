@@ -9,14 +9,11 @@ import sys
 import time
 import zlib
 
-from measure import ROOT, row
-
-sys.path[:0] = [str(ROOT / "tests" / name) for name in ("lib", "rest", "zookeeper")]
-
-import ensemble  # noqa: E402
-from raw import SET, Raw, put, text  # noqa: E402
-from switch import Switch  # noqa: E402
-from switch_clients import TIMEOUT_S, Clients  # noqa: E402
+from harness.zookeeper import ensemble
+from harness.zookeeper.raw import SET, Raw, put, text
+from harness.zookeeper.switch import Switch
+from harness.zookeeper.switch_clients import TIMEOUT_S, Clients
+from measure import row
 
 SMALL = 1000
 PER_PARENT = 1000

@@ -9,14 +9,11 @@ import subprocess
 import sys
 import time
 
+from harness.zookeeper import ensemble
+from harness.zookeeper.raw import SET, Raw, create, put
 from limit import Limit
-from measure import BUILD, ROOT, ROUNDS, SECONDS, address, addresses, processor_s, resident_mib, row, setting
+from measure import BUILD, ROUNDS, SECONDS, address, addresses, processor_s, resident_mib, row, setting
 from nodes import Cluster, leader_first, priced, revive
-
-sys.path[:0] = [str(ROOT / "tests" / name) for name in ("lib", "zookeeper")]
-
-import ensemble  # noqa: E402
-from raw import SET, Raw, create, put  # noqa: E402
 
 PARTS = ["requests", "crowds", "failover"]
 NODES = 3

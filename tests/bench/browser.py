@@ -9,20 +9,14 @@ import bisect
 import contextlib
 import pathlib
 import statistics
-import sys
 import time
 
-from measure import ROOT, row
-
-sys.path += [str(ROOT / "tests" / name) for name in ("lib", "rest", "browsers")]
-
-import certificates  # noqa: E402
-import chromium  # noqa: E402
-import firefox  # noqa: E402
-import pages  # noqa: E402
-from client import Client, expect  # noqa: E402
-from installation import Installation  # noqa: E402
-from trio import ROOT_TOKEN  # noqa: E402
+from harness import certificates
+from harness.browsers import chromium, firefox, pages
+from harness.browsers.installation import Installation
+from harness.client import Client, expect
+from harness.trio import ROOT_TOKEN
+from measure import row
 
 PARTS = ["chromium", "firefox"]
 WRITES = 1000

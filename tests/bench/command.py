@@ -2,7 +2,7 @@
 """Compares the processor time of one `curlew get` with that of the equivalent `curl`, and prints the size of the
 program. The two run alternately, so that a busy machine affects both equally.
 
-Usage: python3 tests/bench/command.py [ROUNDS]"""
+Usage: ./dev python tests/bench/command.py [ROUNDS]"""
 import os
 import pathlib
 import statistics
@@ -10,10 +10,7 @@ import subprocess
 import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / name) for name in ('lib', 'rest')]
-
-from daemon import Daemon, binary, environment  # noqa: E402
+from harness.node import Daemon, binary, environment
 
 ROUNDS = 200
 

@@ -2,24 +2,20 @@
 """Measures how fast the console loads with a cold and a warm browser cache: the time until the first paint, and
 until a znode's value is shown.
 
-Usage: python3 tests/bench/console.py [ROUNDS [ROUND_TRIP_MS]]
+Usage: ./dev python tests/bench/console.py [ROUNDS [ROUND_TRIP_MS]]
 
 Elapsed times are meaningful only on an idle machine. On a busy one, look at the processor time, and use a round trip
 of 8000 ms so that it dominates everything else."""
 import asyncio
 import contextlib
-import pathlib
 import statistics
 import sys
 import tempfile
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / name) for name in ('lib', 'rest')]
-
-import chromium  # noqa: E402
-from client import Client, expect  # noqa: E402
-from daemon import Daemon  # noqa: E402
+from harness.browsers import chromium
+from harness.client import Client, expect
+from harness.node import Daemon
 
 ROUNDS = 15
 ROUND_TRIP_MS = 50

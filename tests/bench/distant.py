@@ -2,12 +2,8 @@
 """Three nodes whose messages are delayed. Needs network namespaces (root)."""
 import sys
 
-from measure import ROOT, processor_s, program
-
-sys.path[:0] = [str(ROOT / "tests" / name) for name in ("cluster/lib", "rest", "lib")]
-
-import cluster  # noqa: E402
-import netns  # noqa: E402
+from harness import cluster, netns
+from measure import processor_s, program
 
 why_not = netns.why_not
 

@@ -21,12 +21,10 @@ import tempfile
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / 'cluster' / 'lib'), str(TESTS / 'rest'), str(TESTS / 'lib')]
-
-import netns  # noqa: E402
-from cluster import Cluster, knows_peers  # noqa: E402
-from http_client import Lost, NotSent  # noqa: E402
+from harness import netns
+from harness.cluster import Cluster, knows_peers
+from harness.connection import Lost, NotSent
+from measure import BUILD
 
 WAIT_S = 30  # timeout of a write
 AROUND_S = 0.1  # maximum delay in noticing a change of voters
@@ -228,7 +226,7 @@ def main():
     if reason is not None:
         sys.exit(f'fail-over cannot be measured here: {reason}')
     chance = random.Random(arguments.seed)
-    directory = pathlib.Path(tempfile.mkdtemp(prefix='failover-', dir=TESTS.parent / 'build'))
+    directory = pathlib.Path(tempfile.mkdtemp(prefix='failover-', dir=BUILD))
     cluster = Cluster(3, directory, ['--heartbeat', '100ms'])  # even on a slow machine
     print(f'{"fault":18} {"runs":>4} {"median ms":>9} {"p99":>9} {"max":>9} {"longest req.":>13} {"max":>9} '
           f'{"failed":>8}')

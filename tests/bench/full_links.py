@@ -11,12 +11,9 @@ import tempfile
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / 'cluster' / 'lib'), str(TESTS / 'rest'), str(TESTS / 'lib')]
-
-import netns  # noqa: E402
-from cluster import Cluster, journal_bytes, knows_peers  # noqa: E402
-from measure import row  # noqa: E402
+from harness import netns
+from harness.cluster import Cluster, journal_bytes, knows_peers
+from measure import BUILD, row
 
 VALUE_BYTES = 1000000
 
@@ -48,7 +45,7 @@ def main():
     reason = netns.why_not() or (None if knows_peers() else 'this curlewd knows no --peers')
     if reason is not None:
         sys.exit(f'full links cannot be measured here: {reason}')
-    directory = pathlib.Path(tempfile.mkdtemp(prefix='links-', dir=TESTS.parent / 'build'))
+    directory = pathlib.Path(tempfile.mkdtemp(prefix='links-', dir=BUILD))
     cluster = Cluster(arguments.nodes, directory)
     try:
         cluster.start()

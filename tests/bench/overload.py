@@ -6,12 +6,8 @@ import sys
 import tempfile
 import time
 
-from measure import ROOT
-
-sys.path[:0] = [str(ROOT / 'tests' / name) for name in ('cluster/lib', 'rest', 'lib', 'zookeeper')]
-
-import overloading  # noqa: E402
-from cluster import Cluster, journal_bytes  # noqa: E402
+from harness.cluster import Cluster, journal_bytes
+from harness.load import overloading
 
 TIMEOUT_S = 10
 PAYLOAD = 480 / 512  # of a sector of the journal

@@ -4,14 +4,11 @@ decode the JSON of a value of 100 bytes, and run alternately in this process."""
 import http.client
 import json
 import statistics
-import sys
 import time
 
-from measure import ROOT, curlewd, request, row
+import curlew
 
-sys.path.append(str(ROOT / "clients/python"))
-
-import curlew  # noqa: E402
+from measure import curlewd, request, row
 
 READS = 200
 PAIRS = 100

@@ -2,17 +2,12 @@
 """Fixtures for pages in Chromium and Firefox. The tests of one process share the browsers and the nodes."""
 import itertools
 import pathlib
-import sys
 
 import pytest
 
-sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / name) for name in ('browsers', 'rest')]
-
-import certificates  # noqa: E402
-import chromium  # noqa: E402
-import firefox  # noqa: E402
-import pages  # noqa: E402
-from installation import Installation  # noqa: E402
+from harness import certificates
+from harness.browsers import chromium, firefox, pages
+from harness.browsers.installation import Installation
 
 numbers = itertools.count(1)
 

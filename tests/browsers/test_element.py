@@ -2,8 +2,8 @@
 """The element <curlew-value>."""
 import json
 
-from client import wait_until
-from pages import ELEMENTS, STATES, TEXTS, all_are, equals, shows, values
+from harness.browsers.pages import ELEMENTS, STATES, TEXTS, all_are, equals, shows, values
+from harness.client import wait_until
 
 FIRST = f'{ELEMENTS}[0]'
 

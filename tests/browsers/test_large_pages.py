@@ -2,7 +2,7 @@
 """Pages with many values. `./dev bench --browser` measures their speed."""
 import pytest
 
-from pages import shows, values
+from harness.browsers.pages import shows, values
 
 WATCH = '''self.requests = [];
 const plainFetch = fetch;

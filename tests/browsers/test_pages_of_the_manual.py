@@ -5,8 +5,8 @@ import signal
 
 import pytest
 
-from examples import PAGES, page
-from pages import STATES, TEXTS, equals, shows
+from harness.browsers.pages import STATES, TEXTS, equals, shows
+from harness.examples import PAGES, page
 
 TURNS = pytest.mark.takes_turns
 LEADER = '[document.getElementById("leader").textContent, document.getElementById("leader").getAttribute("state")]'

@@ -2,8 +2,8 @@
 """Pages while nodes fail."""
 import pytest
 
-import pages
-from pages import TEXTS, all_are, shows, values
+from harness.browsers import pages
+from harness.browsers.pages import TEXTS, all_are, shows, values
 
 TURNS = pytest.mark.takes_turns
 

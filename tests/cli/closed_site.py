@@ -4,8 +4,8 @@ import json
 import re
 import time
 
-from command import Curlew, root_token
-from relay import REFUSAL, Relay, shut
+from harness.command import Curlew, root_token
+from .relay import REFUSAL, Relay, shut
 
 
 class RefusingRelay(Relay):

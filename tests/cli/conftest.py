@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures for the tests of `curlew`: the command itself, and real nodes to run it against."""
 import itertools
-import pathlib
 import re
-import sys
 
 import pytest
 
-HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE), str(HERE.parent / 'rest')]
-
-from client import Client  # noqa: E402
-from command import Curlew  # noqa: E402
-from daemon import Daemon  # noqa: E402
-from examples import loopback_address  # noqa: E402
+from harness.client import Client
+from harness.command import Curlew
+from harness.examples import loopback_address
+from harness.node import Daemon
 
 numbers = itertools.count(1)
 

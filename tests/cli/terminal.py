@@ -6,8 +6,8 @@ import select
 import termios
 import time
 
-from command import command
-from pace import patience
+from harness.command import command
+from harness.pace import patience
 
 
 def at_terminal(environ, *words, answers=(), colours=False, columns=0, prefix=()):

@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from agents import children_of, lines_of, need, service_fixture  # noqa: F401
-from client import wait_until
-from command import Curlew
-from daemon import Daemon, binary, environment
-from examples import loopback_address
-from pace import patience
-from relay import Relay
+from harness.client import wait_until
+from harness.command import Curlew
+from harness.examples import loopback_address
+from harness.node import Daemon, binary, environment
+from harness.pace import patience
+from .agents import children_of, lines_of, need, service_fixture  # noqa: F401
+from .relay import Relay
 
 ROUNDING_S = 0.02
 

@@ -8,8 +8,8 @@ import struct
 
 import pytest
 
-from agents import lines_of, need, service_fixture  # noqa: F401
-from client import wait_until
+from harness.client import wait_until
+from .agents import lines_of, need, service_fixture  # noqa: F401
 
 ACCESS, DEFAULT = 'system.posix_acl_access', 'system.posix_acl_default'
 NO_ID = 0xffffffff

@@ -6,11 +6,11 @@ import signal
 
 import pytest
 
-from client import wait_until
-from command import Curlew
-from daemon import IN_FORMAT
-from relay import Relay
-from terminal import Shell
+from harness.client import wait_until
+from harness.command import Curlew
+from harness.node import IN_FORMAT
+from .relay import Relay
+from .terminal import Shell
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from client import wait_until
-from daemon import binary
-from terminal import at_terminal
+from harness.client import wait_until
+from harness.node import binary
+from .terminal import at_terminal
 
 
 @pytest.mark.parametrize('words', [['backup'], ['watch', '/', '--into']])

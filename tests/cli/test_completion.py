@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from command import Curlew, command
-from daemon import SOURCE
+from harness.command import Curlew, command
+from harness.node import SOURCE
 
 COMPLETION = SOURCE / 'cli/completion'
 

@@ -5,9 +5,9 @@ import os
 
 import pytest
 
-from command import Curlew, root_token
-from relay import Relay
-from terminal import at_terminal
+from harness.command import Curlew, root_token
+from .relay import Relay
+from .terminal import at_terminal
 
 # Maps relative paths to values. Some names need escaping as file names, or have a special meaning in an exported
 # directory.

@@ -11,10 +11,10 @@ import unicodedata
 
 import pytest
 
-from client import wait_until
-from pace import patience
-from terminal import at_terminal
-from trees import plant, read, write_files
+from harness.client import wait_until
+from harness.pace import patience
+from harness.trees import plant, read, write_files
+from .terminal import at_terminal
 
 LEFT_OUT = ['.git', '.gitignore', '.svn', '.hg', '.DS_Store', 'app.yml~', '#app.yml#', '.#app.yml', '.app.yml.swp', '..data']
 

@@ -11,12 +11,12 @@ from urllib.parse import quote
 
 import pytest
 
-from client import expect
-from command import Curlew
-from lock_entries import LockEntry
-from relay import Relay
-from sessions import Session
-from trees import api_lines, plant, read
+from harness.client import expect
+from harness.command import Curlew
+from harness.lock_entries import LockEntry
+from harness.sessions import Session
+from harness.trees import api_lines, plant, read
+from .relay import Relay
 
 pytestmark = pytest.mark.takes_turns
 

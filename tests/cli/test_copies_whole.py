@@ -7,11 +7,11 @@ import threading
 
 import pytest
 
-from client import Client, expect
-from command import Curlew, root_token
-from relay import Relay
-from sessions import Session
-from trees import api_lines, plant, read, write_files
+from harness.client import Client, expect
+from harness.command import Curlew, root_token
+from harness.sessions import Session
+from harness.trees import api_lines, plant, read, write_files
+from .relay import Relay
 
 NINE = {'': b'', **{f'/k{i}': b'%d' % i for i in range(1, 10)}}
 

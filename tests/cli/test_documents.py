@@ -1,20 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The man page of `curlew` contains what `curlew help SUBCOMMAND` prints. Its EXAMPLES section and the examples in
 docs/command-line.md work. To regenerate the help texts in the man page, run this file as a program:
-python3 tests/cli/test_documents.py"""
+./dev python tests/cli/test_documents.py"""
 import functools
 import os
-import pathlib
 import re
 import subprocess
-import sys
 
-if __name__ == '__main__':
-    sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / name) for name in ('lib', 'rest')]
-
-from command import command, root_token
-from daemon import SOURCE, binary, environment
-from examples import Shell, examples, execute
+from harness.command import command, root_token
+from harness.examples import Shell, examples, execute
+from harness.node import SOURCE, binary, environment
 
 MAN_PAGE = SOURCE / 'cli/curlew.1'
 GUIDE = SOURCE / 'docs/command-line.md'
@@ -72,7 +67,7 @@ def test_the_man_page_is_what_help_prints():
     text = MAN_PAGE.read_text(encoding='utf-8')
     for heading, wanted in parts().items():
         found = re.search(WRITTEN % heading, text)
-        assert found[2] == wanted, 'regenerate it: python3 tests/cli/test_documents.py'
+        assert found[2] == wanted, 'regenerate it: ./dev python tests/cli/test_documents.py'
 
 
 def shell_with_the_command(tmp_path):

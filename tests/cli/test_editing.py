@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from client import wait_until
-from terminal import at_terminal
+from harness.client import wait_until
+from .terminal import at_terminal
 
 
 @pytest.fixture

@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-from certificates import certtool
-from client import Client, expect, wait_until
-from command import Curlew
-from daemon import Daemon
-from examples import loopback_address
-from exposition import gauge
+from harness.certificates import certtool
+from harness.client import Client, expect, wait_until
+from harness.command import Curlew
+from harness.examples import loopback_address
+from harness.exposition import gauge
+from harness.node import Daemon
 
 pytestmark = pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
 

@@ -7,11 +7,11 @@ import threading
 
 import pytest
 
-from command import Curlew
-from pace import leisure, patience
-from relay import Relay
-from terminal import at_terminal
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.command import Curlew
+from harness.pace import leisure, patience
+from .relay import Relay
+from .terminal import at_terminal
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 
 def marked(text):

@@ -2,10 +2,10 @@
 """curlew groups: the list of all groups."""
 import json
 
-from command import Curlew
-from terminal import at_terminal
-from test_agent import join
-from test_find_text import node_that_replies
+from harness.command import Curlew
+from .terminal import at_terminal
+from .test_agent import join
+from .test_find_text import node_that_replies
 
 
 def test_groups_are_listed_by_path(curlew):

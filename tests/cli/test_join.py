@@ -7,14 +7,14 @@ import subprocess
 
 import pytest
 
-from certificates import make_authority, make_certificate
-from client import wait_until
-from command import Curlew, command as program, root_token
-from daemon import binary
-from pace import leisure, patience
-from terminal import at_terminal
-from test_lock_subcommand import runs
-from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
+from harness.certificates import make_authority, make_certificate
+from harness.client import wait_until
+from harness.command import Curlew, command as program, root_token
+from harness.node import binary
+from harness.pace import leisure, patience
+from .terminal import at_terminal
+from .test_lock_subcommand import runs
+from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line; exit 7']
 PATIENT = ['--wait', '60s']  # start the command only after the node has answered

@@ -6,11 +6,11 @@ import signal
 
 import pytest
 
-from client import wait_until
-from pace import leisure, patience
-from terminal import at_terminal
-from test_join import WAITS, members
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.pace import leisure, patience
+from .terminal import at_terminal
+from .test_join import WAITS, members
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 QUICK = ['--check-every', '100ms']
 HANGS = 'sleep 600 & echo $$ $! >pids.new; mv pids.new pids; wait'

@@ -5,12 +5,12 @@ import subprocess
 
 import pytest
 
-from client import wait_until
-from command import Curlew
-from daemon import Daemon, binary
-from examples import loopback_address
-from pace import patience
-from trouble import node_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.command import Curlew
+from harness.examples import loopback_address
+from harness.node import Daemon, binary
+from harness.pace import patience
+from .trouble import node_fixture  # noqa: F401
 
 
 def cluster_id(curlew):

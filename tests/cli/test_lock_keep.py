@@ -6,13 +6,13 @@ import time
 
 import pytest
 
-from client import wait_until
-from command import Curlew, command as program
-from pace import leisure, patience
-from relay import Relay
-from terminal import at_terminal
-from test_lock_subcommand import holder, is_free, runs
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.command import Curlew, command as program
+from harness.pace import leisure, patience
+from .relay import Relay
+from .terminal import at_terminal
+from .test_lock_subcommand import holder, is_free, runs
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']
 WARNING = 'the job did not run, but'

@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from client import Wire, wait_until
-from command import Curlew, command as program
-from pace import leisure, patience
-from relay import Relay
-from terminal import at_terminal
+from harness.client import Wire, wait_until
+from harness.command import Curlew, command as program
+from harness.pace import leisure, patience
+from .relay import Relay
+from .terminal import at_terminal
 
 # A critical section. It creates the file `overlap` if another one is running, and appends a line to `runs`.
 ALONE = 'mkdir {0}/inside || touch {0}/overlap; sleep 0.02; rmdir {0}/inside; echo >>{0}/runs'

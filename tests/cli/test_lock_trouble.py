@@ -8,14 +8,14 @@ import threading
 
 import pytest
 
-from client import wait_until
-from command import Curlew, root_token
-from daemon import binary
-from pace import leisure, patience
-from relay import Relay
-from terminal import at_terminal
-from test_lock_subcommand import holder
-from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.command import Curlew, root_token
+from harness.node import binary
+from harness.pace import leisure, patience
+from .relay import Relay
+from .terminal import at_terminal
+from .test_lock_subcommand import holder
+from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']
 

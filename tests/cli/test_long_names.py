@@ -2,9 +2,9 @@
 """`curlew` and names of more than 500 bytes, which format 19 allows."""
 import json
 
-from client import Client
-from command import Curlew
-from daemon import IN_FORMAT
+from harness.client import Client
+from harness.command import Curlew
+from harness.node import IN_FORMAT
 
 LONG, LONGEST = 'a%2F' * 500, 'n' * 8192
 LINES = ''.join(json.dumps({'path': path, 'data': 'v'}) + '\n'

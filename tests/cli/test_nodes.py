@@ -10,12 +10,12 @@ import threading
 
 import pytest
 
-from agents import need
-from certificates import make_authority, make_certificate
-from client import wait_until
-from command import Curlew
-from relay import Relay
-from terminal import at_terminal
+from harness.certificates import make_authority, make_certificate
+from harness.client import wait_until
+from harness.command import Curlew
+from .agents import need
+from .relay import Relay
+from .terminal import at_terminal
 
 
 @pytest.fixture

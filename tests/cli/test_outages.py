@@ -7,10 +7,10 @@ import subprocess
 
 import pytest
 
-from client import wait_until
-from pace import patience
-from terminal import at_terminal
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.pace import patience
+from .terminal import at_terminal
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 pytestmark = pytest.mark.takes_turns
 

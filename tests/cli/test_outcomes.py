@@ -2,10 +2,10 @@
 """If the reply to a change is lost, `curlew` does not take a later refusal for its outcome."""
 import pytest
 
-from command import Curlew
-from pace import leisure
-from relay import Relay
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.command import Curlew
+from harness.pace import leisure
+from .relay import Relay
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 
 @pytest.fixture

@@ -7,8 +7,8 @@ import threading
 
 import pytest
 
-from client import Client, wait_until
-from command import Curlew
+from harness.client import Client, wait_until
+from harness.command import Curlew
 
 PAUSE_S = 0.2
 

@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from client import wait_until
-from pace import leisure, patience
-from terminal import at_terminal
-from trouble import closed_fixture, site_fixture  # noqa: F401
+from harness.client import wait_until
+from harness.pace import leisure, patience
+from .terminal import at_terminal
+from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 
 def test_a_token_in_place_of_its_file_is_not_printed(curlew):

@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from command import Curlew
-from relay import Relay
-from terminal import Shell, at_terminal
+from harness.client import Client, expect, wait_until
+from harness.command import Curlew
+from .relay import Relay
+from .terminal import Shell, at_terminal
 
 
 def log(curlew, path):

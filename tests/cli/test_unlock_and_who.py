@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-from client import wait_until
-from command import Curlew
-from relay import Relay
-from terminal import at_terminal
+from harness.client import wait_until
+from harness.command import Curlew
+from .relay import Relay
+from .terminal import at_terminal
 
 
 @pytest.fixture

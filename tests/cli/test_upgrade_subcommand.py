@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from command import Curlew
-from daemon import IN_FORMAT, Daemon
-from terminal import at_terminal
+from harness.command import Curlew
+from harness.node import IN_FORMAT, Daemon
+from .terminal import at_terminal
 
 
 @pytest.fixture(scope='module')

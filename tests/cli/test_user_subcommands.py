@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from command import Curlew, root_token
-from relay import Relay
+from harness.command import Curlew, root_token
+from .relay import Relay
 
 
 @pytest.fixture

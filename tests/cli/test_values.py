@@ -7,11 +7,11 @@ import subprocess
 
 import pytest
 
-from client import Client
-from command import Curlew, command
-from pace import patience
-from relay import Relay
-from terminal import Shell, at_terminal
+from harness.client import Client
+from harness.command import Curlew, command
+from harness.pace import patience
+from .relay import Relay
+from .terminal import Shell, at_terminal
 
 BYTES = bytes(range(256)) * 3
 

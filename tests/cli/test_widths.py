@@ -5,7 +5,7 @@ import termios
 
 import pytest
 
-from terminal import Shell, at_terminal
+from .terminal import Shell, at_terminal
 
 
 @pytest.mark.parametrize('columns, name, value, shown', [

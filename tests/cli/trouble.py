@@ -2,9 +2,9 @@
 """Fixtures for tests of tokens and outages. A test file imports those that it needs."""
 import pytest
 
-from closed_site import Site
-from daemon import Daemon
-from examples import loopback_address
+from harness.examples import loopback_address
+from harness.node import Daemon
+from .closed_site import Site
 
 
 @pytest.fixture(name='closed', scope='module')

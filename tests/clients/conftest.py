@@ -2,19 +2,14 @@
 """Fixtures for the tests that every client library must pass. Each test runs once for each language of driver.py."""
 import contextlib
 import itertools
-import pathlib
 import shutil
-import sys
 
 import pytest
 
-HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE), str(HERE.parent / 'rest'), str(HERE.parent.parent / 'clients/python')]
-
-from driver import LANGUAGES, Driver  # noqa: E402
-from network import Network  # noqa: E402
-from pace import patience  # noqa: E402
-from trio import ROOT_TOKEN, Trio  # noqa: E402
+from harness.pace import patience
+from harness.trio import ROOT_TOKEN, Trio
+from .driver import LANGUAGES, Driver
+from .network import Network
 
 numbers = itertools.count(1)
 

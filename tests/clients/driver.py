@@ -36,10 +36,10 @@ import subprocess
 import sys
 import threading
 
-from client import TIMEOUT_S, wait_until
-from daemon import SOURCE, environment
-from pace import patience
-from trio import is_suspended
+from harness.client import TIMEOUT_S, wait_until
+from harness.node import SOURCE, environment
+from harness.pace import patience
+from harness.trio import is_suspended
 
 HERE = pathlib.Path(__file__).parent
 # The command of each driver, and the variable that names a file of trusted certificates.

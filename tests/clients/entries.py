@@ -2,9 +2,9 @@
 """Helpers for the tests of locks, sessions and members."""
 import time
 
-from client import wait_until
-from network import renewal
-from pace import leisure
+from harness.client import wait_until
+from harness.pace import leisure
+from .network import renewal
 
 LEASE_S = leisure(3)  # the timeout of a lease that a test lets expire, or keeps for longer than that
 NEVER_S = 600  # a timeout that no test waits for: whatever ends such a lease, it is not the time

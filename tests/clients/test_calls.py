@@ -2,10 +2,10 @@
 """Reads and writes are exact, and a program can exit after close() (F1)."""
 import pytest
 
-from client import expect, wait_until
-from entries import LEASE_S, NEVER_S, outlast
-from network import locking, read
-from trio import ROOT_TOKEN
+from harness.client import expect, wait_until
+from harness.trio import ROOT_TOKEN
+from .entries import LEASE_S, NEVER_S, outlast
+from .network import locking, read
 
 NAMES = ['a b', 'a+b', '100%', '%2F', '%2e%2e', 'a?b=c&d', 'a#b', 'a;b,c', 'a\\b', '"\'<>', '...', '.a', 'é', 'e\u0301', '日本語', '__proto__']
 VALUES = [b'', b'\0', bytes(range(256)), b'\xff\xfe', '\ufeffé 日本語 🐦\r\n\n\u2028'.encode(), b'null', b'\x80' * 1000000]

@@ -5,12 +5,12 @@ import signal
 
 import pytest
 
-from certificates import make_authority, make_certificate
-from client import expect, wait_until
-from entries import NEVER_S, Holder, entries, outlast, queue_up
-from network import holding, watching
-from pace import leisure
-from trio import Trio
+from harness.certificates import make_authority, make_certificate
+from harness.client import expect, wait_until
+from harness.pace import leisure
+from harness.trio import Trio
+from .entries import NEVER_S, Holder, entries, outlast, queue_up
+from .network import holding, watching
 
 ELECTION_LEASE_S = leisure(6)  # a timeout that leaves time for the election of a leader
 

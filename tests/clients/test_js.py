@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
-from daemon import SOURCE, Daemon, environment
-from examples import Shell, examples, execute, page, section
-from pace import patience
+from harness.examples import Shell, examples, execute, page, section
+from harness.node import SOURCE, Daemon, environment
+from harness.pace import patience
 
 CASES = SOURCE / 'tests/clients/js_cases.mjs'
 

@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-from client import expect, wait_until
-from entries import LEASE_S, NEVER_S, Holder, entries, last_renewal, outlast, queue_up
-from network import holding, locking, page, problem, renewal, write
-from pace import leisure
+from harness.client import expect, wait_until
+from harness.pace import leisure
+from .entries import LEASE_S, NEVER_S, Holder, entries, last_renewal, outlast, queue_up
+from .network import holding, locking, page, problem, renewal, write
 
 both_ways = pytest.mark.parametrize('linger', [True, False])
 

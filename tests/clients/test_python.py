@@ -20,13 +20,14 @@ import time
 import pytest
 
 import curlew
-from certificates import make_authority, make_certificate
-from client import expect, wait_until
-from daemon import SOURCE, Daemon, environment
-from entries import LEASE_S, NEVER_S, entries
-from network import anything, renewal, watching
-from pace import leisure, patience
-from trio import ROOT_TOKEN
+
+from harness.certificates import make_authority, make_certificate
+from harness.client import expect, wait_until
+from harness.node import SOURCE, Daemon, environment
+from harness.pace import leisure, patience
+from harness.trio import ROOT_TOKEN
+from .entries import LEASE_S, NEVER_S, entries
+from .network import anything, renewal, watching
 
 
 @pytest.fixture

@@ -4,9 +4,9 @@ import math
 
 import pytest
 
-from client import expect
-from network import Network, anything, page, problem, read, write
-from pace import leisure
+from harness.client import expect
+from harness.pace import leisure
+from .network import Network, anything, page, problem, read, write
 
 SHORT_S = leisure(1.5)  # the timeout of a call that must run out of time
 

@@ -2,9 +2,9 @@
 """A copy shows only states that existed, and is `live` only when it is current (F12, F13)."""
 import json
 
-from client import expect, wait_until
-from driver import texts
-from network import page, watching
+from harness.client import expect, wait_until
+from .driver import texts
+from .network import page, watching
 
 FIRST_BOOKMARK = rb'bookmark.*?\}\n+'
 

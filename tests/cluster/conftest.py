@@ -2,17 +2,12 @@
 """Fixtures of the cluster tests. CURLEW_LONG=1 makes the tests run longer, and CURLEW_SEED repeats the random
 choices of a run."""
 import os
-import pathlib
-import sys
 
 import pytest
 
-HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE / 'lib'), str(HERE.parent / 'crash'), str(HERE.parent / 'rest'), str(HERE.parent / 'zookeeper')]
-
-import netns  # noqa: E402
-import powerloss  # noqa: E402
-from cluster import Cluster, knows_peers  # noqa: E402
+from harness import netns
+from harness.cluster import Cluster, knows_peers
+from harness.faults import powerloss
 
 USUAL_SEED = 2008  # gives test_mix.py most kinds of faults
 

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from unreadable import BadPlaces
+from harness.faults.unreadable import BadPlaces
 
 PLACE = 13_000_000  # offset in the oldest journal segment; the beginning may have been read already
 VALUE = bytes(900_000)

@@ -4,7 +4,7 @@ import contextlib
 import json
 import time
 
-from pace import leisure
+from harness.pace import leisure
 
 LONG_MS = 3600000
 AT_ONCE_S = 10  # on a loaded machine, including a change of leader

@@ -7,13 +7,13 @@ import itertools
 import json
 import threading
 
-import chromium
-from clients import PAIRS, Client
-from http_client import NotSent
-from nemesis import terminated
-from tcp_relay import TcpRelay
-from watchers import Projection, comparable, difference, whole_story
-from workload import Workload
+from harness.browsers import chromium
+from harness.connection import NotSent
+from harness.faults.nemesis import terminated
+from harness.faults.tcp_relay import TcpRelay
+from harness.load.clients import PAIRS, Client
+from harness.load.watchers import Projection, comparable, difference, whole_story
+from harness.load.workload import Workload
 
 REPORT_S = 60  # time limit for the page to see all changes
 

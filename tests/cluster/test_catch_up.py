@@ -4,9 +4,9 @@ import re
 
 import pytest
 
-from cluster import received_bytes
-from pace import leisure
-from test_checkpoint_too_large import COUNT, VALUE, fall_behind
+from harness.cluster import received_bytes
+from harness.pace import leisure
+from .test_checkpoint_too_large import COUNT, VALUE, fall_behind
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

@@ -6,10 +6,9 @@ import random
 
 import pytest
 
-import linearizable
-import witness
-from history import NOT_APPLIED, OK, REFUSED, UNKNOWN, Found, Op, load, save
-from linearizable import IMPOSSIBLE, LINEARIZABLE, UNDECIDED, VIOLATION, check_key, outcome_of, step
+from harness.checkers import linearizable, witness
+from harness.checkers.history import NOT_APPLIED, OK, REFUSED, UNKNOWN, Found, Op, load, save
+from harness.checkers.linearizable import IMPOSSIBLE, LINEARIZABLE, UNDECIDED, VIOLATION, check_key, outcome_of, step
 
 
 def found(text):

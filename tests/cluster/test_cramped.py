@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from cramped import MIB, ext4, memory_limit
+from harness.faults.cramped import MIB, ext4, memory_limit
 
 pytestmark = pytest.mark.xdist_group('much disk')
 

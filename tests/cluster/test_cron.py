@@ -10,9 +10,9 @@ import time
 
 import pytest
 
-from cluster import CLIENT_PORT
-from daemon import SOURCE, binary, environment
-from pace import leisure, patience
+from harness.cluster import CLIENT_PORT
+from harness.node import SOURCE, binary, environment
+from harness.pace import leisure, patience
 
 MACHINES = 10
 MINUTES = 60 if os.environ.get('CURLEW_LONG') == '1' else 6

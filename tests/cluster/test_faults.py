@@ -9,14 +9,13 @@ import time
 
 import pytest
 
-from clients import Client
-from history import OK
-from http_client import Lost
-from nemesis import (deaf, delayed, flapping, isolated, killed, lost, mute, narrow, paused, refused,
-                     restarting, split, terminated)
-from pace import patience
-from powerloss import PowerLoss
-from workload import Workload
+from harness.checkers.history import OK
+from harness.connection import Lost
+from harness.faults.nemesis import deaf, delayed, flapping, isolated, killed, lost, mute, narrow, paused, refused, restarting, split, terminated
+from harness.faults.powerloss import PowerLoss
+from harness.load.clients import Client
+from harness.load.workload import Workload
+from harness.pace import patience
 
 FAILOVER_S = 10   # time limit until the cluster serves again; the benchmarks measure the real time
 BIG = 20000       # size in bytes of the values sent over a narrow link

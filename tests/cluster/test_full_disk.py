@@ -8,8 +8,8 @@ import subprocess
 
 import pytest
 
-from cluster import tail
-from workload import Workload
+from harness.cluster import tail
+from harness.load.workload import Workload
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster import journal_bytes
-from test_large_writes import PATIENCE_S, write_often
-from test_sessions import Session
+from harness.cluster import journal_bytes
+from .test_large_writes import PATIENCE_S, write_often
+from .test_sessions import Session
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

@@ -4,8 +4,8 @@ import subprocess
 
 import pytest
 
-from daemon import binary, environment
-from test_members import Writer, await_voters, let_in, voters, why
+from harness.node import binary, environment
+from .test_members import Writer, await_voters, let_in, voters, why
 
 
 def same_everywhere(cluster):

@@ -6,8 +6,8 @@ import time
 
 import pytest
 
-from nemesis import hanging
-from power import Power
+from harness.faults.nemesis import hanging
+from harness.faults.power import Power
 
 
 def is_written(node, path='/v1/znodes/a', timeout_s=30):

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from nemesis import killed, paused, restarting, terminated
-from power import Power
-from workload import Workload
+from harness.faults.nemesis import killed, paused, restarting, terminated
+from harness.faults.power import Power
+from harness.load.workload import Workload
 
 pytestmark = pytest.mark.takes_turns
 

@@ -5,8 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster import received_bytes
-from pace import leisure
+from harness.cluster import received_bytes
+from harness.pace import leisure
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

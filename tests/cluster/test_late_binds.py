@@ -14,9 +14,9 @@ import time
 
 import pytest
 
-from cluster import CLIENT_PORT
-from nemesis import hanging, isolated, paused
-from pace import patience
+from harness.cluster import CLIENT_PORT
+from harness.faults.nemesis import hanging, isolated, paused
+from harness.pace import patience
 
 # The limits of edge/clients/rebind.h, and a margin by which the tests exceed them.
 NEWS_S, CLOSED_NEWS_S, PATIENCE_S, GRACE_S = 0.5, 0.02, 0.5, 3

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from test_members import Writer, let_in, start_founders
+from .test_members import Writer, let_in, start_founders
 
 
 def hand_over(asked, number, wait_s=10):

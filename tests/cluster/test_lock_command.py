@@ -10,9 +10,9 @@ import subprocess
 import threading
 import time
 
-import alone
-from daemon import binary, environment
-from pace import leisure, patience
+from harness.checkers import alone
+from harness.node import binary, environment
+from harness.pace import leisure, patience
 
 ROUNDS = int(os.environ.get('CURLEW_ROUNDS') or (1000 if os.environ.get('CURLEW_LONG') else 20))
 WORKERS = 5

@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from http_client import Lost, NotSent
-from nemesis import isolated
-from pace import leisure
-from lock_entries import LockEntry
+from harness.connection import Lost, NotSent
+from harness.faults.nemesis import isolated
+from harness.lock_entries import LockEntry
+from harness.pace import leisure
 
 LOCK = '/v1/locks/job'
 BROKEN = (http.client.HTTPException, OSError, NotSent, Lost)

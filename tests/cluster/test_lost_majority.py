@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
-from client import Client, expect
-from daemon import Daemon, binary, environment
-from test_members import MEMBERS, let_in, start_founders
+from harness.client import Client, expect
+from harness.node import Daemon, binary, environment
+from .test_members import MEMBERS, let_in, start_founders
 
 
 def restore(*arguments):

@@ -6,9 +6,9 @@ import random
 
 import pytest
 
-from nemesis import FAULTS, Nemesis
-from power import Power
-from workload import Workload
+from harness.faults.nemesis import FAULTS, Nemesis
+from harness.faults.power import Power
+from harness.load.workload import Workload
 
 SECONDS = int(os.environ.get('CURLEW_SECONDS') or
               (800 if os.environ.get('CURLEW_LONG') == '1' else 120))

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from pace import patience
+from harness.pace import patience
 
 pytestmark = pytest.mark.takes_turns
 

@@ -7,11 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import overloading
-import raw
-import released
-from nemesis import hanging
-from pace import leisure
+from harness import released
+from harness.faults.nemesis import hanging
+from harness.load import overloading
+from harness.pace import leisure
+from harness.zookeeper import raw
 
 ROOT_TOKEN = 'root-token-of-this-test-0123456789'
 NODE_RATE, SLOW_RATE = '100mbit', '20mbit'

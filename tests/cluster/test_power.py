@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from power import Power
-from workload import Workload
+from harness.faults.power import Power
+from harness.load.workload import Workload
 
 ROUNDS = 60 if os.environ.get('CURLEW_LONG') == '1' else 8
 

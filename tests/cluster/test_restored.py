@@ -8,8 +8,8 @@ import subprocess
 
 import pytest
 
-from daemon import binary, environment
-from pace import patience
+from harness.node import binary, environment
+from harness.pace import patience
 
 LOST = 'this node holds writes that the other nodes have lost'
 

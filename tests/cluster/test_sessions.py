@@ -6,8 +6,8 @@ import json
 import threading
 import time
 
-from http_client import Lost, NotSent
-from pace import leisure
+from harness.connection import Lost, NotSent
+from harness.pace import leisure
 
 LATE_S = 3.0  # how much later than its timeout a session may end on a loaded machine
 

@@ -13,14 +13,14 @@ import time
 
 import pytest
 
-from cluster import DEADLINE_S
-from crowd import Crowd
-from nemesis import Nemesis, hanging, killed, paused, split
-from pace import leisure, patience
-from power import Power
-from test_leader import hand_over
-from test_members import MEMBERS, await_voters, invite, start_founders, voters, why
-from workload import Workload
+from harness.cluster import DEADLINE_S
+from harness.faults.nemesis import Nemesis, hanging, killed, paused, split
+from harness.faults.power import Power
+from harness.load.crowd import Crowd
+from harness.load.workload import Workload
+from harness.pace import leisure, patience
+from .test_leader import hand_over
+from .test_members import MEMBERS, await_voters, invite, start_founders, voters, why
 
 IS_LONG = os.environ.get('CURLEW_LONG') == '1'
 SECONDS = 300 if IS_LONG else 40

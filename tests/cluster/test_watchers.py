@@ -9,12 +9,11 @@ import time
 
 import pytest
 
-from clients import PAIRS
-from nemesis import isolated, killed, paused, terminated
-from pace import leisure, patience
-from watchers import (NodeStream, Projection, Watcher, check_story, comparable, difference, finish,
-                      whole_story)
-from workload import Workload
+from harness.faults.nemesis import isolated, killed, paused, terminated
+from harness.load.clients import PAIRS
+from harness.load.watchers import NodeStream, Projection, Watcher, check_story, comparable, difference, finish, whole_story
+from harness.load.workload import Workload
+from harness.pace import leisure, patience
 
 IS_LONG = os.environ.get('CURLEW_LONG') == '1'
 SECONDS = 300 if IS_LONG else 15

@@ -1,17 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures for the tests of the console: three nodes, a remote-controlled browser, and its tabs."""
 import itertools
-import pathlib
-import sys
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
-
-import chromium  # noqa: E402
-import proxies  # noqa: E402
-from client import Client, expect  # noqa: E402
-from daemon import Daemon  # noqa: E402
+from harness import proxies
+from harness.browsers import chromium
+from harness.client import Client, expect
+from harness.node import Daemon
 
 HOST = 'console.example'  # over plain HTTP this is not a secure context, as in most installations
 numbers = itertools.count(1)

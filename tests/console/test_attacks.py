@@ -8,9 +8,9 @@ import threading
 
 import pytest
 
-from client import Client, expect
-from closed import Closed
-from daemon import Daemon
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.node import Daemon
 
 STRANGE_HOST = 'evil.example'  # conftest.py makes the browser resolve it to 127.0.0.1
 SECRET = 'precious'

@@ -6,7 +6,7 @@ import random
 import pytest
 import yaml
 
-from hands import shows
+from .hands import shows
 
 pytestmark = pytest.mark.takes_turns
 

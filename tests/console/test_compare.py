@@ -5,11 +5,11 @@ import urllib.parse
 
 import pytest
 
-from chromium import Tab
-from client import Client, expect
-from closed import Closed
-from daemon import Daemon
-from hands import button, has, labelled, log_in, reach, shows
+from harness.browsers.chromium import Tab
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.node import Daemon
+from .hands import button, has, labelled, log_in, reach, shows
 
 pytestmark = pytest.mark.takes_turns
 

@@ -8,12 +8,12 @@ import time
 
 import pytest
 
-import chromium
-from client import expect
-from closed import Closed
-from daemon import Daemon
-from hands import button, has, hold, reach, shows, write
-from pace import patience
+from harness.browsers import chromium
+from harness.client import expect
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.pace import patience
+from .hands import button, has, hold, reach, shows, write
 
 pytestmark = pytest.mark.takes_turns
 

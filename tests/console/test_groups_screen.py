@@ -2,8 +2,8 @@
 """The groups screen, and the link to the API's reference."""
 import json
 
-from client import Client, expect
-from hands import button, has, labelled, shows
+from harness.client import Client, expect
+from .hands import button, has, labelled, shows
 
 MARKUP = '<img src=x onerror=document.title="ran">'
 ROWS = '[...document.querySelectorAll("tbody tr")].map((row) => [...row.cells].map((cell) => cell.textContent))'

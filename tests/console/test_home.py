@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from closed import Closed
-from daemon import IN_FORMAT
-from hands import button, click, has, labelled, log_in, reach, shows
-from lock_entries import LockEntry
+from harness.client import Client, expect, wait_until
+from harness.closed import Closed
+from harness.lock_entries import LockEntry
+from harness.node import IN_FORMAT
+from .hands import button, click, has, labelled, log_in, reach, shows
 
 pytestmark = pytest.mark.takes_turns
 

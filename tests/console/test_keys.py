@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from client import expect
-from hands import has, hold, reach, shows, write
+from harness.client import expect
+from .hands import has, hold, reach, shows, write
 
 pytestmark = pytest.mark.takes_turns
 

@@ -4,9 +4,9 @@ import time
 
 import pytest
 
-from client import Client, expect
-from hands import fail_once, has, shows, write
-from pace import patience
+from harness.client import Client, expect
+from harness.pace import patience
+from .hands import fail_once, has, shows, write
 
 pytestmark = pytest.mark.takes_turns
 

@@ -7,11 +7,10 @@ import subprocess
 
 import pytest
 
-import contract
-import proxies
-from closed import Closed
-from daemon import Daemon
-from pace import patience
+from harness import contract, proxies
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.pace import patience
 
 OPERATIONS = {operation['operationId']: operation for _, _, operation in contract.operations()}
 # These statuses mean that the node has understood the request, but is in another state than the example needs.

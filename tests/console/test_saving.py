@@ -2,8 +2,8 @@
 """Saving a value while other pages or clients change it, and while the cluster loses its leader."""
 import json
 
-from client import expect
-from hands import button, has, hold, shows, write
+from harness.client import expect
+from .hands import button, has, hold, shows, write
 
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': 'oncall'}
 

@@ -3,10 +3,10 @@
 import json
 import subprocess
 
-from client import Client, expect, wait_until
-from closed import Closed
-from daemon import Daemon, binary, environment
-from hands import button, has, labelled, shows
+from harness.client import Client, expect, wait_until
+from harness.closed import Closed
+from harness.node import Daemon, binary, environment
+from .hands import button, has, labelled, shows
 
 MARKUP = '<img src=x onerror=document.title="ran">'
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'retry': {'attempts': 4, 'backoff_ms': 200}, 'notify': 'oncall'}

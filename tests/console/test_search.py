@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from client import Client, expect
-from closed import Closed
-from hands import click, has, hold, labelled, log_in, shows, strike
+from harness.client import Client, expect
+from harness.closed import Closed
+from .hands import click, has, hold, labelled, log_in, shows, strike
 
 pytestmark = pytest.mark.takes_turns
 

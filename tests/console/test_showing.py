@@ -7,10 +7,10 @@ import urllib.parse
 
 import pytest
 
-from client import Client, expect, wait_until
-from closed import Closed
-from daemon import SOURCE
-from hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
+from harness.client import Client, expect, wait_until
+from harness.closed import Closed
+from harness.node import SOURCE
+from .hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
 
 pytestmark = pytest.mark.takes_turns
 

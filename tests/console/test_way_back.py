@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
-from client import expect
-from daemon import binary, environment
-from hands import button, has, labelled, shows
+from harness.client import expect
+from harness.node import binary, environment
+from .hands import button, has, labelled, shows
 
 pytestmark = pytest.mark.takes_turns
 
@@ -24,7 +24,7 @@ def maria(nodes):
     """The request headers of a user named maria."""
     token = subprocess.run([binary(), 'token', '--data-dir', str(nodes[1].directory)], env=environment(),
                            capture_output=True, text=True, check=True).stdout.strip()
-    from client import Client
+    from harness.client import Client
     root = Client(nodes[1].port, host=nodes[1].host, token=token)
     made = expect(root.request('PUT', '/v1/users/maria', b'{"grants":{"/":"write"}}'), 201)
     return {'Authorization': f'Bearer {made.json["token"]}'}

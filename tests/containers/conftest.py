@@ -2,19 +2,16 @@
 """Fixtures of the container tests. Everything that they create has unique names and addresses. It is removed
 afterwards, except for images that the next run can use."""
 import pathlib
-import sys
 import uuid
 
 import pytest
 
+from harness.client import wait_until
+from harness.examples import loopback_address
+from .lib import engine
+from .lib.project import Project
+
 HERE = pathlib.Path(__file__).parent
-sys.path[:0] = [str(HERE / 'lib'), str(HERE.parent / 'rest')]
-
-import engine  # noqa: E402
-from client import wait_until  # noqa: E402
-from examples import loopback_address  # noqa: E402
-from project import Project  # noqa: E402
-
 built = []
 
 

@@ -6,10 +6,10 @@ import time
 import pytest
 import yaml
 
-import engine
-from client import Wire, wait_until
-from pace import patience
-from project import DEADLINE_S, FILE, NODES, Project
+from harness.client import Wire, wait_until
+from harness.pace import patience
+from .lib import engine
+from .lib.project import DEADLINE_S, FILE, NODES, Project
 
 UP_S = 15
 STOP_S = 5

@@ -6,11 +6,11 @@ import http.client
 
 import pytest
 
-import chromium
-import engine
-from client import wait_until
-from examples import examples, page
-from project import Project
+from harness.browsers import chromium
+from harness.client import wait_until
+from harness.examples import examples, page
+from .lib import engine
+from .lib.project import Project
 
 COMPOSE = 'docker compose -f docker/compose.yaml '
 DOCKERFILE = '''FROM {}

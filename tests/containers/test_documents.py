@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The container examples in the manual print what the manual shows (see tests/rest/examples.py). They run with
+"""The container examples in the manual print what the manual shows (see tests/harness/examples.py). They run with
 unique names, their own address and the image built for the tests. A loop replaces `--wait`, which the older
 docker-compose lacks."""
 import re
 
 import pytest
 
-import engine
-from daemon import environment
-from examples import Shell, examples, execute, page, section
-from project import FILE, Project
+from harness.examples import Shell, examples, execute, page, section
+from harness.node import environment
+from .lib import engine
+from .lib.project import FILE, Project
 
 pytestmark = pytest.mark.takes_turns
 

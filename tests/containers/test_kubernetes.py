@@ -6,10 +6,10 @@ import shutil
 
 import pytest
 
-import engine
-from client import Client, expect, wait_until
-from examples import section
-from kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
+from harness.client import Client, expect, wait_until
+from harness.examples import section
+from .lib import engine
+from .lib.kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
 
 # ---- The fields of the Kubernetes API that the manifests use ----
 

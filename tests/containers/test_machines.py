@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-import engine
-from examples import PAGES, examples, page, section
-from machines import Machines
-from reader import WORKSTATION, Reader, blocks
+from harness.examples import PAGES, examples, page, section
+from .lib import engine
+from .lib.machines import Machines
+from .lib.reader import WORKSTATION, Reader, blocks
 
 INSTALL, FIRST, OPERATIONS = 'docs/install.md', 'docs/first-cluster.md', 'docs/operations.md'
 BACKUPS, TROUBLE, TLS = 'docs/upgrades-and-backups.md', 'docs/troubleshooting.md', 'docs/tls.md'

@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-import engine
-from machines import Machines
+from .lib import engine
+from .lib.machines import Machines
 
 
 @pytest.fixture(autouse=True)

@@ -8,8 +8,8 @@ import uuid
 
 import pytest
 
-import engine
-from client import wait_until
+from harness.client import wait_until
+from .lib import engine
 
 IMAGE = f'curlew-test-systemd:{engine.TAG}'
 UNIT = '/lib/systemd/system/curlewd.service'

@@ -6,13 +6,13 @@ import tarfile
 
 import pytest
 
-import engine
-import released
-from daemon import environment
-from examples import Shell, execute
-from machines import Machines
-from project import Project
-from reader import WORKSTATION, Reader, blocks
+from harness import released
+from harness.examples import Shell, execute
+from harness.node import environment
+from .lib import engine
+from .lib.machines import Machines
+from .lib.project import Project
+from .lib.reader import WORKSTATION, Reader, blocks
 
 INSTALL, FIRST, UPGRADES = 'docs/install.md', 'docs/first-cluster.md', 'docs/upgrades-and-backups.md'
 HOSTS = ('a', 'b', 'c')

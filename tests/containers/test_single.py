@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-import engine
-from client import Client
-from examples import loopback_address
-from pace import patience
+from harness.client import Client
+from harness.examples import loopback_address
+from harness.pace import patience
+from .lib import engine
 
 pytestmark = pytest.mark.takes_turns
 

@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from client import wait_until
-from machines import Machines
-from pace import patience
-from reader import WORKSTATION, Reader, blocks
+from harness.client import wait_until
+from harness.pace import patience
+from .lib.machines import Machines
+from .lib.reader import WORKSTATION, Reader, blocks
 
 GUIDE = 'docs/from-zookeeper.md'
 SETTINGS = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'dataDir=/var/lib/zookeeper', 'clientPort=2181']

@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-import engine
-from client import Client, wait_until
-from load import Load
-from pace import patience
-from project import NODES
+from harness.client import Client, wait_until
+from harness.pace import patience
+from .lib import engine
+from .lib.load import Load
+from .lib.project import NODES
 
 STOP_S = 5
 

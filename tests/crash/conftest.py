@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures for the crash tests. CURLEW_LONG=1 runs more rounds, and CURLEW_SEED repeats a run."""
 import os
-import pathlib
-import sys
 
 import pytest
 
-sys.path[:0] = [str(pathlib.Path(__file__).parent), str(pathlib.Path(__file__).parents[1] / 'rest')]
-
-import powerloss  # noqa: E402
-from daemon import Daemon  # noqa: E402
+from harness.faults import powerloss
+from harness.node import Daemon
 
 
 @pytest.fixture

@@ -10,8 +10,8 @@ import threading
 import time
 import uuid
 
-from client import Client, expect, wait_until
-from pace import patience
+from harness.client import Client, expect, wait_until
+from harness.pace import patience
 
 TOPS = ('/register', '/single', '/pair', '/queue')
 LONG = os.environ.get('CURLEW_LONG') == '1'  # run more rounds

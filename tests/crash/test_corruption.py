@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from client import Client, expect
-from daemon import LISTENING, Daemon, binary, environment
-from ledger import LONG
-from pace import patience
-from unreadable import BLOCK, BadPlaces
+from harness.client import Client, expect
+from harness.faults.unreadable import BLOCK, BadPlaces
+from harness.node import LISTENING, Daemon, binary, environment
+from harness.pace import patience
+from .ledger import LONG
 
 FLIPS = 400 if LONG else 40
 SECTOR = 512

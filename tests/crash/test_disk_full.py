@@ -14,10 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from kazoo.client import KazooClient
 
-from client import Client, expect, wait_until
-from cramped import MIB, fill, free_bytes, tmpfs
-from daemon import binary, environment
-from sessions import Session
+from harness.client import Client, expect, wait_until
+from harness.faults.cramped import MIB, fill, free_bytes, tmpfs
+from harness.node import binary, environment
+from harness.sessions import Session
 
 
 @pytest.fixture

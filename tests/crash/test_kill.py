@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from client import Client
-from ledger import LONG, BrokenPromise, Ledger
+from harness.client import Client
+from .ledger import LONG, BrokenPromise, Ledger
 
 KILLS = 1000 if LONG else 50
 

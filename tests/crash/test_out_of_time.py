@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from client import Client, expect
-from daemon import IN_FORMAT
-from powerloss import PowerLoss
+from harness.client import Client, expect
+from harness.faults.powerloss import PowerLoss
+from harness.node import IN_FORMAT
 
 FORMAT = '/v1/cluster/format'
 

@@ -3,9 +3,9 @@
 import random
 import time
 
-from client import Client
-from ledger import LONG, BrokenPromise, Ledger
-from powerloss import PowerLoss
+from harness.client import Client
+from harness.faults.powerloss import PowerLoss
+from .ledger import LONG, BrokenPromise, Ledger
 
 ROUNDS = 500 if LONG else 25
 

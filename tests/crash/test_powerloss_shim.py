@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from powerloss import SECTOR, PowerLoss
+from harness.faults.powerloss import SECTOR, PowerLoss
 
 pytestmark = pytest.mark.takes_turns
 

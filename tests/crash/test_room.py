@@ -10,9 +10,9 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from cramped import MIB, ext4, fill, memory_limit, tmpfs
-from daemon import binary, environment
+from harness.client import Client, expect, wait_until
+from harness.faults.cramped import MIB, ext4, fill, memory_limit, tmpfs
+from harness.node import binary, environment
 
 MB = 1_000_000
 

@@ -6,16 +6,13 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
-
-import chromium  # noqa: E402
-from client import Client, expect, wait_until  # noqa: E402
-from daemon import FAULTS, SOURCE, binary, environment  # noqa: E402
-from examples import loopback_address, page  # noqa: E402
+from harness.browsers import chromium
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address, page
+from harness.node import FAULTS, SOURCE, binary, environment
 
 RESTART = 'setTimeout(() => keepRunning(name, command, variables), RESTART_S * 1000);'
 ON_REQUEST = "process.once('SIGUSR2', () => keepRunning(name, command, variables));"

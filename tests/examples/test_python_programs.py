@@ -12,13 +12,11 @@ import sys
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
-
-from client import Client, expect, wait_until  # noqa: E402
-from daemon import SOURCE, Daemon, binary, environment  # noqa: E402
-from examples import Shell, examples, execute, page, section  # noqa: E402
-from pace import patience  # noqa: E402
-from trio import Trio  # noqa: E402
+from harness.client import Client, expect, wait_until
+from harness.examples import Shell, examples, execute, page, section
+from harness.node import SOURCE, Daemon, binary, environment
+from harness.pace import patience
+from harness.trio import Trio
 
 MANUAL = section(page('docs/clients.md'), 'Python')
 COMMANDS = {name: shlex.split(command) for command, name in re.findall(r'`python3 (examples/python/(\w+)\.py.*?)`', page('examples/README.md'))}

@@ -19,12 +19,8 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'lib'))
-
-from pace import patience  # noqa: E402
-
 E, S = 'expression', 'statement'
-TIMEOUT_S = 600  # for one mutant; far more than any needs
+TIMEOUT_S = 600 * float(os.environ.get('TESTS_SLOWNESS', 1))  # for one mutant; far more than any needs
 SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev ci --long`
 
 # (name, file, kind, original text, replacement). The original must occur exactly once in the file. If the replacement
@@ -442,7 +438,7 @@ def hunt(simulator, number, budget, first_seed):
     seeds, mode, *options = budget
     command = [simulator, '--mode', mode, '--seed', str(first_seed), '--count', str(seeds), *options]
     try:
-        result = subprocess.run(command, capture_output=True, text=True, timeout=patience(TIMEOUT_S),
+        result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S,
                                 env={**os.environ, 'CURLEW_MUTANT': str(number)})
     except subprocess.TimeoutExpired:
         return seeds, None

@@ -2,16 +2,12 @@
 """Fixtures: one daemon that most tests of a file share, each test below its own path, and a factory for daemons with
 other options."""
 import itertools
-import pathlib
 import re
-import sys
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-
-from client import Client, Wire, expect  # noqa: E402
-from daemon import ALLOWED_HOST, ALLOWED_ORIGIN, Daemon  # noqa: E402
+from harness.client import Client, Wire, expect
+from harness.node import ALLOWED_HOST, ALLOWED_ORIGIN, Daemon
 
 numbers = itertools.count(1)
 

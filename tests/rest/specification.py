@@ -5,7 +5,7 @@ The usual one is a comma in a flow mapping: {description: One, two.} has the des
 import jsonschema
 import yaml
 
-from contract import METHODS
+from harness.contract import METHODS
 
 
 def kind(required='', optional='', **nested):

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-import contract
-from client import expect
-from closed import Closed, basic
-from daemon import Daemon
+from harness import contract
+from harness.client import expect
+from harness.closed import Closed, basic
+from harness.node import Daemon
 
 OPERATIONS = {operation['operationId']: (template, method, operation['x-needs'])
               for template, method, operation in contract.operations()}

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from client import expect
-from closed import Closed
-from daemon import Daemon
-from examples import loopback_address
+from harness.client import expect
+from harness.closed import Closed
+from harness.examples import loopback_address
+from harness.node import Daemon
 
 ROUNDS = 50
 

@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import Daemon, binary, environment
-from examples import loopback_address
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon, binary, environment
 
 FIRST, SECOND = (f'{name}-root-token-of-our-own-0123456789' for name in ('first', 'second'))
 

@@ -5,10 +5,10 @@ import itertools
 
 import pytest
 
-from client import expect
-from closed import Closed
-from daemon import Daemon
-from streams import Stream
+from harness.client import expect
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.streams import Stream
 
 SECRET = 'password=hunter2'
 numbers = itertools.count()

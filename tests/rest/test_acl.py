@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from client import Client, expect
-from closed import Closed
-from daemon import Daemon
-from streams import Stream
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.streams import Stream
 
 SECRET = 'the-value-that-a-list-hides'
 

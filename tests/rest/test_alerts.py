@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import yaml
 
-from daemon import SOURCE
+from harness.node import SOURCE
 
 pytestmark = pytest.mark.takes_turns
 

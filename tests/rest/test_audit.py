@@ -9,10 +9,10 @@ import time
 
 import pytest
 
-from client import Client, expect
-from closed import Closed
-from exposition import families, value
-from pace import patience
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.exposition import families, value
+from harness.pace import patience
 
 DEADLINE_S = patience(20)
 
@@ -172,7 +172,7 @@ def test_slow_reader_of_a_pipe_gets_the_number_of_lost_lines(start, tmp_path):
 
 
 def test_a_file_that_cannot_be_opened_stops_the_start(tmp_path):
-    from daemon import Daemon
+    from harness.node import Daemon
     server = Daemon(tmp_path / 'data', '--audit', tmp_path / 'no' / 'audit.log')
     server.spawn()
     assert server.finish() == 78

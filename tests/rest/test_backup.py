@@ -13,12 +13,12 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect
-from closed import Asker, Closed
-from daemon import binary, environment
-from pace import patience
-from streams import Stream
-from test_children_tree_paging import pages
+from harness.client import Client, Wire, expect
+from harness.closed import Asker, Closed
+from harness.node import binary, environment
+from harness.pace import patience
+from harness.streams import Stream
+from .test_children_tree_paging import pages
 
 
 def curlewd(*arguments, data=None):

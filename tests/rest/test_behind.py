@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from client import expect, wait_until
-from streams import Stream
-from trio import ROOT_TOKEN, Trio
+from harness.client import expect, wait_until
+from harness.streams import Stream
+from harness.trio import ROOT_TOKEN, Trio
 
 ROOT = {'Authorization': f'Bearer {ROOT_TOKEN}'}
 BRIEFLY = {'Prefer': 'wait=1'}

@@ -12,11 +12,11 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from exposition import POLLS, gauge
-from pace import leisure, patience
-from sessions import Session, session_in_time, wait_gone
-from streams import Ended, Stream
+from harness.client import Client, expect, wait_until
+from harness.exposition import POLLS, gauge
+from harness.pace import leisure, patience
+from harness.sessions import Session, session_in_time, wait_gone
+from harness.streams import Ended, Stream
 
 AT_ONCE_S = 5  # enough for a loaded machine, and far below LONG_MS
 LONG_MS = 3600000  # a timeout that never expires, however busy the machine is

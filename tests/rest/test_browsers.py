@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-import chromium
-from client import Client, expect, target
-from daemon import ALLOWED_HOST, ALLOWED_ORIGIN, SOURCE
-from pace import patience
-from streams import DEADLINE_S, Stream
+from harness.browsers import chromium
+from harness.client import Client, expect, target
+from harness.node import ALLOWED_HOST, ALLOWED_ORIGIN, SOURCE
+from harness.pace import patience
+from harness.streams import DEADLINE_S, Stream
 
 FOREIGN = ['http://evil.example', 'https://evil.example:2181', 'null', 'http://localhost:1',
            'http://127.0.0.1', 'http://127.0.0.1:{port}.evil.example',

@@ -9,9 +9,9 @@ import time
 
 import pytest
 
-from client import Client, expect
-from sessions import Session
-from streams import Stream
+from harness.client import Client, expect
+from harness.sessions import Session
+from harness.streams import Stream
 
 pytestmark = pytest.mark.takes_turns
 

@@ -4,8 +4,8 @@ import fnmatch
 
 import pytest
 
-from client import Client, expect, target
-from test_delete_recursive import plant
+from harness.client import Client, expect, target
+from .test_delete_recursive import plant
 
 NAMES = ['0', '10', '2', 'A', 'B', 'a', 'a ', 'a-', 'a.', 'aa', 'b', 'z', '~', 'é', 'ü', '日', '本']
 TREE = ['a', 'a/x', 'a/x/1', 'a/x/2', 'a/y', 'a-', 'a-/k', 'a0', 'b', 'b/q', 'c']

@@ -4,10 +4,10 @@ import gzip
 
 import pytest
 
-from client import Client, expect
-from closed import root_token
-from daemon import SOURCE, Daemon
-from examples import loopback_address
+from harness.client import Client, expect
+from harness.closed import root_token
+from harness.examples import loopback_address
+from harness.node import SOURCE, Daemon
 
 SCRIPT = (SOURCE / 'clients/js/curlew.js').read_bytes()
 NAMED = 'http://dashboard.example'

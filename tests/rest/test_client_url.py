@@ -4,9 +4,9 @@ import subprocess
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import Daemon, binary, environment
-from examples import loopback_address
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon, binary, environment
 
 
 def urls(node):

@@ -4,11 +4,11 @@ import contextlib
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
-from exposition import families
-from test_startup import run
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.exposition import families
+from harness.node import Daemon
+from .test_startup import run
 
 COLOURS = ('red', 'orange', 'yellow', 'green', 'blue', 'purple', 'grey')
 

@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from pace import patience
-from test_deep_paths import processor_s
+from harness.client import Client, Wire, expect, wait_until
+from harness.pace import patience
+from .test_deep_paths import processor_s
 
 WRITE = b'PUT /v1/znodes/busy HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx'
 

@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from client import Client, expect
-from daemon import SOURCE
+from harness.client import Client, expect
+from harness.node import SOURCE
 
 FILES = sorted((SOURCE / 'console').iterdir())
 BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'}

@@ -6,12 +6,12 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
-from exposition import gauge
-from lock_entries import LockEntry
-from pace import patience
+from harness.client import Client, Wire, expect, wait_until
+from harness.examples import loopback_address
+from harness.exposition import gauge
+from harness.lock_entries import LockEntry
+from harness.node import Daemon
+from harness.pace import patience
 
 SLOTS = 3
 BLOCK = 4096  # the least that a flush writes to the journal

@@ -2,8 +2,8 @@
 """The CPU time for paths with thousands of levels grows linearly with their length, not quadratically."""
 import pathlib
 
-from client import Client, expect
-from streams import Stream
+from harness.client import Client, expect
+from harness.streams import Stream
 
 LEVELS = 4000
 MOST_S = 0.5  # several times the linear cost, and a fraction of the quadratic cost

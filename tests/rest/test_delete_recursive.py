@@ -2,7 +2,7 @@
 """Deleting subtrees."""
 import pytest
 
-from client import Client, expect
+from harness.client import Client, expect
 
 
 def plant(api, top, names):

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from daemon import SOURCE, binary
-from examples import PAGES, page
+from harness.examples import PAGES, page
+from harness.node import SOURCE, binary
 
 ROW = re.compile(r'X\(\d+, (\w+), (-?\d+), "([^"]+)",\s*\\?\s*"([^"]+)",\s*\\?\s*(\d+),\s*\\?\s*(\w+),\s*\\?\s*(\w+),\s*'
                  r'\\?\s*"([^"]+)"\)')

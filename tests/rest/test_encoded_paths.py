@@ -4,11 +4,11 @@ import urllib.parse
 
 import pytest
 
-import contract
-from client import expect
-from closed import Closed
-from daemon import Daemon
-from streams import Stream
+from harness import contract
+from harness.client import expect
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.streams import Stream
 
 TEMPLATES = [template for template in contract.document()['paths'] if template.endswith('{path}')]
 

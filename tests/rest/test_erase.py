@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import IN_FORMAT
-from lock_entries import LockEntry
-from sessions import Session
-from streams import Stream
+from harness.client import Client, expect, wait_until
+from harness.lock_entries import LockEntry
+from harness.node import IN_FORMAT
+from harness.sessions import Session
+from harness.streams import Stream
 
 SECRET = 'password=hunter2'
 

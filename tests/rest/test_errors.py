@@ -6,10 +6,10 @@ import re
 
 import pytest
 
-import contract
-from client import Wire, expect, target
-from daemon import SOURCE
-from http_library import NEW_PARSER
+from harness import contract
+from harness.client import Wire, expect, target
+from harness.node import SOURCE
+from .http_library import NEW_PARSER
 
 ROW = re.compile(r'X\(\s*\d+,\s*(?P<name>[A-Z_]+),\s*(?P<zk>-?\d+),\s*"(?P<code>[^"]+)",\s*"(?P<slug>[^"]+)",'
                  r'\s*(?P<status>\d+),\s*(?P<outcome>[A-Z_]+),\s*(?P<retryable>true|false),'

@@ -11,13 +11,13 @@ import threading
 
 import pytest
 
-import contract
-from client import Client, expect, target, wait_until
-from closed import Closed
-from pace import patience
-from sessions import Session
-from test_children_tree_paging import pages
-from test_delete_recursive import plant
+from harness import contract
+from harness.client import Client, expect, target, wait_until
+from harness.closed import Closed
+from harness.pace import patience
+from harness.sessions import Session
+from .test_children_tree_paging import pages
+from .test_delete_recursive import plant
 
 LINES = {'Accept': 'application/x-ndjson'}
 

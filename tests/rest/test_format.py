@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from client import Client, expect
-from daemon import IN_FORMAT, Daemon
+from harness.client import Client, expect
+from harness.node import IN_FORMAT, Daemon
 
 FORMAT = '/v1/cluster/format'
 

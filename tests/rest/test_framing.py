@@ -5,8 +5,8 @@ import socket
 
 import pytest
 
-from client import expect, target
-from http_library import NEW_PARSER
+from harness.client import expect, target
+from .http_library import NEW_PARSER
 
 HOST = 'Host: localhost\r\n'
 

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from pace import patience
+from harness.pace import patience
 
 PERL = '/usr/bin/perl'
 META_SCHEMA = b'https://spec.openapis.org/oas/3.1/schema/2021-05-20'

@@ -5,8 +5,8 @@ import contextlib
 
 import pytest
 
-from client import Client, expect, wait_until
-from exposition import POLLS, gauge
+from harness.client import Client, expect, wait_until
+from harness.exposition import POLLS, gauge
 
 
 def enter(api, target, value=''):

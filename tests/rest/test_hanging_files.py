@@ -6,13 +6,13 @@ import ssl
 
 import pytest
 
-from certificates import make_authority, make_certificate
-from client import Client, expect, wait_until
-from closed import Asker
-from daemon import Daemon
-from examples import loopback_address
-from pace import patience
-from unreadable import preloading
+from harness.certificates import make_authority, make_certificate
+from harness.client import Client, expect, wait_until
+from harness.closed import Asker
+from harness.examples import loopback_address
+from harness.faults.unreadable import preloading
+from harness.node import Daemon
+from harness.pace import patience
 
 PEER_PORT = 2281
 OLD, NEW = (f'the-{age}-token-of-root-0123456789abcdef' for age in ('old', 'new'))

@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from daemon import binary, environment
-from pace import patience
+from harness.node import binary, environment
+from harness.pace import patience
 
 
 def health(listen, *more, **environ):

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from client import Client, expect
+from harness.client import Client, expect
 
 
 def pages(api, path, **query):

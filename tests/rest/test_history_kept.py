@@ -6,10 +6,10 @@ import threading
 
 import pytest
 
-from client import Client, expect
-from daemon import IN_FORMAT
-from lock_entries import LockEntry
-from sessions import Session
+from harness.client import Client, expect
+from harness.lock_entries import LockEntry
+from harness.node import IN_FORMAT
+from harness.sessions import Session
 
 
 @pytest.fixture

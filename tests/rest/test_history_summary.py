@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from closed import Closed
-from daemon import IN_FORMAT
-from lock_entries import LockEntry
-from sessions import Session
+from harness.client import Client, expect, wait_until
+from harness.closed import Closed
+from harness.lock_entries import LockEntry
+from harness.node import IN_FORMAT
+from harness.sessions import Session
 
 
 @pytest.fixture(params=[18, 19])

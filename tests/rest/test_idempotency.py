@@ -6,7 +6,7 @@ import uuid
 
 import pytest
 
-from client import Client, expect, target, wait_until
+from harness.client import Client, expect, target, wait_until
 
 
 def keyed(key=None):

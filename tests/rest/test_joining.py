@@ -4,10 +4,10 @@ import shutil
 
 import pytest
 
-from certificates import make_authority, make_certificate
-from client import Client, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
+from harness.certificates import make_authority, make_certificate
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon
 
 pytestmark = pytest.mark.takes_turns
 

@@ -2,8 +2,8 @@
 """Startup of a node whose database is large enough for its pages to be prefaulted (server/node/prefault.h)."""
 import pytest
 
-from client import Client, expect
-from daemon import Daemon
+from harness.client import Client, expect
+from harness.node import Daemon
 
 pytestmark = pytest.mark.takes_turns
 

@@ -2,7 +2,7 @@
 """Requests for a leader (PUT /v1/cluster/leader) in a single-node cluster, including invalid ones."""
 import pytest
 
-from client import expect
+from harness.client import expect
 
 LEADER = '/v1/cluster/leader'
 

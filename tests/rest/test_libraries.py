@@ -7,12 +7,12 @@ import subprocess
 
 import pytest
 
-from client import TIMEOUT_S, Client, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
-from pace import patience
-from sessions import Session
-from streams import Stream
+from harness.client import TIMEOUT_S, Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon
+from harness.pace import patience
+from harness.sessions import Session
+from harness.streams import Stream
 
 requests = pytest.importorskip('requests')
 

@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from pace import leisure, patience
+from harness.client import Client, Wire, expect, wait_until
+from harness.pace import leisure, patience
 
 LIMITS = ('--max-url-bytes', 400, '--max-header-bytes', 2000, '--max-body-bytes', 1024,
           '--max-json-depth', 8)
@@ -19,7 +19,7 @@ LIMITS = ('--max-url-bytes', 400, '--max-header-bytes', 2000, '--max-body-bytes'
 @pytest.fixture(scope='module')
 def small(module_path):
     """A daemon with small limits."""
-    from daemon import Daemon
+    from harness.node import Daemon
     server = Daemon(module_path / 'small', *LIMITS).start()
     yield server
     server.stop()
@@ -246,7 +246,7 @@ SLOW = {
 
 @pytest.fixture(scope='module')
 def impatient(module_path):
-    from daemon import Daemon
+    from harness.node import Daemon
     server = Daemon(module_path / 'impatient',
                     '--request-timeout', '2s', '--idle-timeout', '2s').start()
     yield server

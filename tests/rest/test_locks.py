@@ -9,10 +9,10 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import SOURCE, environment
-from pace import leisure, patience
-from lock_entries import LockEntry
+from harness.client import Client, expect, wait_until
+from harness.lock_entries import LockEntry
+from harness.node import SOURCE, environment
+from harness.pace import leisure, patience
 
 
 @pytest.fixture

@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-import proxies
-from client import wait_until
-from pace import patience
-from lock_entries import LockEntry
+from harness import proxies
+from harness.client import wait_until
+from harness.lock_entries import LockEntry
+from harness.pace import patience
 
 IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # the idle timeout of each proxy; 0 means none
 

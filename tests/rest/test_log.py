@@ -11,10 +11,10 @@ import time
 
 import pytest
 
-from client import Client, expect
-from daemon import binary, environment
-from examples import loopback_address
-from pace import patience
+from harness.client import Client, expect
+from harness.examples import loopback_address
+from harness.node import binary, environment
+from harness.pace import patience
 
 DEADLINE_S = patience(20)
 

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from exposition import POLLS, gauge
-from pace import leisure, patience
+from harness.client import Client, Wire, expect, wait_until
+from harness.exposition import POLLS, gauge
+from harness.pace import leisure, patience
 
 
 class Poll(threading.Thread):

@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from daemon import IN_FORMAT
-from exposition import gauge
+from harness.client import Client, Wire, expect, wait_until
+from harness.exposition import gauge
+from harness.node import IN_FORMAT
 
 SUMMARY = '/v1/history/?summary&since=24h'
 

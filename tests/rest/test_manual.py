@@ -5,9 +5,9 @@ import pathlib
 
 import pytest
 
-from client import Client, expect
-from daemon import FAULTS, Daemon, binary, environment
-from examples import PAGES, Shell, examples, execute, loopback_address, page
+from harness.client import Client, expect
+from harness.examples import PAGES, Shell, examples, execute, loopback_address, page
+from harness.node import FAULTS, Daemon, binary, environment
 
 ADDRESS = '127.0.0.1'
 PROGRAMS = pathlib.Path(binary()).parent

@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon
 
 MEMBERS = '/v1/cluster/members'
 

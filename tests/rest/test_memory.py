@@ -12,10 +12,10 @@ import time
 
 import pytest
 
-from client import Client, expect, wait_until
-from cramped import memory_limit
-from daemon import binary
-from pace import patience
+from harness.client import Client, expect, wait_until
+from harness.faults.cramped import memory_limit
+from harness.node import binary
+from harness.pace import patience
 
 SECONDS = 60 if os.environ.get('CURLEW_LONG') == '1' else 4
 DEADLINE_S = patience(30)

@@ -5,9 +5,9 @@ import re
 
 import pytest
 
-from client import Client, expect
-from exposition import families, value
-from pace import leisure
+from harness.client import Client, expect
+from harness.exposition import families, value
+from harness.pace import leisure
 
 KEYS = ('ts', 'level', 'msg')
 

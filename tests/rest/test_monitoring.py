@@ -7,9 +7,9 @@ import re
 import pytest
 import yaml
 
-from client import expect
-from daemon import SOURCE
-from exposition import families
+from harness.client import expect
+from harness.exposition import families
+from harness.node import SOURCE
 
 FOLDER = SOURCE / 'docs' / 'monitoring'
 # A selector: a metric name and the text in its braces.
@@ -24,7 +24,7 @@ OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'}, 'cu
 
 @pytest.fixture(scope='module')
 def metrics(daemon):
-    from client import Client
+    from harness.client import Client
     return families(expect(Client(daemon.port).request('GET', '/metrics'), 200).body.decode())
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from client import Client, expect
+from harness.client import Client, expect
 
 
 def create(path, data='', **more):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The operation `set_acl` of a multi, which needs format 19."""
 import pytest
-from test_audit import Audit
 
-from client import Client, expect
-from closed import Closed
-from daemon import IN_FORMAT, Daemon
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.node import IN_FORMAT, Daemon
+from .test_audit import Audit
 
 ALL = 'world:anyone:cdrwa'
 

@@ -2,8 +2,8 @@
 """The operation `put` of a multi sets or creates a znode, like PUT."""
 import pytest
 
-from client import expect
-from closed import Closed
+from harness.client import expect
+from harness.closed import Closed
 
 
 def put(path, data='new', **more):

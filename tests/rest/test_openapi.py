@@ -6,10 +6,10 @@ import jsonschema
 import pytest
 import yaml
 
-import contract
-import specification
-from client import expect, target
-from lock_entries import LockEntry
+from harness import contract
+from harness.client import expect, target
+from harness.lock_entries import LockEntry
+from . import specification
 
 METHODS = ('GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'PATCH')
 OPERATIONS = [(template, method, operation['operationId'])

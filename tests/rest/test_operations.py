@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from client import Client, expect
-from daemon import Daemon, binary, environment
-from examples import Shell, examples, execute, loopback_address, page, section
-from pace import patience
+from harness.client import Client, expect
+from harness.examples import Shell, examples, execute, loopback_address, page, section
+from harness.node import Daemon, binary, environment
+from harness.pace import patience
 
 pytestmark = pytest.mark.takes_turns
 

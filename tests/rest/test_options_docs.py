@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """docs/options.md and the man page list the same options as `curlewd --help`. Run this file as a program to
-regenerate both lists: python3 tests/rest/test_options_docs.py"""
-import pathlib
+regenerate both lists: ./dev python tests/rest/test_options_docs.py"""
 import re
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'lib'))
-
-from daemon import SOURCE, binary  # noqa: E402
+from harness.node import SOURCE, binary
 
 PAGE = SOURCE / 'docs/options.md'
 TABLE = re.compile(r'^## All options\n.*?\n(\| option .*?)(?=\n\n|\Z)', re.M | re.S)
@@ -16,7 +12,7 @@ MAN_PAGE = SOURCE / 'server/install/curlewd.8'
 VARIABLES = re.compile(r'^\.SH ENVIRONMENT\n.*?\n\.nf\n(.*?)\n\.fi', re.M | re.S)
 ROW = re.compile(r'^  --(\S+)(?: (\S+))?\s+(.*)$')
 TAIL = re.compile(r'^(.*?)(?: \[([^][]+)\])?(?: \$(CURLEW_\w+))?$')
-AGAIN = 'regenerate it: python3 tests/rest/test_options_docs.py'
+AGAIN = 'regenerate it: ./dev python tests/rest/test_options_docs.py'
 
 
 def options():

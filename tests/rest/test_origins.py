@@ -4,9 +4,9 @@ import subprocess
 
 import pytest
 
-from client import Client, expect
-from closed import Closed
-from daemon import Daemon, binary, environment
+from harness.client import Client, expect
+from harness.closed import Closed
+from harness.node import Daemon, binary, environment
 
 TOKEN_PAGE = {'Origin': 'http://dashboard.example', 'Sec-Fetch-Site': 'same-site'}
 COOKIE_PAGE = {'Origin': 'http://tools.example', 'Sec-Fetch-Site': 'same-site'}

@@ -4,12 +4,12 @@ import json
 
 import pytest
 
-from client import expect, wait_until
-from lock_entries import LockEntry
-from pace import leisure
-from sessions import Session, wait_gone
-from streams import Stream
-from trio import ROOT_TOKEN, Trio
+from harness.client import expect, wait_until
+from harness.lock_entries import LockEntry
+from harness.pace import leisure
+from harness.sessions import Session, wait_gone
+from harness.streams import Stream
+from harness.trio import ROOT_TOKEN, Trio
 
 LINES = {'Accept': 'application/x-ndjson'}
 KINDS = ['locks', 'groups']

@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from client import Client, expect, target
-from sessions import Session
+from harness.client import Client, expect, target
+from harness.sessions import Session
 
 
 def patch(api, path, body=b'', headers=None, **query):

@@ -2,7 +2,7 @@
 """If-Match, If-None-Match and version on writes."""
 import pytest
 
-from client import expect
+from harness.client import expect
 
 VIEWS = {'data': {}, 'raw': {'raw': True}, 'stat': {'view': 'stat'}}
 

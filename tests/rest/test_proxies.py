@@ -9,10 +9,10 @@ import urllib.parse
 
 import pytest
 
-import proxies
-from client import Client, expect, wait_until
-from examples import loopback_address
-from streams import Ended, Stream
+from harness import proxies
+from harness.client import Client, expect, wait_until
+from harness.examples import loopback_address
+from harness.streams import Ended, Stream
 
 REQUESTS = 1000
 

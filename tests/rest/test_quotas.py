@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from client import Client, expect, wait_until
-from closed import Closed
-from daemon import IN_FORMAT
-from sessions import session_in_time
+from harness.client import Client, expect, wait_until
+from harness.closed import Closed
+from harness.node import IN_FORMAT
+from harness.sessions import session_in_time
 
 
 def limit(api, path, **most):

@@ -7,8 +7,8 @@ import stat
 
 import pytest
 
-from daemon import FAULTS, SOURCE, binary, environment
-from examples import Shell, examples, execute, loopback_address, matches, section
+from harness.examples import Shell, examples, execute, loopback_address, matches, section
+from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'
 CLUSTER = 'A cluster'

@@ -6,9 +6,9 @@ import signal
 
 import pytest
 
-from client import Client, expect, wait_until
-from daemon import environment
-from examples import Shell, examples, loopback_address, page
+from harness.client import Client, expect, wait_until
+from harness.examples import Shell, examples, loopback_address, page
+from harness.node import environment
 
 BLOCKS = [commands for commands, _ in examples(page('docs/recipes.md'))]
 SERVER = '#!/bin/sh\necho $$ $1 >>started\nexec sleep 1000\n'

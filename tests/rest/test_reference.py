@@ -8,8 +8,8 @@ import re
 import pytest
 import yaml
 
-from client import Client, expect
-from daemon import Daemon
+from harness.client import Client, expect
+from harness.node import Daemon
 
 
 @pytest.fixture(scope='module')

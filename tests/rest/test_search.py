@@ -6,13 +6,13 @@ import random
 
 import pytest
 
-from client import expect, target
-from closed import Closed
-from pace import patience
-from test_acl import protect
-from test_children_tree_paging import pages
-from test_deep_paths import processor_s
-from test_delete_recursive import plant
+from harness.client import expect, target
+from harness.closed import Closed
+from harness.pace import patience
+from .test_acl import protect
+from .test_children_tree_paging import pages
+from .test_deep_paths import processor_s
+from .test_delete_recursive import plant
 
 MEGABYTE = 1_000_000
 

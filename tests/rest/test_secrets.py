@@ -4,17 +4,13 @@ the metrics or the process list. A reply may contain one only where it issues th
 test checks the disk."""
 import json
 import pathlib
-import sys
 
 import pytest
 
-from client import Client, expect
-from closed import basic, root_token
-from daemon import Daemon
-
-sys.path.append(str(pathlib.Path(__file__).parents[1] / 'zookeeper'))
-
-from raw import AUTH, Raw, create, integer, text  # noqa: E402
+from harness.client import Client, expect
+from harness.closed import basic, root_token
+from harness.node import Daemon
+from harness.zookeeper.raw import AUTH, Raw, create, integer, text
 
 CHOSEN = 'a-token-of-our-own/0123456789/abcdef'
 KEY = 'idempotency-key-of-one-client'

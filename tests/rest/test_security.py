@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 
-from daemon import FAULTS, SOURCE, binary, environment
-from examples import Shell, examples, execute, loopback_address
+from harness.examples import Shell, examples, execute, loopback_address
+from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'
 

@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from client import Client, expect
-from pace import patience
+from harness.client import Client, expect
+from harness.pace import patience
 
 
 def test_the_root_names_the_service_and_links_to_its_resources(api):
@@ -64,7 +64,7 @@ def test_a_healthy_node_is_alive_and_ready(api, path):
 
 
 def test_openapi_yaml_is_the_file(api):
-    from contract import FILE
+    from harness.contract import FILE
     reply = expect(api.request('GET', '/openapi.yaml'), 200)
     version = expect(api.request('GET', '/'), 200).json['version']
     assert reply.body == FILE.read_bytes().replace(b'@VERSION@', version.encode())

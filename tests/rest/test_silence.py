@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect
-from exposition import gauge
-from pace import patience
-from test_deep_paths import processor_s
+from harness.client import Client, Wire, expect
+from harness.exposition import gauge
+from harness.pace import patience
+from .test_deep_paths import processor_s
 
 
 def test_a_silent_connection_is_closed_and_frees_its_slot(start):

@@ -6,12 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
-from exposition import POLLS, families, gauge, value
-from pace import patience
-from streams import Stream
+from harness.client import Client, Wire, expect, wait_until
+from harness.examples import loopback_address
+from harness.exposition import POLLS, families, gauge, value
+from harness.node import Daemon
+from harness.pace import patience
+from harness.streams import Stream
 
 OPEN = r'msg="the client port is open, the node is starting" address=\S+:(\d+)'
 

@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from client import Client, Wire, expect, target, wait_until
-from daemon import Daemon, binary, environment
-from examples import loopback_address
-from pace import patience
+from harness.client import Client, Wire, expect, target, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon, binary, environment
+from harness.pace import patience
 
 
 def run(*arguments, **environ):

@@ -13,14 +13,14 @@ import time
 
 import pytest
 
-from certificates import make_authority, make_certificate, make_client
-from client import Client, Wire, expect, wait_until
-from closed import Closed
-from daemon import Daemon
-from exposition import POLLS, gauge
-from pace import patience
-from sessions import Session
-from streams import Stream
+from harness.certificates import make_authority, make_certificate, make_client
+from harness.client import Client, Wire, expect, wait_until
+from harness.closed import Closed
+from harness.exposition import POLLS, gauge
+from harness.node import Daemon
+from harness.pace import patience
+from harness.sessions import Session
+from harness.streams import Stream
 
 HOST = '127.0.0.1'
 HANDSHAKE_S = 2

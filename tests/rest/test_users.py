@@ -5,12 +5,12 @@ import threading
 
 import pytest
 
-from client import Wire, expect, wait_until
-from closed import Closed
-from daemon import Daemon
-from lock_entries import LockEntry
-from sessions import Session, session_in_time
-from streams import Stream
+from harness.client import Wire, expect, wait_until
+from harness.closed import Closed
+from harness.lock_entries import LockEntry
+from harness.node import Daemon
+from harness.sessions import Session, session_in_time
+from harness.streams import Stream
 
 CHOSEN = 'a-text.of~our+own/that=is_long-enough-0123456789'.replace('_', '.')
 

@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-from client import Client, Wire, expect, wait_until
-from exposition import families, value
-from sessions import Session
-from streams import Stream
+from harness.client import Client, Wire, expect, wait_until
+from harness.exposition import families, value
+from harness.sessions import Session
+from harness.streams import Stream
 
 
 @pytest.fixture

@@ -2,9 +2,9 @@
 """A refused watch of several paths names the path at fault, so that its client can go on with the others."""
 import pytest
 
-from client import expect
-from closed import Closed
-from streams import Stream, watch_url
+from harness.client import expect
+from harness.closed import Closed
+from harness.streams import Stream, watch_url
 
 PATHS = ('/a', '/b/é +', '/c')
 ALL = dict.fromkeys(PATHS, 'read')

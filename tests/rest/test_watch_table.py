@@ -6,9 +6,9 @@ import urllib.parse
 
 import pytest
 
-from client import Wire, expect
-from sessions import Session, wait_gone
-from streams import Stream, watch_url
+from harness.client import Wire, expect
+from harness.sessions import Session, wait_gone
+from harness.streams import Stream, watch_url
 
 # Each test has a znode ".", which may have a child "n" and a grandchild "n/c".
 #

@@ -6,7 +6,7 @@ import urllib.parse
 
 import pytest
 
-from client import expect, target
+from harness.client import expect, target
 
 STAT_KEYS = ['czxid', 'mzxid', 'pzxid', 'ctime', 'mtime', 'version', 'cversion', 'aversion',
              'ephemeralOwner', 'dataLength', 'numChildren']

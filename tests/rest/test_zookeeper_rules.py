@@ -3,8 +3,8 @@
 are in test_multi.py."""
 import pytest
 
-from client import Client, expect, target
-from daemon import IN_FORMAT
+from harness.client import Client, expect, target
+from harness.node import IN_FORMAT
 
 ILLEGAL = {
     'trailing-slash': '/a/', 'empty-component': '/a//b', 'dot': '/a/./b',
@@ -149,7 +149,7 @@ def test_the_root_exists(api):
 
 
 def test_a_new_tree_has_the_initial_stats_of_zookeeper(start):
-    from client import Client
+    from harness.client import Client
     api = Client(start().port)
     root, zookeeper = api.stat('/'), api.stat('/zookeeper')
     assert (root['cversion'], zookeeper['cversion']) == (-1, -2)

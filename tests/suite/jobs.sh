@@ -72,7 +72,7 @@ check_tarball() {
 
 # Measures how slow the machine is, once before all stages, because they load the machine themselves.
 measure_machine() {
-    TESTS_SLOWNESS=$("$python" tests/lib/pace.py)
+    TESTS_SLOWNESS=$("$python" tests/harness/pace.py)
     export TESTS_SLOWNESS
     echo "Timeouts are $TESTS_SLOWNESS times those for an idle machine."
 }
@@ -88,7 +88,7 @@ pytest_with() {
 # old_tests RELEASE [TURN]: runs those tests of a release that have changed since, with today's programs.
 old_tests() {
     local part=${2:-1/1} found tests
-    found=$("$python" tests/upgrades/old_tests.py "$1" | split -n "r/$part") || return
+    found=$(run_python tests/upgrades/old_tests.py "$1" | split -n "r/$part") || return
     [ -n "$found" ] || return 0
     mapfile -t tests <<<"$found"
     turn='' PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" ${2:+--partial} "${tests[@]}"
@@ -185,7 +185,7 @@ job_clients() {
 job_upgrades() {
     local releases release
     mapfile -t releases < <(dirname tests/upgrades/*/commit.txt | sort -V)
-    build_stage 'build the releases' "$python" tests/lib/released.py
+    build_stage 'build the releases' "$python" tests/harness/released.py
     stage 'old data, mixed clusters' pytest_with build '' --dist loadgroup tests/upgrades
     for release in "${releases[@]}"; do # the newest one does not take turns
         stage "changed tests of $release" old_tests "$release" "$([ "$release" = "${releases[-1]}" ] || echo "$turn")"

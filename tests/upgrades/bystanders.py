@@ -9,10 +9,10 @@ import threading
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import BadVersionError
 
-import alone
-from cluster import CLIENT_PORT
-from http_client import znode
-from pace import leisure, patience
+from harness.checkers import alone
+from harness.cluster import CLIENT_PORT
+from harness.connection import znode
+from harness.pace import leisure, patience
 
 PLACE = '/beside'
 SHORT_S = 0.05  # how long a short command holds the contended lock

@@ -4,7 +4,7 @@ send may only get wider. Parts that are marked as `reply` may only get narrower,
 clients ignore."""
 import operator
 
-import schemas
+from . import schemas
 
 
 def kinds(type_):

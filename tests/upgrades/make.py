@@ -24,19 +24,14 @@ import tempfile
 import time
 from unittest import mock
 
+from harness import released
+from harness.client import Client, expect, wait_until
+from harness.closed import root_token
+from harness.examples import loopback_address
+from harness.node import IN_FORMAT, Daemon
+from upgrades import new_rules, offer, random_requests, replies
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / 'lib'), str(HERE.parent / 'rest')]
-
-import new_rules  # noqa: E402
-import offer  # noqa: E402
-import random_requests  # noqa: E402
-import released  # noqa: E402
-import replies  # noqa: E402
-from client import Client, expect, wait_until  # noqa: E402
-from closed import root_token  # noqa: E402
-from daemon import IN_FORMAT, Daemon  # noqa: E402
-from examples import loopback_address  # noqa: E402
-
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
 NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # these tests need their own data directory
 RANDOM_REQUESTS = {18: 400, 19: 2000}  # for each format

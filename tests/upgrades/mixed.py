@@ -3,11 +3,11 @@
 import json
 import pathlib
 
-import released
-from cluster import CLIENT_PORT, Cluster, Node
-from daemon import binary
-from http_client import Reply
-from loopback import Loopback
+from harness import released
+from harness.cluster import CLIENT_PORT, Cluster, Node
+from harness.connection import Reply
+from harness.loopback import Loopback
+from harness.node import binary
 
 FORMAT = '/v1/cluster/format'
 REFUSALS = 'this node (is not accepted by|does not accept) another one'  # log lines of nodes that refuse each other

@@ -3,7 +3,7 @@
 make.py itself changes the members."""
 import json
 
-from client import expect
+from harness.client import expect
 
 LAST_NUMBER = 2 ** 31 - 1
 NAME_LENGTHS = (500, 501, 1000, 1001, 8192)  # around the lengths at which a name needs one more row

@@ -7,17 +7,14 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 from unittest import mock
 
 import yaml
 
-sys.path += [str(pathlib.Path(__file__).parents[1] / name) for name in ('lib', 'rest', 'zookeeper')]
-
-from daemon import environment  # noqa: E402
-from pace import patience  # noqa: E402
-from three import Cluster  # noqa: E402
+from harness.node import environment
+from harness.pace import patience
+from harness.three import Cluster
 
 # Matches the options whose error for a wrong value names the bounds or choices. The other options take a file, an
 # address or a name.

@@ -20,6 +20,8 @@ import subprocess
 import sys
 from typing import NamedTuple
 
+from harness import released
+
 HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
 PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Curlew uses this
@@ -104,8 +106,6 @@ def select(old, today):
 
 
 def main(release):
-    sys.path.insert(0, str(HERE.parent / 'lib'))
-    import released
     commit = released.commit_of(release)
     tree = released.tree(commit).with_suffix('.tests')
     shutil.rmtree(tree, ignore_errors=True)

@@ -6,8 +6,8 @@ import pathlib
 
 
 def pytest_collection_finish():
-    import daemon
-    make = daemon.Daemon.__init__
+    from harness.node import Daemon  # that of the release
+    make = Daemon.__init__
     last = []
 
     def make_there(self, directory, *options, **more):
@@ -16,4 +16,4 @@ def pytest_collection_finish():
         if is_shared:
             last[:] = [self]
 
-    daemon.Daemon.__init__ = make_there
+    Daemon.__init__ = make_there

@@ -4,7 +4,7 @@ test covers: wrong versions, refused transactions, repeated keys, access lists t
 import json
 import random
 
-from client import Client
+from harness.client import Client
 
 SHORT_PATHS = ['/r', '/r/a', '/r/b', '/r/a/c', '/r/a/c/d', '/r/b/e']
 PATHS = [*SHORT_PATHS, '/r/' + 'n' * 501]

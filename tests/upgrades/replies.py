@@ -3,9 +3,9 @@
 Every release gets the same list, so a comparison shows what a later reply lacks."""
 import json
 
-from client import Client, expect
-from closed import root_token
-from streams import Stream
+from harness.client import Client, expect
+from harness.closed import root_token
+from harness.streams import Stream
 
 TOKEN = 'a-token-that-each-release-must-accept-0123456789'
 EVENTS = 5  # how many events to read from a stream that begins with a snapshot

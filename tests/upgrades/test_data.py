@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from client import Client
-from closed import root_token
-from command import Curlew
-from daemon import Daemon, binary, environment
+from harness.client import Client
+from harness.closed import root_token
+from harness.command import Curlew
+from harness.node import Daemon, binary, environment
 
 NEW_EACH_TIME = {'request_id', 'detail', 'title'}
 LOGS = [(packed, packed.with_name(slots)) for name, slots in (('data.tar.xz', 'slots.txt'), ('numbers.tar.xz', 'numbers.txt'))

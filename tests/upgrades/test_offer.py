@@ -5,10 +5,9 @@ import pathlib
 
 import pytest
 
-import accepted
-import offer
-from comparison import differences
-from daemon import binary
+from harness.node import binary
+from . import accepted, offer
+from .comparison import differences
 
 
 def unexpected(lines, accepted):

@@ -2,12 +2,12 @@
 """Export and import between earlier releases and today's programs."""
 import pytest
 
-import mixed
-import released
-from client import Client
-from command import Curlew
-from daemon import Daemon
-from trees import plant, read, write_files
+from harness import released
+from harness.client import Client
+from harness.command import Curlew
+from harness.node import Daemon
+from harness.trees import plant, read, write_files
+from . import mixed
 
 TREE = {'': b'top', '/a': b'\xff', '/a/.value': b'1', '/a/50%25': b'2', '/a/x%2Fy': b'3', '/a/ü': b'', '/.acl': b'4', '/z~': b'5'}
 

@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-import accepted
-from old_tests import select
+from . import accepted
+from .old_tests import select
 
 HERE = pathlib.Path(__file__).parent
 TEST = '''import pytest

@@ -2,9 +2,9 @@
 """Replies have every member and header that they had in each release."""
 import json
 
-import accepted
-from daemon import Daemon
-from replies import ask, missing
+from harness.node import Daemon
+from . import accepted
+from .replies import ask, missing
 
 
 def differences(old, new):

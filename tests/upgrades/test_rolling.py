@@ -7,14 +7,14 @@ import threading
 
 import pytest
 
-import alone
-import mixed
-import released
-from bystanders import PLACE, Kazoo, LongCommand, Repeater, ShortCommands
-from cluster import Node
-from command import Curlew, command
-from crowd import Crowd
-from history import OK, REFUSED
+from harness import released
+from harness.checkers import alone
+from harness.checkers.history import OK, REFUSED
+from harness.cluster import Node
+from harness.command import Curlew, command
+from harness.load.crowd import Crowd
+from . import mixed
+from .bystanders import PLACE, Kazoo, LongCommand, Repeater, ShortCommands
 
 REPORTS_S = 0.06  # about how long the leader needs to hear of a request to switch, and to act on it
 

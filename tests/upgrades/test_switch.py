@@ -11,13 +11,13 @@ import time
 
 import pytest
 
-import mixed
-import released
-from command import Curlew
-from daemon import environment
-from http_client import znode
-from mixed import REFUSALS, ask_to_switch, new, old, restart, variant, wait_logged, wait_upgrade
-from pace import patience
+from harness import released
+from harness.command import Curlew
+from harness.connection import znode
+from harness.node import environment
+from harness.pace import patience
+from . import mixed
+from .mixed import REFUSALS, ask_to_switch, new, old, restart, variant, wait_logged, wait_upgrade
 
 LARGE = b'x' * 900_000
 HOLD = {'CURLEW_WAY_BACK': '0s'}  # the old release ignores the variable

@@ -9,12 +9,10 @@ import struct
 import subprocess
 from typing import NamedTuple
 
-import raw
-from client import Client, expect
-from daemon import FAULTS, Daemon, binary, environment
-
-import zk_files
-from pace import patience
+from harness.client import Client, expect
+from harness.node import FAULTS, Daemon, binary, environment
+from harness.pace import patience
+from harness.zookeeper import raw, zk_files
 
 GET_ACL, CHILDREN_WITH_STAT = 6, 12
 STAT = struct.Struct('>qqqqiiiQiiq')

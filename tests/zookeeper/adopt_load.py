@@ -3,10 +3,8 @@
 import random
 import struct
 
-import raw
-from adopt_checks import LONG_TIMEOUT_MS, access_list
-
-import zk_files
+from harness.zookeeper import raw, zk_files
+from .adopt_checks import LONG_TIMEOUT_MS, access_list
 
 BATCH = 40
 ENDS_OF_CONTAINERS = 'c'  # only names with this ending become containers

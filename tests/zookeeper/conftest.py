@@ -2,19 +2,14 @@
 """Fixtures: one daemon per test file, and kazoo clients for it."""
 import itertools
 import logging
-import pathlib
-import sys
 
 import pytest
 from kazoo.client import KazooClient
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
-
-from client import Client  # noqa: E402
-from daemon import Daemon  # noqa: E402
-from pace import patience  # noqa: E402
-from three import Cluster  # noqa: E402
+from harness.client import Client
+from harness.node import Daemon
+from harness.pace import patience
+from harness.three import Cluster
 
 logging.getLogger('kazoo').setLevel(logging.CRITICAL)
 numbers = itertools.count(1)

@@ -15,13 +15,10 @@ import sys
 import tempfile
 import time
 
-sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / name) for name in ('lib', 'rest', 'zookeeper')]
-
-import random_script  # noqa: E402
-import script  # noqa: E402
-from daemon import Daemon  # noqa: E402
-from differences import explain  # noqa: E402
-from ensemble import VERSIONS, missing, quick  # noqa: E402
+from harness.node import Daemon
+from harness.zookeeper.ensemble import VERSIONS, missing, quick
+from zookeeper import random_script, script
+from zookeeper.differences import explain
 
 TRANSCRIPTS = sorted((pathlib.Path(__file__).parent / 'golden').glob('*.txt'))
 tops = itertools.count(1)

@@ -5,8 +5,8 @@ import json
 import re
 import urllib.request
 
-from pace import patience
-from raw import ask
+from harness.pace import patience
+from harness.zookeeper.raw import ask
 
 NOT_SERVING = 'This ZooKeeper instance is not currently serving requests'
 # Members of /commands/monitor that the items of Zabbix's template "Zookeeper by HTTP" read.

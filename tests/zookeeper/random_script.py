@@ -8,7 +8,7 @@ import base64
 import hashlib
 import random
 
-from script import Step
+from .script import Step
 
 PATHS = ['/', '/a', '/b', '/a/a', '/a/b', '/b/a', '/a/a/a']
 ODD_PATHS = [

@@ -22,8 +22,8 @@ import json
 import socket
 from typing import NamedTuple
 
-from raw import EXISTS, SYNC, Raw, create, text, watch
-import speech
+from harness.zookeeper.raw import EXISTS, SYNC, Raw, create, text, watch
+from . import speech
 
 TIMEOUT_MS = 30000
 HEARD = 0x70000000  # xid of the requests that end a step

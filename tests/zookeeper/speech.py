@@ -8,7 +8,7 @@ import hashlib
 import json
 import struct
 
-from raw import integer, text
+from harness.zookeeper.raw import integer, text
 
 LONG = 60  # longer data is shown as length and hash
 OPEN = [[31, 'world', 'anyone']]

@@ -8,12 +8,11 @@ import time
 
 import pytest
 from kazoo import exceptions
-from raw import (AUTH, CHILDREN, CREATE, EXISTS, GET, PING, SET, SET_WATCHES, Raw, create, integer, put, text, texts,
-                 watch)
 
-from client import expect, wait_until
-from closed import Closed
-from daemon import Daemon
+from harness.client import expect, wait_until
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.zookeeper.raw import AUTH, CHILDREN, CREATE, EXISTS, GET, PING, SET, SET_WATCHES, Raw, create, integer, put, text, texts, watch
 
 
 @pytest.fixture(scope='module')

@@ -6,11 +6,11 @@ import json
 import pytest
 from kazoo import exceptions
 from kazoo.security import CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE, make_acl, make_digest_acl
-from raw import AUTH, CHANGED, CHILD, GET, Raw, integer, put, text, watch
 
-from client import expect
-from closed import Closed
-from daemon import Daemon
+from harness.client import expect
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.zookeeper.raw import AUTH, CHANGED, CHILD, GET, Raw, integer, put, text, watch
 
 
 @pytest.fixture

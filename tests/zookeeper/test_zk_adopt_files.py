@@ -7,13 +7,13 @@ import subprocess
 import time
 
 import pytest
-from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_same_tree, catch_up_by_snapshot, contents,
-                          curlewd, model_tree, running, shown_tree)
-from client import Client, expect, wait_until
-from daemon import Daemon, binary, environment
 
-import zk_files
-from zk_files import CONTAINER, Server
+from harness.client import Client, expect, wait_until
+from harness.node import Daemon, binary, environment
+from harness.zookeeper import zk_files
+from harness.zookeeper.zk_files import CONTAINER, Server
+from .adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_same_tree, catch_up_by_snapshot,
+                           contents, curlewd, model_tree, running, shown_tree)
 
 pytestmark = pytest.mark.takes_turns
 

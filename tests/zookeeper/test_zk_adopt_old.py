@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 
 import pytest
-from adopt_checks import Shown, adopt, assert_shows, snapshots
+
+from .adopt_checks import Shown, adopt, assert_shows, snapshots
 
 pytestmark = pytest.mark.takes_turns
 

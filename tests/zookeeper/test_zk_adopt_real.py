@@ -9,12 +9,11 @@ import pathlib
 import subprocess
 
 import pytest
-import raw
-from adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
-from adopt_load import Load
-from client import wait_until
 
-import ensemble
+from harness.client import wait_until
+from harness.zookeeper import ensemble, raw
+from .adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
+from .adopt_load import Load
 
 pytestmark = pytest.mark.takes_turns
 

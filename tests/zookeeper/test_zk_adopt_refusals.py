@@ -9,14 +9,13 @@ import sys
 import threading
 
 import pytest
-import raw
-from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_refuses, catch_up_by_snapshot, contents,
-                          running, shown_kinds, shown_tree)
-from client import Client, expect
-from daemon import binary, environment
 
-import zk_files
-from zk_files import Server
+from harness.client import Client, expect
+from harness.node import binary, environment
+from harness.zookeeper import raw, zk_files
+from harness.zookeeper.zk_files import Server
+from .adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_refuses, catch_up_by_snapshot, contents,
+                           running, shown_kinds, shown_tree)
 
 pytestmark = pytest.mark.takes_turns
 

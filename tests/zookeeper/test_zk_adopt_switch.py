@@ -5,15 +5,16 @@ import contextlib
 import threading
 import time
 
-import ensemble
 import pytest
-from client import wait_until
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
-from pace import leisure, patience
-from raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
-from switch import Switch
-from switch_clients import C_PROGRAM, Clients
+
+from harness.client import wait_until
+from harness.pace import leisure, patience
+from harness.zookeeper import ensemble
+from harness.zookeeper.raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
+from harness.zookeeper.switch import Switch
+from harness.zookeeper.switch_clients import C_PROGRAM, Clients
 
 pytestmark = [
     pytest.mark.optimised,  # the sessions must outlast the switch, and four Java programs load the machine

@@ -6,14 +6,15 @@ import json
 import pathlib
 import subprocess
 
-import ensemble
 import pytest
-from client import expect, wait_until
-from closed import root_token
-from daemon import binary, environment
-from pace import patience
-from raw import CLOSE, CREATE, GET, Raw, create, watch
-from switch import Switch
+
+from harness.client import expect, wait_until
+from harness.closed import root_token
+from harness.node import binary, environment
+from harness.pace import patience
+from harness.zookeeper import ensemble
+from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, create, watch
+from harness.zookeeper.switch import Switch
 
 pytestmark = pytest.mark.skipif(bool(ensemble.missing()), reason=str(ensemble.missing()))
 

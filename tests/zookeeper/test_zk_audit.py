@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from raw import AUTH, GET, Raw, create, integer, text, watch
 
-from client import expect, wait_until
-from closed import Closed
-from daemon import Daemon
+from harness.client import expect, wait_until
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.zookeeper.raw import AUTH, GET, Raw, create, integer, text, watch
 
 
 @pytest.fixture(scope='module')

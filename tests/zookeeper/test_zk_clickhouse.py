@@ -8,10 +8,10 @@ import subprocess
 import urllib.request
 
 import pytest
-from examples import loopback_address
 
-from client import wait_until
-from pace import patience
+from harness.client import wait_until
+from harness.examples import loopback_address
+from harness.pace import patience
 
 PROGRAM = shutil.which('clickhouse-server', path=f'{os.environ["PATH"]}:/usr/sbin')
 HTTP = 8123

@@ -2,14 +2,13 @@
 """Clients of a three-node cluster keep working when a node is killed."""
 import itertools
 
-import judge
 import pytest
-import script
 from kazoo.client import KazooState
 from kazoo.retry import KazooRetry
 
-from client import wait_until
-from pace import patience
+from harness.client import wait_until
+from harness.pace import patience
+from . import judge, script
 
 
 def test_connections_to_followers_survive_the_death_of_the_leader(cluster, connect):

@@ -6,8 +6,9 @@ import shutil
 import subprocess
 
 import pytest
-from client import expect, wait_until
-from pace import patience
+
+from harness.client import expect, wait_until
+from harness.pace import patience
 
 JARS = [pathlib.Path('/usr/share/java') / f'curator-{name}.jar' for name in ('recipes', 'x-discovery')]
 RECIPES = ['LeaderLatch', 'LeaderSelector', 'InterProcessReadWriteLock', 'InterProcessSemaphoreV2', 'DistributedAtomicLong', 'SharedCount', 'caches',

@@ -2,9 +2,9 @@
 """Watches and sessions of ZooKeeper clients while an operator erases the history."""
 import queue
 
-from client import expect
-from pace import patience
-from raw import CHANGED, Raw, integer, text
+from harness.client import expect
+from harness.pace import patience
+from harness.zookeeper.raw import CHANGED, Raw, integer, text
 
 ADD_WATCH, RECURSIVE = 106, 1
 

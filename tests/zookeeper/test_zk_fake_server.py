@@ -10,9 +10,9 @@ import threading
 
 import pytest
 
-from daemon import binary, environment
-from pace import patience
-from raw import CLOSE, GET, MULTI, OPEN_ACL, SYNC, text, texts
+from harness.node import binary, environment
+from harness.pace import patience
+from harness.zookeeper.raw import CLOSE, GET, MULTI, OPEN_ACL, SYNC, text, texts
 
 GET_ACL, CHILDREN_AND_STAT = 6, 12
 NO_NODE = -101

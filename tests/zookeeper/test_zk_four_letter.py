@@ -6,13 +6,14 @@ import re
 import resource
 import subprocess
 
-import ensemble
 import pytest
-from client import Client, expect, wait_until
-from daemon import Daemon
-from monitors import command, datadog_mntr, datadog_stat, mntr, telegraf, word, zabbix
-from pace import patience
-from raw import CLOSE, CREATE, GET, Raw, ask, create, watch
+
+from harness.client import Client, expect, wait_until
+from harness.node import Daemon
+from harness.pace import patience
+from harness.zookeeper import ensemble
+from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, ask, create, watch
+from .monitors import command, datadog_mntr, datadog_stat, mntr, telegraf, word, zabbix
 
 SERVER_SCRIPT = pathlib.Path('/usr/share/zookeeper/bin/zkServer.sh')
 

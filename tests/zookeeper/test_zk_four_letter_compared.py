@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares the four-letter commands and /commands with real ZooKeepers: the names and order of lines, and the JSON
 members."""
-import ensemble
 import pytest
-from client import wait_until
-from monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
+
+from harness.client import wait_until
+from harness.zookeeper import ensemble
+from .monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
 
 pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns(together=True)]
 # Debian's zookeeper.jar omits these from its class path, but its AdminServer needs them.

@@ -7,9 +7,9 @@ import re
 import subprocess
 import sys
 
-import ensemble
-from daemon import Daemon, binary, environment
-from examples import Shell, examples, execute, section
+from harness.examples import Shell, examples, execute, section
+from harness.node import Daemon, binary, environment
+from harness.zookeeper import ensemble
 
 GUIDE = (pathlib.Path(__file__).parents[2] / 'docs' / 'from-zookeeper.md').read_text(encoding='utf-8')
 

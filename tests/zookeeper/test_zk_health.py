@@ -7,13 +7,14 @@ import signal
 import time
 
 import pytest
-from client import expect, wait_until
-from daemon import Daemon
-from examples import loopback_address
-from monitors import NOT_SERVING, command, datadog_stat, mntr, word, zabbix
-from pace import patience
-from raw import CREATE, SYNC, Raw, create, text
-from three import Cluster
+
+from harness.client import expect, wait_until
+from harness.examples import loopback_address
+from harness.node import Daemon
+from harness.pace import patience
+from harness.three import Cluster
+from harness.zookeeper.raw import CREATE, SYNC, Raw, create, text
+from .monitors import NOT_SERVING, command, datadog_stat, mntr, word, zabbix
 
 pytestmark = pytest.mark.optimised
 FAULTS = pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP], ids=['killed', 'frozen'])

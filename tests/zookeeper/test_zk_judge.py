@@ -4,12 +4,11 @@ ZooKeeper if one is installed."""
 import os
 import pathlib
 
-import judge
 import pytest
-import script
-from differences import DIFFERENCES
 
-import ensemble
+from harness.zookeeper import ensemble
+from . import judge, script
+from .differences import DIFFERENCES
 
 HERE = pathlib.Path(__file__).parent
 FIRST = int(os.environ.get('CURLEW_SEED') or 0)

@@ -11,9 +11,9 @@ import sys
 import kazoo
 import pytest
 
-from daemon import binary, environment
-from ensemble import free_ports
-from pace import patience
+from harness.node import binary, environment
+from harness.pace import patience
+from harness.zookeeper.ensemble import free_ports
 
 TESTS = pathlib.Path(kazoo.__file__).parent / 'tests'
 # Tests of features that docs/from-zookeeper.md lists as not supported.

@@ -6,10 +6,10 @@ import json
 import pytest
 from kazoo.exceptions import LockTimeout
 
-from client import expect, wait_until
-from daemon import IN_FORMAT, Daemon
-from pace import patience
-from lock_entries import LockEntry
+from harness.client import expect, wait_until
+from harness.lock_entries import LockEntry
+from harness.node import IN_FORMAT, Daemon
+from harness.pace import patience
 
 JSON = {'Content-Type': 'application/json'}
 LOCK = '/v1/locks/last'

@@ -10,12 +10,12 @@ import struct
 import time
 
 import pytest
-from raw import PING, Raw, ask, text
 
-from certificates import make_authority, make_certificate
-from client import Wire
-from daemon import Daemon
-from pace import leisure
+from harness.certificates import make_authority, make_certificate
+from harness.client import Wire
+from harness.node import Daemon
+from harness.pace import leisure
+from harness.zookeeper.raw import PING, Raw, ask, text
 
 THOUGHT_S = 0.4
 CROWD = 300  # connections that send at the same time

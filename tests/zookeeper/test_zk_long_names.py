@@ -10,11 +10,11 @@ import pytest
 from kazoo.exceptions import BadArgumentsError, NoNodeError
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
-import raw
-from client import Client, expect, target, wait_until
-from daemon import IN_FORMAT, Daemon, binary
-from pace import patience
-from streams import Stream
+from harness.client import Client, expect, target, wait_until
+from harness.node import IN_FORMAT, Daemon, binary
+from harness.pace import patience
+from harness.streams import Stream
+from harness.zookeeper import raw
 
 METHODS = ','.join(f'queryUser{i}' for i in range(50))
 DUBBO = quote(f'dubbo://10.0.73.219:20901/UserService?methods={METHODS}', safe='')

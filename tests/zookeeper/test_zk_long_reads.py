@@ -7,12 +7,12 @@ import select
 import struct
 
 import pytest
-from raw import (AUTH, CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create,
-                 integer, put, text, texts, watch)
 
-from client import expect, wait_until
-from closed import Closed
-from daemon import Daemon
+from harness.client import expect, wait_until
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.zookeeper.raw import (AUTH, CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create,
+                                   integer, put, text, texts, watch)
 
 pytestmark = pytest.mark.takes_turns(together=True)
 

@@ -8,10 +8,10 @@ import subprocess
 import pytest
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
-import ensemble
-from closed import root_token
-from daemon import Daemon, binary, environment
-from pace import patience
+from harness.closed import root_token
+from harness.node import Daemon, binary, environment
+from harness.pace import patience
+from harness.zookeeper import ensemble
 
 pytestmark = pytest.mark.takes_turns(together=True)
 

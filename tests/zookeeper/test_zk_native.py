@@ -5,10 +5,11 @@ import subprocess
 import time
 
 import pytest
-from client import Client, expect
-from daemon import Daemon
-from examples import loopback_address
-from pace import patience
+
+from harness.client import Client, expect
+from harness.examples import loopback_address
+from harness.node import Daemon
+from harness.pace import patience
 
 PROGRAM = pathlib.Path('/usr/lib/zookeeper/bin/cli_mt')
 

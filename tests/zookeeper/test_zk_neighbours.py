@@ -5,16 +5,13 @@ address of the container's gateway."""
 import os
 import pathlib
 import re
-import sys
 
 import pytest
-from raw import CREATE, Raw, create
 
-from client import Client, expect
-from daemon import Daemon
-
-sys.path.append(str(pathlib.Path(__file__).parents[1] / 'cluster' / 'lib'))
-from netns import Namespace  # noqa: E402
+from harness.client import Client, expect
+from harness.netns import Namespace
+from harness.node import Daemon
+from harness.zookeeper.raw import CREATE, Raw, create
 
 GATEWAY, BESIDE, NEIGHBOUR = '172.30.0.1', '172.30.0.9', '10.231.7.2'
 NODE, NODE6, GATEWAY6, NEIGHBOUR6 = '172.30.0.5', 'fd30::5', 'fd30::1', 'fd31::2'

@@ -9,8 +9,8 @@ import shutil
 import subprocess
 import sys
 
-from client import expect
-from pace import patience
+from harness.client import expect
+from harness.pace import patience
 
 CURATOR = pathlib.Path('/usr/share/java/curator-recipes.jar')
 TIMES = 10

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Replies come in the order of the requests, and an event comes before any reply that shows its change."""
 import pytest
-from raw import (CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, EXISTS, GET, MULTI, PING, SET, SET_WATCHES,
-                 SYNC, Raw, create, integer, put, text, texts, watch)
 
 import struct
+
+from harness.zookeeper.raw import (CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, EXISTS, GET, MULTI, PING, SET, SET_WATCHES, SYNC, Raw,
+                                   create, integer, put, text, texts, watch)
 
 
 @pytest.fixture

@@ -6,11 +6,11 @@ import json
 import pytest
 from kazoo import exceptions
 from kazoo.security import make_acl
-from raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 
-from client import expect, wait_until
-from closed import Closed
-from daemon import Daemon
+from harness.client import expect, wait_until
+from harness.closed import Closed
+from harness.node import Daemon
+from harness.zookeeper.raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 
 QUOTA = '/zookeeper/quota'
 

@@ -5,10 +5,10 @@ import contextlib
 import struct
 
 import pytest
-from raw import CREATE, DELETE, MULTI, Raw, create, integer, text
 
-from client import expect
-from daemon import IN_FORMAT, Daemon
+from harness.client import expect
+from harness.node import IN_FORMAT, Daemon
+from harness.zookeeper.raw import CREATE, DELETE, MULTI, Raw, create, integer, text
 
 NOT_TRIED, QUOTA_EXCEEDED = -2, -125
 

@@ -2,7 +2,7 @@
 """kazoo's recipes, with several concurrent clients."""
 import threading
 
-from pace import patience
+from harness.pace import patience
 
 
 def test_lock_has_one_holder_at_a_time(connect, top):

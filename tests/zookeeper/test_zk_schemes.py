@@ -7,8 +7,8 @@ import pytest
 from kazoo import exceptions
 from kazoo.security import ACL, Id
 
-import ensemble
-from client import expect
+from harness.client import expect
+from harness.zookeeper import ensemble
 
 IDS = {
     'world': ['anyone', 'Anyone', 'all'],

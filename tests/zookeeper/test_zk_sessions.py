@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A session outlives its connections, belongs to one connection at a time, and is also a session of the HTTP API."""
 import pytest
-from raw import CHILDREN, CLOSE, CREATE, EXISTS, GET, PING, Raw, create, watch
 
-from client import Client, expect
-from daemon import Daemon
-from pace import patience
 import time
+
+from harness.client import Client, expect
+from harness.node import Daemon
+from harness.pace import patience
+from harness.zookeeper.raw import CHILDREN, CLOSE, CREATE, EXISTS, GET, PING, Raw, create, watch
 
 
 @pytest.fixture

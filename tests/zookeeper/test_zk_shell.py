@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
-import ensemble
-from client import expect
-from pace import patience
+from harness.client import expect
+from harness.pace import patience
+from harness.zookeeper import ensemble
 
 PROGRAM = pathlib.Path('/usr/share/zookeeper/bin/zkCli.sh')
 # All commands of the shell, except those for quotas.

@@ -4,8 +4,8 @@ import concurrent.futures
 import contextlib
 import threading
 
-from raw import CREATE, GET, SET, SYNC, Raw, create, put, text, watch
-from unreadable import preloading
+from harness.faults.unreadable import preloading
+from harness.zookeeper.raw import CREATE, GET, SET, SYNC, Raw, create, put, text, watch
 
 # Makes the apply thread commit late, and a worker pause right after it opens a view. The pause is short, because one of
 # 20 ms would end the worker's iteration.

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """ZooKeeper's protocol over TLS, on the same port."""
 import pytest
-from raw import Raw, ask
 
-from certificates import make_authority, make_certificate
-from client import wait_until
-from daemon import Daemon
-from test_tls import own_address
+from rest.test_tls import own_address
+
+from harness.certificates import make_authority, make_certificate
+from harness.client import wait_until
+from harness.node import Daemon
+from harness.zookeeper.raw import Raw, ask
 
 
 @pytest.fixture(scope='module')

@@ -8,7 +8,8 @@ import subprocess
 import sys
 
 import pytest
-from pace import patience
+
+from harness.pace import patience
 
 TOOZ = importlib.util.find_spec('tooz')
 NAMES = ['test_coordination.py', 'test_partitioner.py::TestPartitioner']

@@ -3,7 +3,8 @@
 import struct
 
 import pytest
-from raw import CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETED, GET, Raw, create, integer, text, texts, watch
+
+from harness.zookeeper.raw import CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETED, GET, Raw, create, integer, text, texts, watch
 
 CHECK, REMOVE, MULTI_READ, EPHEMERALS, NUMBER, SET_WATCHES2, ADD, WHO = 17, 18, 22, 103, 104, 105, 106, 107
 PERSISTENT, RECURSIVE = 0, 1

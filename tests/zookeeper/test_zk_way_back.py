@@ -7,10 +7,10 @@ import subprocess
 import pytest
 from kazoo.security import make_acl, make_digest_acl
 
-import ensemble
-from closed import root_token
-from daemon import IN_FORMAT, Daemon, binary, environment
-from pace import patience
+from harness.closed import root_token
+from harness.node import IN_FORMAT, Daemon, binary, environment
+from harness.pace import patience
+from harness.zookeeper import ensemble
 
 ALL = make_acl('world', 'anyone', all=True)
 NOBODY = [make_acl('world', 'anyone')]  # what `curlewd adopt --leave-out` sets

@@ -7,10 +7,10 @@ import uuid
 
 import yaml
 
-import engine
-from client import Client, wait_until
-from daemon import FAULTS
-from examples import loopback_address
+from harness.client import Client, wait_until
+from harness.examples import loopback_address
+from harness.node import FAULTS
+from . import engine
 
 MANIFESTS = engine.SOURCE / 'docker/kubernetes'
 NAMESPACE = 'default'

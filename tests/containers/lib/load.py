@@ -7,8 +7,8 @@ import json
 import threading
 import time
 
-from client import Client, wait_until
-from project import DEADLINE_S
+from harness.client import Client, wait_until
+from .project import DEADLINE_S
 
 ROOT = '/load'
 PACE_S = 0.004  # pause between two writes

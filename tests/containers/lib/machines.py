@@ -3,8 +3,8 @@
 import subprocess
 import uuid
 
-import engine
-from client import wait_until
+from harness.client import wait_until
+from . import engine
 
 IMAGE = f'curlew-test-machine:{engine.TAG}'
 RECIPE = r'''

@@ -2,10 +2,10 @@
 """Runs the cluster of docker/compose.yaml with a unique project name and address."""
 import uuid
 
-import engine
-from client import Client, wait_until
-from daemon import FAULTS
-from examples import loopback_address
+from harness.client import Client, wait_until
+from harness.examples import loopback_address
+from harness.node import FAULTS
+from . import engine
 
 FILE = engine.SOURCE / 'docker/compose.yaml'
 NODES = (1, 2, 3)

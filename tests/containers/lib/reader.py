@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Types the manual's `bash` examples on a workstation."""
-import engine
-from client import wait_until
-from daemon import environment
-from examples import Shell, examples, execute, page, section
-from pace import patience
+from harness.client import wait_until
+from harness.examples import Shell, examples, execute, page, section
+from harness.node import environment
+from harness.pace import patience
+from . import engine
 
 WORKSTATION = 'workstation'
 

@@ -11,13 +11,11 @@ import tarfile
 import tempfile
 import time
 
+from harness.zookeeper import ensemble
+from zookeeper.adopt_checks import LONG_TIMEOUT_MS, shown_tree
+from zookeeper.adopt_load import Load
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / name) for name in ('lib', 'rest', 'zookeeper')]
-
-from adopt_checks import LONG_TIMEOUT_MS, shown_tree  # noqa: E402
-from adopt_load import Load  # noqa: E402
-
-import ensemble  # noqa: E402
 
 
 def record(directory, release, class_path, count):

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Small disks and little memory for a node. Each function skips the test if the machine does not allow it."""
+import contextlib
+import os
+import pathlib
+import subprocess
+import time
+
+import pytest
+
+from harness.pace import patience
+
+GROUPS = pathlib.Path('/sys/fs/cgroup')
+MIB = 1 << 20
+
+
+@contextlib.contextmanager
+def mounted(place, *arguments):
+    place.mkdir(parents=True)
+    done = subprocess.run(['mount', *map(str, arguments), place], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        pytest.skip(f'CANNOT MOUNT: a full disk was not tested ({done.stderr.strip()})')
+    try:
+        yield place
+    finally:
+        subprocess.run(['umount', '-l', place], check=True)
+
+
+def tmpfs(place, size):
+    """Mounts a tmpfs. Its files count as memory of the process that writes them."""
+    return mounted(place, '-t', 'tmpfs', '-o', f'size={size}', 'curlew-test')
+
+
+@contextlib.contextmanager
+def ext4(place, mib):
+    """Mounts an ext4 whose image is in memory, so that it is fast. That memory belongs to the test."""
+    with tmpfs(place.with_suffix('.image'), (mib + 1) * MIB) as folder:
+        with open(folder / 'image', 'wb') as image:
+            os.posix_fallocate(image.fileno(), 0, mib * MIB)
+        subprocess.run(['/sbin/mkfs.ext4', '-q', '-m', '0', '-N', '256', '-O', '^has_journal', '-E', 'nodiscard', image.name], check=True)
+        with mounted(place, '-o', 'loop', image.name):
+            yield place
+
+
+def free_bytes(disk):
+    status = os.statvfs(disk)
+    return status.f_bavail * status.f_frsize
+
+
+def fill(disk, leave):
+    """Grows the file `ballast` until only `leave` bytes are free."""
+    with open(disk / 'ballast', 'ab', buffering=0) as file:
+        while (more := free_bytes(disk) - leave) > 0:
+            with contextlib.suppress(OSError):  # the node may take the last bytes first
+                file.write(bytes(min(more, MIB)))
+
+
+@contextlib.contextmanager
+def memory_limit(limit, name=''):
+    """Creates a cgroup with a memory limit. Yields the prefix that runs a command in it."""
+    old = GROUPS / 'memory'
+    group = (old if old.is_dir() else GROUPS) / f'curlew-{os.getpid()}-{limit}{name}'
+    try:
+        try:
+            group.mkdir()
+            (group / ('memory.limit_in_bytes' if old.is_dir() else 'memory.max')).write_text(str(limit))
+        except OSError as error:
+            pytest.skip(f'NO CGROUPS: no small container was tried ({error})')
+        yield ['sh', '-c', f'echo $$ >{group}/cgroup.procs && exec "$@"', 'sh']
+    finally:
+        deadline = time.monotonic() + patience(30)
+        while group.exists():
+            with contextlib.suppress(OSError):
+                group.rmdir()
+            assert time.monotonic() < deadline, 'a process is still in the cgroup'
+            time.sleep(0.01)

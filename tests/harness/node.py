@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a real curlewd for a test: starts it on a free port, waits until it is ready, stops it, and checks its exit
+status and log."""
+import http.client
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import threading
+import time
+
+from harness.pace import patience
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+START_DEADLINE_S = patience(20)
+# The origin and the host name that the shared daemon allows.
+ALLOWED_ORIGIN = 'http://pages.example:8080'
+ALLOWED_HOST = 'curlew.example'
+STOP_DEADLINE_S = patience(20)
+IN_FORMAT = {18: ('--way-back', '0s'), 19: ()}  # the options with which a new node uses a format
+LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
+# Output that fails a test. Only level=error can be allowed, with `expected_errors`.
+FAULTS = re.compile(
+    r'AddressSanitizer|LeakSanitizer|ThreadSanitizer|UndefinedBehaviorSanitizer|runtime error:|'
+    r'[Aa]ssertion|ASSERT|Segmentation fault|level=error|"level":"error"'
+)
+
+
+def binary():
+    """Returns the path of the daemon under test: $CURLEWD or $CURLEW, otherwise build/curlewd."""
+    named = os.environ.get('CURLEWD') or os.environ.get('CURLEW')
+    path = pathlib.Path(named or SOURCE / 'build' / 'curlewd').absolute()
+    if not path.exists():
+        raise FileNotFoundError(f'{path} does not exist: build it, or name it in $CURLEWD')
+    return str(path)
+
+
+def environment(**more):
+    """Returns the environment without the CURLEW* variables, which the daemon would read as options."""
+    return {**{k: v for k, v in os.environ.items() if not k.startswith('CURLEW')}, **more}
+
+
+class Daemon:
+    """One curlewd process on one data directory. It can be started again after it has exited."""
+
+    def __init__(self, directory, *options, environ=None, listen='127.0.0.1:0', host='127.0.0.1',
+                 prefix=()):
+        self.directory = pathlib.Path(directory)
+        self.options = [str(option) for option in options]
+        self.environ = environ or {}
+        self.listen = listen
+        self.host = host  # the address that clients connect to
+        self.prefix = list(prefix)
+        self.process = None
+        self.port = None
+        self.address = None
+        self.expected_errors = False  # set by tests that provoke level=error
+        self._lines = []
+        self._changed = threading.Condition()
+        self._ended = True
+        self._reader = None
+
+    def command(self):
+        return [*self.prefix, binary(), '--data-dir', str(self.directory),
+                '--listen', self.listen, *self.options]
+
+    def spawn(self):
+        """Starts the process and returns without waiting for anything."""
+        if self._reader is not None:
+            self._reader.join()  # so that the end of the previous process is not mistaken for the end of this one
+        self._lines, self._ended, self.port = [], False, None
+        self.process = subprocess.Popen(
+            self.command(), env=environment(**self.environ), stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, errors='replace')
+        self._reader = threading.Thread(target=self._read, daemon=True)
+        self._reader.start()
+
+    def _read(self):
+        for line in self.process.stderr:
+            with self._changed:
+                self._lines.append(line)
+                self._changed.notify_all()
+        with self._changed:
+            self._ended = True
+            self._changed.notify_all()
+
+    def log(self):
+        """Returns the daemon's log since its last start. The log is complete if the process has exited."""
+        if self._reader is not None and not self.alive():
+            self._reader.join(STOP_DEADLINE_S)
+        with self._changed:
+            return ''.join(self._lines)
+
+    def wait_line(self, pattern, deadline_s=START_DEADLINE_S):
+        """Waits for a log line that matches, and returns the match. Returns None if the process exits first."""
+        limit = time.monotonic() + deadline_s
+        seen = 0
+        with self._changed:
+            while True:
+                for line in self._lines[seen:]:
+                    found = re.search(pattern, line)
+                    if found:
+                        return found
+                seen = len(self._lines)
+                if self._ended:
+                    return None
+                if not self._changed.wait(max(0.0, limit - time.monotonic())):
+                    raise TimeoutError(f'no line {pattern!r} in {deadline_s} s:\n'
+                                       + ''.join(self._lines))
+
+    def start(self):
+        """Starts the process and waits until /readyz is 200."""
+        self.spawn()
+        return self.await_ready()
+
+    def await_ready(self):
+        """Waits until /readyz returns 200. Call it after spawn()."""
+        try:
+            found = self.wait_line(LISTENING)
+            if found is None:
+                raise RuntimeError(f'{self.command()} ended with {self.finish()}:\n{self.log()}')
+            self.address, self.port = found.group(1), int(found.group(2))
+            self.wait_ready()
+        except TimeoutError:
+            self.kill()
+            raise
+        return self
+
+    def wait_ready(self, deadline_s=START_DEADLINE_S):
+        limit = time.monotonic() + deadline_s
+        last = None
+        while time.monotonic() < limit:
+            try:
+                connection = http.client.HTTPConnection(self.host, self.port, timeout=5)
+                connection.request('GET', '/readyz')
+                last = connection.getresponse().status
+                connection.close()
+                if last == 200:
+                    return
+            except OSError as error:
+                last = error
+            if self.process.poll() is not None:
+                break
+            time.sleep(0.005)
+        raise TimeoutError(f'not ready ({last}):\n{self.log()}')
+
+    def switch_format(self, number=19):
+        """Switches the node to this format of the state."""
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=START_DEADLINE_S)
+        connection.request('PUT', '/v1/cluster/format', f'{{"format":{number}}}')
+        reply = connection.getresponse()
+        assert reply.status == 200, reply.read()
+        connection.close()
+        return self
+
+    def alive(self):
+        return self.process is not None and self.process.poll() is None
+
+    def kill(self):
+        """Kills the process with SIGKILL and returns its exit status."""
+        if self.alive():
+            self.process.kill()
+        return self.finish()
+
+    def terminate(self):
+        """Sends SIGTERM, waits for the process to exit and returns its exit status."""
+        if self.alive():
+            self.process.send_signal(signal.SIGTERM)
+        return self.finish()
+
+    def finish(self):
+        """Waits for the process to exit and returns its exit status."""
+        try:
+            status = self.process.wait(STOP_DEADLINE_S)
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+            self.process.wait()
+            raise TimeoutError(f'did not end in {STOP_DEADLINE_S} s:\n{self.log()}') from None
+        self._reader.join(STOP_DEADLINE_S)
+        return status
+
+    def stop(self):
+        """Stops the daemon with SIGTERM. Fails unless it exits with status 0 and has logged no fault."""
+        if self.process is None:
+            return
+        status = self.terminate()
+        self.process, log = None, self.log()
+        if status != 0:
+            raise AssertionError(f'curlewd ended with {status}:\n{log}')
+        self.check_log(log)
+
+    def check_log(self, log=None):
+        for line in (self.log() if log is None else log).splitlines():
+            found = FAULTS.search(line)
+            if found and not (self.expected_errors and found.group() == 'level=error'):
+                raise AssertionError(f'curlewd printed a fault: {line}\n{log or self.log()}')

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Proxies in front of a cluster, with the settings that docs/proxies.md shows."""
+import os
+import re
+import shutil
+import socket
+import subprocess
+import time
+
+import pytest
+
+from harness.examples import loopback_address
+from harness.node import SOURCE, Daemon
+from harness.pace import patience
+
+DEADLINE_S = patience(20)
+PATH = f'{os.environ["PATH"]}:/usr/sbin:{SOURCE}/build'  # ./dev unpacks the proxies into build/
+NAMES = ('a.example', 'b.example', 'c.example')
+
+
+def settings(language, index=0):
+    """Returns a code block with this language in docs/proxies.md."""
+    text = (SOURCE / 'docs' / 'proxies.md').read_text(encoding='utf-8')
+    return re.findall(rf'^```{language}\n(.*?)^```$', text, re.M | re.S)[index]
+
+
+class Proxy:
+    """A proxy that runs in the foreground, listens on its own loopback address and forwards to `nodes`."""
+
+    def __init__(self, directory, program, arguments, text, nodes, host=None):
+        if shutil.which(program, path=PATH) is None:
+            pytest.skip(f'there is no {program} here')
+        self.host, self.port = host or loopback_address(), 8080
+        for name, node in zip(NAMES, nodes):
+            text = text.replace(name, node.host)
+        text = text.replace('*:', f'{self.host}:').replace('bind @', f'bind {self.host}')
+        self.file = directory / f'{program}.conf'
+        self.file.write_text(text, encoding='utf-8')
+        self.process = subprocess.Popen(
+            [program, *arguments, str(self.file)], cwd=directory, stdin=subprocess.DEVNULL,
+            env={**os.environ, 'PATH': PATH})
+        self._wait()
+
+    def _wait(self):
+        limit = time.monotonic() + DEADLINE_S
+        while True:
+            try:
+                socket.create_connection((self.host, self.port), timeout=1).close()
+                return
+            except OSError:
+                assert self.process.poll() is None and time.monotonic() < limit, self.file.read_text()
+                time.sleep(0.01)
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait(DEADLINE_S)
+
+
+def nginx(directory, nodes, certificate=None):
+    """Starts nginx with the document's settings, embedded in those of a fresh installation. With `certificate`, it
+    also has the settings for browsers. That function returns the files of a certificate and its key for an address."""
+    host, shown = loopback_address(), settings('nginx')
+    if certificate:
+        public, key = certificate(host)
+        lines = settings('nginx', 1).replace('/etc/nginx/curlew.pem', str(public)).replace('/etc/nginx/curlew.key', str(key))
+        shown = shown.replace('server {\n', f'server {{\n{lines}')
+    user = 'user root;' if os.geteuid() == 0 else ''  # workers write large bodies to files in the test's private directory
+    text = f'''{user} daemon off; pid {directory}/pid; error_log {directory}/errors; worker_processes 1;
+events {{ worker_connections 768; }}
+http {{ access_log {directory}/access; client_body_temp_path {directory}/body;
+proxy_temp_path {directory}/proxied; fastcgi_temp_path {directory}/f; uwsgi_temp_path {directory}/u;
+scgi_temp_path {directory}/s;
+{shown} }}
+'''
+    return Proxy(directory, 'nginx', ['-e', f'{directory}/errors', '-c'], text, nodes, host)
+
+
+def haproxy(directory, nodes):
+    return Proxy(directory, 'haproxy', ['-db', '-f'], settings('haproxy'), nodes)
+
+
+def caddy(directory, nodes):
+    text = settings('caddy').replace('http://:8080 {', 'http://:8080 {\n    bind @')
+    return Proxy(directory, 'caddy', ['run', '--adapter', 'caddyfile', '--config'], text, nodes)
+
+
+def cluster(directory, *options):
+    """Starts three open nodes, which accept every client of the proxy. Each has its own loopback address, so that it
+    can be restarted on the same port."""
+    hosts = [loopback_address() for _ in NAMES]
+    peers = ','.join(f'{number}={host}:2190' for number, host in enumerate(hosts, 1))
+    nodes = [Daemon(directory / str(number), '--id', number, '--peers', peers, '--access', 'open', *options, host=host,
+                    listen=f'{host}:2181') for number, host in enumerate(hosts, 1)]
+    for node in nodes:
+        node.spawn()
+    for node in nodes:
+        node.await_ready()
+    return nodes

@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs real ZooKeeper servers from Debian's packages, for comparison with Curlew. They need Java.
+
+A `version` parameter is one of VERSIONS, or None for the installed package. If the installed package is not 3.9,
+that version is unpacked from Debian 13 into build/zookeeper-3.9 on first use."""
+import contextlib
+import fcntl
+import functools
+import os
+import pathlib
+import random
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+
+from harness.pace import patience
+
+VERSIONS = ('3.8', '3.9')
+JAR = pathlib.Path('/usr/share/java/zookeeper.jar')
+UNPACKED = pathlib.Path(__file__).resolve().parents[3] / 'build' / 'zookeeper-3.9'
+KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
+# Packages and their jars, in the order of the class path. zookeeper.jar is last, because it refers to the installed jars.
+JARS_39 = {
+    'libslf4j-java': ['slf4j-api'], 'libcommons-cli-java': ['commons-cli'], 'libcommons-io-java': ['commons-io'],
+    'libdropwizard-metrics-java': ['metrics-core'], 'libsnappy-java': ['snappy-java'], 'libservlet-api-java': ['servlet-api'],
+    'libjackson2-annotations-java': ['jackson-annotations'], 'libjackson2-core-java': ['jackson-core'],
+    'libjackson2-databind-java': ['jackson-databind'],
+    'libjetty9-java': [f'jetty9-{part}' for part in ('util', 'io', 'http', 'server', 'security', 'servlet')],
+    'libnetty-java': [f'netty-{part}' for part in ('common', 'buffer', 'resolver', 'transport', 'codec', 'handler')],
+    'libzookeeper-java': ['zookeeper-jute', 'zookeeper'],
+}
+DOWNLOAD_DEADLINE_S = 300  # for each of the two apt-get calls
+START_DEADLINE_S = patience(60)
+QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options that make Java start fast
+SETTINGS = {
+    'tickTime': 2000, 'initLimit': 10, 'syncLimit': 5, 'maxClientCnxns': 0, 'admin.enableServer': 'false',
+    '4lw.commands.whitelist': '*',
+    'extendedTypesEnabled': 'true',  # enables TTL znodes
+}
+
+
+def installed():
+    """Returns the version of the installed package, such as '3.8', or None."""
+    return next((version for version in VERSIONS if any(JAR.parent.glob(f'zookeeper-{version}.*.jar'))), None)
+
+
+def mirror():
+    """Returns the URL of the Debian mirror that this machine uses."""
+    found = subprocess.run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', 'Label: Debian', 'Identifier: Packages'],
+                           capture_output=True, text=True, check=True).stdout.split()
+    if not found:
+        raise FileNotFoundError("apt has no list of Debian's packages; run apt-get update")
+    return found[0]
+
+
+def download(scratch):
+    """Downloads the packages of JARS_39. apt gets its own sources and state, so this needs no root and changes nothing on the machine."""
+    (scratch / 'lists' / 'partial').mkdir(parents=True)
+    (scratch / 'sources.list').write_text(f'deb [signed-by={KEYRING}] {mirror()} trixie main\n')
+    (scratch / 'apt.conf').write_text(f"""
+        Dir::Etc::SourceList "{scratch}/sources.list"; Dir::Etc::SourceParts "/dev/null";
+        Dir::State::Lists "{scratch}/lists"; Dir::State::Status "/dev/null"; Dir::Cache "{scratch}";
+        Acquire::Languages "none"; APT::Update::Error-Mode "any";
+        #clear APT::Update::Pre-Invoke; #clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;
+        """)
+    for command in (['update'], ['download', *JARS_39]):
+        subprocess.run(['apt-get', '-qq', '-c', scratch / 'apt.conf', *command], cwd=scratch, stdin=subprocess.DEVNULL,
+                       capture_output=True, check=True, timeout=DOWNLOAD_DEADLINE_S)
+
+
+def unpack(scratch):
+    """Creates UNPACKED atomically from the downloaded packages."""
+    for package in scratch.glob('*.deb'):
+        subprocess.run(['dpkg-deb', '-x', package, scratch / 'files'], capture_output=True, check=True)
+    (scratch / 'jars').mkdir()
+    for name in sum(JARS_39.values(), []):
+        shutil.copy(scratch / 'files/usr/share/java' / f'{name}.jar', scratch / 'jars')
+    (scratch / 'jars').rename(UNPACKED)
+
+
+@functools.cache
+def fetch_39():
+    """Creates UNPACKED if it is missing. Returns the reason for a failure, or None. Several processes may call this
+    concurrently."""
+    try:
+        UNPACKED.parent.mkdir(exist_ok=True)
+        with open(f'{UNPACKED}.lock', 'w', encoding='utf-8') as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not UNPACKED.exists():
+                with tempfile.TemporaryDirectory(dir=UNPACKED.parent) as scratch:
+                    download(pathlib.Path(scratch))
+                    unpack(pathlib.Path(scratch))
+    except (OSError, subprocess.SubprocessError) as error:
+        reason = os.fsdecode(getattr(error, 'stderr', None) or b'').strip().rpartition('\n')[2] or error
+        return f'cannot get ZooKeeper 3.9 from Debian 13: {reason}'
+    return None
+
+
+def missing(version=None):
+    """Returns the reason why this version cannot run here, or None if it can."""
+    if shutil.which('java') is None:
+        return 'there is no Java'
+    if version in (None, installed()):
+        return None if JAR.exists() else "Debian's package zookeeper is not installed"
+    return fetch_39() if version == '3.9' else f"ZooKeeper {version} is not installed; Debian 12's package zookeeper has 3.8"
+
+
+def class_path(version=None):
+    """Returns the `java -cp` argument for the server and the client of this version."""
+    if missing(version):
+        raise RuntimeError(missing(version))
+    if version in (None, installed()):
+        return str(JAR)
+    return ':'.join(f'{UNPACKED}/{name}.jar' for name in sum(JARS_39.values(), []))
+
+
+def free_ports(count):
+    """Returns consecutive free ports. They are below the ephemeral range, so the kernel does not hand them out
+    before the server binds them."""
+    while True:
+        first = random.SystemRandom().randrange(20000, 32000)
+        with contextlib.suppress(OSError), contextlib.ExitStack() as held:
+            for port in range(first, first + count):
+                held.enter_context(socket.create_server(('127.0.0.1', port)))
+            return list(range(first, first + count))
+
+
+def state(port):
+    """Returns `standalone`, `leader` or `follower`, or None if the server is not serving."""
+    try:
+        with socket.create_connection(('127.0.0.1', port), timeout=5) as connection:
+            connection.sendall(b'srvr')
+            answer = connection.makefile().read()
+    except OSError:
+        return None
+    return answer.partition('Mode: ')[2].partition('\n')[0] or None
+
+
+class ZooKeeper:
+    """One server. The settings are those of zoo.cfg."""
+
+    def __init__(self, directory, port=None, number=1, options=(), version=None, **settings):
+        self.directory = pathlib.Path(directory)
+        self.port = port or free_ports(1)[0]
+        self.options = options
+        self.version = version or installed()
+        self.class_path = class_path(version)
+        self.process = None
+        data = self.directory / 'data'
+        data.mkdir(parents=True, exist_ok=True)
+        (data / 'myid').write_text(str(number))
+        lines = {**SETTINGS, 'dataDir': data, 'clientPort': self.port, 'clientPortAddress': '127.0.0.1', **settings}
+        (self.directory / 'zoo.cfg').write_text(''.join(f'{name}={value}\n' for name, value in lines.items()))
+
+    def spawn(self):
+        with open(self.directory / 'log', 'wb') as log:
+            self.process = subprocess.Popen(
+                ['java', *self.options, '-cp', self.class_path, 'org.apache.zookeeper.server.quorum.QuorumPeerMain',
+                 str(self.directory / 'zoo.cfg')], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def wait(self):
+        """Waits until the server is serving."""
+        limit = time.monotonic() + START_DEADLINE_S
+        while state(self.port) is None:
+            if time.monotonic() > limit or self.process.poll() is not None:
+                self.stop()
+                raise RuntimeError(f'ZooKeeper does not start:\n{(self.directory / "log").read_text(errors="replace")}')
+            time.sleep(0.05)
+
+    def start(self):
+        self.spawn()
+        self.wait()
+        return self
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+
+def quick(directory, version=None, **settings):
+    """Returns a server for tests, not yet started. It starts fast and does not sync its log."""
+    return ZooKeeper(directory, options=QUICK, version=version, forceSync='no', preAllocSize=1024, **settings)
+
+
+def ensemble(directory, count, version=None, options=('-Xmx1000m',), numbers=None, **settings):
+    """Starts `count` servers and returns them once they are serving. Their `numbers` default to 1, 2, and so on."""
+    ports = free_ports(3 * count)
+    numbers = numbers or range(1, count + 1)
+    for i, number in enumerate(numbers):
+        settings[f'server.{number}'] = f'127.0.0.1:{ports[i]}:{ports[count + i]}'
+    servers = [ZooKeeper(f'{directory}/zookeeper{number}', ports[2 * count + i], number, options, version, **settings)
+               for i, number in enumerate(numbers)]
+    for server in servers:
+        server.spawn()
+    try:
+        for server in servers:
+            server.wait()
+    except RuntimeError:
+        for server in servers:
+            server.stop()
+        raise
+    return servers
