@@ -31,6 +31,7 @@ include $(srcdir)/zookeeper/local.mk
 include $(srcdir)/server/local.mk
 include $(srcdir)/cli/local.mk
 include $(srcdir)/tests/local.mk
+include $(srcdir)/bench/local.mk
 
 # The compiler's command for each source file, for editors and clang-tidy.
 CLEANFILES += compile_commands.json

@@ -62,7 +62,6 @@ include $(srcdir)/tests/unit/api/local.mk
 include $(srcdir)/tests/unit/zookeeper/local.mk
 include $(srcdir)/tests/unit/server/local.mk
 include $(srcdir)/tests/sim/local.mk
-include $(srcdir)/tests/bench/local.mk
 include $(srcdir)/tests/fuzz/local.mk
 include $(srcdir)/tests/sim/marks.mk
 include $(srcdir)/tests/mutants/local.mk
@@ -102,5 +101,5 @@ EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tes
 
 # Running the tests leaves these files in the folders above.
 dist-hook:
-	chmod -R u+w $(distdir)/tests $(distdir)/clients
-	find $(distdir)/tests $(distdir)/clients \( -name __pycache__ -o -name 'test_*.log' -o -name 'test_*.trs' \) -prune -exec rm -r {} +
+	chmod -R u+w $(distdir)/tests $(distdir)/bench $(distdir)/clients
+	find $(distdir)/tests $(distdir)/bench $(distdir)/clients \( -name __pycache__ -o -name 'test_*.log' -o -name 'test_*.trs' \) -prune -exec rm -r {} +

@@ -48,9 +48,9 @@ report "$(grep -nE '#include (<(time|pthread|unistd|stdio|uv|sys/.*)\.h>|"paxos/
 # Forbidden calls, unfinished work, sizes, and files that the build would miss.
 report "$(grep -rnE '\b(strcpy|sprintf|strcat|atoi|gets|rand)\(' $folders --include='*.c')" 'unbounded or unchecked library call'
 report "$(grep -rn '<assert.h>' $folders)" 'assert.h: use base/assert.h'
-report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'marker of unfinished work'
-report "$(find $folders tests -name '*.c' -exec wc -l {} + | awk '$2 != "total" && $1 > 800 {print $2 ": " $1 " lines"}')" 'file longer than 800 lines'
-report "$(find $folders tests -name '*.[ch]' -exec awk '
+report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests bench docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'marker of unfinished work'
+report "$(find $folders tests bench -name '*.c' -exec wc -l {} + | awk '$2 != "total" && $1 > 800 {print $2 ": " $1 " lines"}')" 'file longer than 800 lines'
+report "$(find $folders tests bench -name '*.[ch]' -exec awk '
     FNR == 1 && $0 != "// SPDX-License-Identifier: Apache-2.0" || FNR == 2 && !/^\/\/ / {print FILENAME}
     FNR == 2 {nextfile}' {} +)" 'file that does not begin with the licence line and a comment on its purpose'
 makefiles=$(find $folders -name '*.mk' -exec cat {} +)
@@ -70,7 +70,7 @@ report "$(find $folders -name '*.c' -exec awk '
     /^{/ {start = FNR} /^}/ && start {if (FNR - start > 70) print FILENAME ":" start ": " FNR - start " lines"; start = 0}' {} +)" 'function longer than 70 lines'
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/harness/examples.py'
-report "$(grep -rnE '^.{101}' $folders tests --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
+report "$(grep -rnE '^.{101}' $folders tests bench --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
 report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Loads that overwhelm a cluster or one of its nodes, and ordinary clients beside them. The tests check what these
-clients get, and tests/bench/overload.py measures how long they wait."""
+clients get, and bench/overload.py measures how long they wait."""
 import collections
 import contextlib
 import http.client

@@ -19,7 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/bench/figures.h"
+#include "bench/figures.h"
 
 enum {
     SERVERS_MAX = 7,

@@ -21,7 +21,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include "tests/bench/figures.h"
+#include "bench/figures.h"
 
 enum { SERVERS_MAX = 7, CONNECTIONS_MAX = 4096, REQUEST_MAX = 65536 };
 

@@ -56,7 +56,7 @@ class Curlew(Cluster):
 
 def load(ports, connections, operation, size=0, depth=1, seconds=SECONDS):
     with setting(DEPTH=depth, KEYS=KEYS):
-        out = subprocess.run([BUILD / "tests/bench/zk_load", addresses(ports), str(connections), str(seconds), operation, str(size)],
+        out = subprocess.run([BUILD / "bench/zk_load", addresses(ports), str(connections), str(seconds), operation, str(size)],
                              check=True, stdout=subprocess.PIPE, timeout=seconds + 300)
     result = json.loads(out.stdout)
     if result["errors"]:

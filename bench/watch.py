@@ -22,11 +22,11 @@ ROOM = ("--max-connections", "20000", "--max-connections-per-address", "20000")
 
 
 class Streams:
-    """Many streams, held by tests/bench/streams.c."""
+    """Many streams, held by bench/streams.c."""
 
     def __init__(self, port, count, path):
         self.count = count
-        self.process = subprocess.Popen([BUILD / "tests/bench/streams", f"127.0.0.1:{port}", str(count), path],
+        self.process = subprocess.Popen([BUILD / "bench/streams", f"127.0.0.1:{port}", str(count), path],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.answer()
 

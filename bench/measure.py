@@ -15,7 +15,7 @@ import threading
 import time
 import unittest.mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build"
 SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
 ROUNDS = int(os.environ.get("BENCH_ROUNDS", "3"))
@@ -92,7 +92,7 @@ def curlewd(data, *options):
 
 def baseline(size, file, workers=2, tls=()):
     """Starts baseline.c. `tls` holds the certificate file and the key file."""
-    return Server([BUILD / "tests/bench/baseline", "0", str(size), file, str(workers), *tls], r"port=(\d+)").wait()
+    return Server([BUILD / "bench/baseline", "0", str(size), file, str(workers), *tls], r"port=(\d+)").wait()
 
 
 @contextlib.contextmanager
@@ -113,7 +113,7 @@ def addresses(ports):
 
 def load(ports, connections, method, path, body=0, seconds=SECONDS, keys=100000):
     """Runs load.c once and returns its figures. The connections are spread over the ports."""
-    out = subprocess.run([BUILD / "tests/bench/load", addresses(ports), str(connections), str(seconds), method, path, str(body)],
+    out = subprocess.run([BUILD / "bench/load", addresses(ports), str(connections), str(seconds), method, path, str(body)],
                          check=True, stdout=subprocess.PIPE, env={**os.environ, "KEYS": str(keys)},
                          timeout=seconds + 60)
     result = json.loads(out.stdout)

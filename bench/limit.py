@@ -19,7 +19,7 @@ class Limit:
         self.nodes = []
         for number, sockets in enumerate([near, far[:1], far[1:]]):
             inherited = [one.fileno() for one in sockets]
-            arguments = [BUILD / "tests/bench/limit", f"{directory}/limit{number}", *map(str, (number, *inherited))]
+            arguments = [BUILD / "bench/limit", f"{directory}/limit{number}", *map(str, (number, *inherited))]
             self.nodes.append(Server(arguments, r"port=(\d+)", inherited).wait())
         for one in (*near, *far):
             one.close()

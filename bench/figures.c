@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Latencies are stored one by one, so that percentiles are exact. Replies beyond SAMPLES_MAX are
 // not counted.
-#include "tests/bench/figures.h"
+#include "bench/figures.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -214,7 +214,7 @@ def in_namespaces(script, *arguments):
     """Runs a benchmark script that creates its own cluster in network namespaces."""
     print(flush=True)
     try:
-        subprocess.run([sys.executable, ROOT / "tests/bench" / script, *arguments], timeout=SCRIPT_S)
+        subprocess.run([sys.executable, ROOT / "bench" / script, *arguments], timeout=SCRIPT_S)
     except subprocess.TimeoutExpired:
         print(f"{script}: not done within {SCRIPT_S} s")
 

@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "tests/bench/figures.h"
+#include "bench/figures.h"
 
 enum {
     NODES_MAX = 3, // with more, one acknowledgement would not make a quorum

@@ -74,7 +74,7 @@ def with_certificate(directory, files):
 
 def calling(port, kind, clients, requests, seconds, *most):
     """Starts callers.c."""
-    return subprocess.Popen([*ASIDE, BUILD / "tests/bench/callers", kind, f"127.0.0.1:{port}", str(clients),
+    return subprocess.Popen([*ASIDE, BUILD / "bench/callers", kind, f"127.0.0.1:{port}", str(clients),
                              "/v1/znodes/r?consistency=local", str(requests), str(seconds), *map(str, most)],
                             stdout=subprocess.PIPE)
 

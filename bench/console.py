@@ -2,7 +2,7 @@
 """Measures how fast the console loads with a cold and a warm browser cache: the time until the first paint, and
 until a znode's value is shown.
 
-Usage: ./dev python tests/bench/console.py [ROUNDS [ROUND_TRIP_MS]]
+Usage: ./dev python bench/console.py [ROUNDS [ROUND_TRIP_MS]]
 
 Elapsed times are meaningful only on an idle machine. On a busy one, look at the processor time, and use a round trip
 of 8000 ms so that it dominates everything else."""

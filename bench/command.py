@@ -2,7 +2,7 @@
 """Compares the processor time of one `curlew get` with that of the equivalent `curl`, and prints the size of the
 program. The two run alternately, so that a busy machine affects both equally.
 
-Usage: ./dev python tests/bench/command.py [ROUNDS]"""
+Usage: ./dev python bench/command.py [ROUNDS]"""
 import os
 import pathlib
 import statistics
