@@ -22,7 +22,7 @@ files_for() {
     clang-tidy) sed -n '/\.c$/p' ;;
     shellcheck) xargs -d '\n' awk 'FNR == 1 && (/^#!.*[\/ ](ba|da)?sh( |$)/ || FILENAME ~ /\.sh$/) {print FILENAME} {nextfile}' ;;
     flake8) sed -n '/\.py$/p' ;;
-    mypy) sed -n '/^tests\//d; /^bench\//d; /\.py$/p' ;;
+    mypy) sed -n '/^tests\//d; /^bench\//d; /^tools\//d; /\.py$/p' ;;
     tsc) sed -n '/^tests\//d; /\.m\?js$/p' ;;
     eslint) sed -n '/^console\//d; /\.m\?js$/p' ;;
     esac <"$scratch/files"

@@ -101,5 +101,5 @@ EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tes
 
 # Running the tests leaves these files in the folders above.
 dist-hook:
-	chmod -R u+w $(distdir)/tests $(distdir)/bench $(distdir)/clients
-	find $(distdir)/tests $(distdir)/bench $(distdir)/clients \( -name __pycache__ -o -name 'test_*.log' -o -name 'test_*.trs' \) -prune -exec rm -r {} +
+	chmod -R u+w $(distdir)/tests $(distdir)/bench $(distdir)/tools $(distdir)/clients
+	find $(distdir)/tests $(distdir)/bench $(distdir)/tools $(distdir)/clients \( -name __pycache__ -o -name 'test_*.log' -o -name 'test_*.trs' \) -prune -exec rm -r {} +

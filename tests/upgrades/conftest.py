@@ -7,5 +7,5 @@ from harness.released import RELEASES
 
 @pytest.fixture(params=RELEASES, ids=lambda release: release.name)
 def release(request):
-    """The directory with the recorded files of one release; see make.py."""
+    """The directory with the recorded files of one release; see record_release.py."""
     return request.param

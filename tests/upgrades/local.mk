@@ -1,4 +1,4 @@
-# `replay` and `limits` print results that must stay the same in every release. make.py also builds them with the
+# `replay` and `limits` print results that must stay the same in every release. record_release.py also builds them with the
 # sources of a release.
 UPGRADE_TOOLS = tests/upgrades/replay tests/upgrades/limits tests/upgrades/variant
 EXTRA_PROGRAMS += $(UPGRADE_TOOLS)

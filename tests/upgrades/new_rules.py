@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that execute the rules which format 19 added (storage/command/format.h), for the log that make.py records.
-make.py itself changes the members."""
+"""Requests that execute the rules which format 19 added (storage/command/format.h), for the log that record_release.py records.
+record_release.py itself changes the members."""
 import json
 
 from harness.client import expect

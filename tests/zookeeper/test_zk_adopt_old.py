@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd adopt` on files written by old ZooKeeper releases. old_files/make.py shows how they were made."""
+"""`curlewd adopt` on files written by old ZooKeeper releases. tools/record_zookeeper_files.py made them."""
 import ast
 import pathlib
 import subprocess

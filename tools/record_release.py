@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""make.py COMMIT NAME: records the data and the interfaces of a release in tests/upgrades/NAME. Run it once, on the
-day of the release. Never change the records later: every later program must open them and give the same answers.
+"""record_release.py COMMIT NAME: records the data and the interfaces of a release in tests/upgrades/NAME. Run it once,
+on the day of the release. Never change the records later: every later program must open them and give the same answers.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
   rule. The log begins with format 18 and contains the switch. It comes from random requests, from new_rules.py, from
@@ -31,7 +30,7 @@ from harness.examples import loopback_address
 from harness.node import IN_FORMAT, Daemon
 from upgrades import new_rules, offer, random_requests, replies
 
-HERE = pathlib.Path(__file__).resolve().parent
+UPGRADES = released.SOURCE / 'tests/upgrades'
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
 NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # these tests need their own data directory
 RANDOM_REQUESTS = {18: 400, 19: 2000}  # for each format
@@ -48,7 +47,7 @@ def run_rules(tree, directory):
     """Runs the release's own tests of its rules. All nodes that these tests share use `directory`."""
     files = [f'tests/rest/test_{name}.py' for name in RULES]
     released.run(tree, sys.executable, '-m', 'pytest', '-q', '-p', 'one_directory', '-k', NOT_SHARED, *files,
-                 CURLEW_SHARED=str(directory), PYTHONPATH=str(HERE))
+                 CURLEW_SHARED=str(directory), PYTHONPATH=str(UPGRADES))
 
 
 def walk_the_formats(directory):
@@ -256,8 +255,8 @@ def write_copies(curlewd, node, target):
 
 
 def main(commit, name):
-    commit = printed('git', '-C', HERE, 'rev-parse', '--verify', f'{commit}^{{commit}}').decode().strip()
-    tree, target = released.build(commit), HERE / name
+    commit = printed('git', '-C', UPGRADES, 'rev-parse', '--verify', f'{commit}^{{commit}}').decode().strip()
+    tree, target = released.build(commit), UPGRADES / name
     os.environ['CURLEWD'] = str(tree / 'curlewd')
     tools = build_tools(tree)
     target.mkdir()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Creates RELEASE.tar.xz for test_zk_adopt_old.py: make.py RELEASE CLASS-PATH
+"""Creates tests/zookeeper/old_files/RELEASE.tar.xz: record_zookeeper_files.py RELEASE CLASS-PATH
 
-The archives here come from servers compiled with javac from ZooKeeper's tags release-3.4.14, release-3.5.10 and
+The archives there come from servers compiled with javac from ZooKeeper's tags release-3.4.14, release-3.5.10 and
 release-3.6.4. Each contains the dataDir of a standalone server and those of an ensemble of three, all killed after
 random writes. The file `shown` contains the last tree that the servers served, and the open sessions with their
 passwords."""
@@ -11,11 +11,12 @@ import tarfile
 import tempfile
 import time
 
+from harness.node import SOURCE
 from harness.zookeeper import ensemble
 from zookeeper.adopt_checks import LONG_TIMEOUT_MS, shown_tree
 from zookeeper.adopt_load import Load
 
-HERE = pathlib.Path(__file__).resolve().parent
+ARCHIVES = SOURCE / 'tests/zookeeper/old_files'
 
 
 def record(directory, release, class_path, count):
@@ -45,7 +46,7 @@ def main(release, class_path):
         entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, '', ''
         return None if entry.name.endswith(('/log', '/zoo.cfg')) else entry
 
-    with tempfile.TemporaryDirectory() as scratch, tarfile.open(HERE / f'{release}.tar.xz', 'w:xz') as archive:
+    with tempfile.TemporaryDirectory() as scratch, tarfile.open(ARCHIVES / f'{release}.tar.xz', 'w:xz') as archive:
         for name, count in (('alone', 1), ('three', 3)):
             record(pathlib.Path(scratch, name), release, class_path, count)
             archive.add(pathlib.Path(scratch, name), name, filter=plain)
