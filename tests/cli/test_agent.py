@@ -13,6 +13,7 @@ from harness.examples import loopback_address
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from .agents import children_of, lines_of, need, service_fixture  # noqa: F401
+from .entries import join
 from .relay import Relay
 
 ROUNDING_S = 0.02
@@ -20,11 +21,6 @@ ROUNDING_S = 0.02
 
 def now():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
-
-
-def join(curlew, group, *addresses):
-    for address in addresses:
-        curlew('api', 'POST', f'/v1/groups{group}?ttl=10m', address)
 
 
 @pytest.fixture

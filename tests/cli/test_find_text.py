@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew find --text: searching paths and values."""
-import contextlib
-import http.server
 import json
 import threading
 
@@ -9,6 +7,7 @@ import pytest
 
 from harness.command import Curlew
 from harness.pace import leisure, patience
+from .fake_node import node_that_replies
 from .relay import Relay
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401
@@ -20,32 +19,6 @@ def marked(text):
 
 def paths(output):
     return sorted(line.split('\t')[0] for line in output.splitlines())
-
-
-@contextlib.contextmanager
-def node_that_replies(reply):
-    """Runs a fake node and yields its URL. `reply` gets the target of each request, and returns a status and a JSON
-    object."""
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):  # noqa: N802 http.server names it
-            status, answer = reply(self.path)
-            body = json.dumps(answer).encode()
-            self.send_response(status)
-            self.send_header('Content-Length', str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        do_POST = do_GET  # noqa: N815 http.server names it
-
-        def log_message(self, *_):
-            pass
-
-    with http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield f'http://127.0.0.1:{server.server_port}'
-        finally:
-            server.shutdown()
 
 
 def test_a_pipe_gets_three_fields_for_each_znode(curlew, top):

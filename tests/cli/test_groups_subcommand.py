@@ -3,9 +3,9 @@
 import json
 
 from harness.command import Curlew
+from .entries import join
+from .fake_node import node_that_replies
 from .terminal import at_terminal
-from .test_agent import join
-from .test_find_text import node_that_replies
 
 
 def test_groups_are_listed_by_path(curlew):

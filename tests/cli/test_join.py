@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew join: membership in a group for as long as a command runs."""
-import json
 import shutil
 import signal
 import subprocess
@@ -12,17 +11,12 @@ from harness.client import wait_until
 from harness.command import Curlew, command as program, root_token
 from harness.node import binary
 from harness.pace import leisure, patience
+from harness.processes import runs
+from .entries import WAITS, members
 from .terminal import at_terminal
-from .test_lock_subcommand import runs
 from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
-WAITS = ['sh', '-c', 'echo in; read line; exit 7']
 PATIENT = ['--wait', '60s']  # start the command only after the node has answered
-
-
-def members(curlew, group):
-    """Returns the values of the group's members, by token."""
-    return {member['token']: member['value'] for member in json.loads(curlew('api', f'/v1/groups{group}'))['members']}
 
 
 def test_membership_lasts_while_the_command_runs(curlew, top):

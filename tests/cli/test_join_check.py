@@ -8,8 +8,8 @@ import pytest
 
 from harness.client import wait_until
 from harness.pace import leisure, patience
+from .entries import WAITS, members
 from .terminal import at_terminal
-from .test_join import WAITS, members
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 QUICK = ['--check-every', '100ms']

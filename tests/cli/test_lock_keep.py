@@ -9,9 +9,10 @@ import pytest
 from harness.client import wait_until
 from harness.command import Curlew, command as program
 from harness.pace import leisure, patience
+from harness.processes import runs
+from .entries import holder, is_free
 from .relay import Relay
 from .terminal import at_terminal
-from .test_lock_subcommand import holder, is_free, runs
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']

@@ -2,7 +2,6 @@
 """curlew lock, elect and who: commands under an exclusive lock do not overlap, and a command is ended if its lock is
 lost."""
 import os
-import pathlib
 import shutil
 import signal
 import subprocess
@@ -14,6 +13,8 @@ import pytest
 from harness.client import Wire, wait_until
 from harness.command import Curlew, command as program
 from harness.pace import leisure, patience
+from harness.processes import runs
+from .entries import holder, is_free
 from .relay import Relay
 from .terminal import at_terminal
 
@@ -31,14 +32,6 @@ def relay(daemon):
     made = Relay(daemon.port)
     yield made
     made.close()
-
-
-def holder(curlew, path):
-    return [line.split('\t')[:2] for line in curlew.run('who', path).stdout.decode().splitlines()]
-
-
-def is_free(curlew, path):
-    return curlew.run('lock', '-n', path, 'true').returncode == 0
 
 
 @pytest.mark.parametrize('command, status', [
@@ -147,14 +140,6 @@ def test_a_proxy_outage_of_some_seconds_does_not_cost_the_lock(curlew, relay, to
 
 # Prints its pid and ignores SIGTERM.
 STUBBORN = 'trap "" TERM; echo $$; exec >/dev/null 2>&1; while :; do sleep 0.1; done'
-
-
-def runs(pid):
-    """Returns whether the process is running. A zombie is still listed in /proc, but does not count."""
-    try:
-        return pathlib.Path(f'/proc/{pid}/stat').read_text(encoding='utf-8').rpartition(')')[2].split()[0] != 'Z'
-    except OSError:
-        return False
 
 
 def test_lock_of_a_killed_curlew_is_not_freed_before_the_command_ends(curlew, top):

@@ -8,8 +8,8 @@ import signal
 import pytest
 
 from harness.client import wait_until
+from .entries import holder, is_free
 from .terminal import Shell
-from .test_lock_subcommand import holder, is_free
 
 # Uses the terminal in two ways that a background job may not: it changes the settings, as an editor does, and reads a
 # line. The "" splits "asking" and "got", so that the terminal's echo of the typed command does not match them.

@@ -12,9 +12,9 @@ from harness.client import wait_until
 from harness.command import Curlew, root_token
 from harness.node import binary
 from harness.pace import leisure, patience
+from .entries import holder
 from .relay import Relay
 from .terminal import at_terminal
-from .test_lock_subcommand import holder
 from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']

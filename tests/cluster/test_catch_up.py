@@ -6,7 +6,7 @@ import pytest
 
 from harness.cluster import received_bytes
 from harness.pace import leisure
-from .test_checkpoint_too_large import COUNT, VALUE, fall_behind
+from .writes import COUNT, VALUE, fall_behind
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

@@ -5,23 +5,7 @@ import shutil
 
 import pytest
 
-VALUE = bytes(900_000)
-COUNT = 22  # more than one journal segment, and more than the smallest --map-size
-
-
-def fall_behind(make_cluster):
-    """Returns a cluster and a stopped node that needs a checkpoint, because the others have trimmed their journals."""
-    cluster = make_cluster(3, '--heartbeat', '500ms').start()
-    leader = cluster.leader()
-    away = cluster.others(leader)[0]
-    away.terminate()
-    for number in range(COUNT):
-        assert leader.ask('PUT', f'/v1/znodes/n{number}', VALUE).status == 201
-    for _ in range(2):
-        assert leader.ask('PUT', '/v1/znodes/small', b'').status in (200, 201)
-        for node in cluster.others(away):
-            assert node.ask('GET', '/v1/snapshot', headers={'Prefer': 'wait=60'}).status == 200
-    return cluster, away
+from .writes import COUNT, VALUE, fall_behind
 
 
 def test_checkpoint_that_does_not_fit_is_explained(make_cluster, tmp_path):

@@ -7,8 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from harness.cluster import journal_bytes
-from .test_large_writes import PATIENCE_S, write_often
-from .test_sessions import Session
+from .writes import PATIENCE_S, Session, write_often
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from harness.node import binary, environment
-from .test_members import Writer, await_voters, let_in, voters, why
+from .members import Writer, await_voters, let_in, voters, why
 
 
 def same_everywhere(cluster):

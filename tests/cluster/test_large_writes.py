@@ -7,14 +7,9 @@ import pytest
 
 from harness.cluster import received_bytes
 from harness.pace import leisure
+from .writes import PATIENCE_S, write_often
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
-
-PATIENCE_S = 30
-
-
-def write_often(node, path, body, times, headers=None):
-    return [node.ask('PUT', path, body, headers, timeout_s=PATIENCE_S) for _ in range(times)]
 
 
 @pytest.mark.parametrize('length, writers, times', [(1000000, 12, 5), (100000, 96, 5)])

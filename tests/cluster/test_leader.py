@@ -1,15 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """An operator can transfer leadership to a given node through any node, and no request fails."""
-import json
 import time
 
 import pytest
 
-from .test_members import Writer, let_in, start_founders
-
-
-def hand_over(asked, number, wait_s=10):
-    return asked.ask('PUT', '/v1/cluster/leader', json.dumps({'id': number}).encode(), {'Prefer': f'wait={wait_s}'})
+from .members import Writer, hand_over, let_in, start_founders
 
 
 @pytest.mark.long

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from .test_members import MEMBERS, Writer, let_in, start_founders, voters, why
+from .members import MEMBERS, Writer, let_in, start_founders, voters, why
 
 
 @pytest.mark.long

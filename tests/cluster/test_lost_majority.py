@@ -7,7 +7,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.node import Daemon, binary, environment
-from .test_members import MEMBERS, let_in, start_founders
+from .members import MEMBERS, let_in, start_founders
 
 
 def restore(*arguments):

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from .test_members import MEMBERS, why
+from .members import MEMBERS, why
 
 OFFSET = 65532
 

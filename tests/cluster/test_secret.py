@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster with a shared secret. A node that knows the secret joins without an invitation, and any other node
 learns why it is refused. Rolling restarts change the secret."""
-from .test_members import start_founders, why
+from .members import start_founders, why
 
 OLD, NEW, OTHER = 'the secret of yesterday', 'the secret of tomorrow', "another cluster's secret"
 

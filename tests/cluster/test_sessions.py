@@ -2,42 +2,13 @@
 """Sessions in a cluster. Any node can receive a renewal, but only the current leader measures the timeout."""
 import concurrent.futures
 import contextlib
-import json
 import threading
 import time
 
 from harness.connection import Lost, NotSent
-from harness.pace import leisure
+from .writes import Session
 
 LATE_S = 3.0  # how much later than its timeout a session may end on a loaded machine
-
-
-class Session:
-    """A session that is opened at one node."""
-
-    def __init__(self, node, timeout_ms):
-        timeout_ms = round(leisure(timeout_ms))
-        self.asked = time.monotonic()  # when the last request for the session began
-        reply = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}))
-        assert reply is not None and reply.status == 201, reply
-        self.timeout_s = timeout_ms / 1000
-        self.id, credential = reply.json['id'], reply.json['credential']
-        self.headers = {'Curlew-Session': credential}
-
-    def ask(self, node, method, target, **headers):
-        return node.ask(method, target, None, {**self.headers, **headers}, timeout_s=15)
-
-    def renew(self, node, **headers):
-        return self.ask(node, 'PUT', f'/v1/sessions/{self.id}', **headers)
-
-    def keep(self, node, method='PUT', target=None, status=200):
-        """Sends a request that renews the session."""
-        self.asked = time.monotonic()
-        reply = node.ask(method, target or f'/v1/sessions/{self.id}', None, self.headers, timeout_s=60)
-        assert reply is not None and reply.status == status, reply
-
-    def ephemeral(self, node, path):
-        self.keep(node, 'POST', f'/v1/znodes{path}?ephemeral', 201)
 
 
 class LocalReader(threading.Thread):

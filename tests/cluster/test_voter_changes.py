@@ -19,8 +19,7 @@ from harness.faults.power import Power
 from harness.load.crowd import Crowd
 from harness.load.workload import Workload
 from harness.pace import leisure, patience
-from .test_leader import hand_over
-from .test_members import MEMBERS, await_voters, invite, start_founders, voters, why
+from .members import MEMBERS, await_voters, hand_over, invite, start_founders, voters, why
 
 IS_LONG = os.environ.get('CURLEW_LONG') == '1'
 SECONDS = 300 if IS_LONG else 40

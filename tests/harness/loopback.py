@@ -2,6 +2,8 @@
 """Runs the nodes of a cluster on loopback addresses. This needs no privileges, but tests cannot break links."""
 import socket
 
+import pytest
+
 from harness.examples import loopback_address
 
 
@@ -30,3 +32,13 @@ class Loopback:
 
     def close(self):
         """Does nothing, because there is nothing to clean up."""
+
+
+def own_address():
+    """Returns an address of this machine that is not a loopback address."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        try:
+            probe.connect(('192.0.2.1', 9))  # sends nothing
+        except OSError:
+            pytest.skip('NO NETWORK: nobody could ask from beyond the loopback address')
+        return probe.getsockname()[0]

@@ -8,6 +8,7 @@ from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import Daemon
 from harness.streams import Stream
+from .helpers import protect
 
 SECRET = 'the-value-that-a-list-hides'
 
@@ -29,11 +30,6 @@ def web(closed):
 @pytest.fixture(scope='module')
 def other(closed):
     return closed.user('other', {'/': 'write'})
-
-
-def protect(asker, path, *acl, version=None):
-    query = '' if version is None else f'?version={version}'
-    return asker.request('PUT', f'/v1/acl{path}{query}', json.dumps({'acl': acl}).encode())
 
 
 def acl_of(asker, path):

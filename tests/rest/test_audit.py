@@ -13,29 +13,9 @@ from harness.client import Client, expect
 from harness.closed import Closed
 from harness.exposition import families, value
 from harness.pace import patience
+from .helpers import Audit
 
 DEADLINE_S = patience(20)
-
-
-class Audit:
-    """Reads an audit log file while it grows."""
-
-    def __init__(self, path):
-        self.path = path
-
-    def lines(self):
-        text = self.path.read_text() if self.path.exists() else ''
-        return [json.loads(line) for line in text.splitlines(keepends=True) if line.endswith('\n')]
-
-    def await_line(self, **wanted):
-        """Waits for a line with these members, and returns the first one."""
-        limit = time.monotonic() + DEADLINE_S
-        while True:
-            for line in self.lines():
-                if all(line.get(name) == value for name, value in wanted.items()):
-                    return line
-            assert time.monotonic() < limit, (wanted, self.lines())
-            time.sleep(0.01)
 
 
 @pytest.fixture

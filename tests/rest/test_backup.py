@@ -18,7 +18,7 @@ from harness.closed import Asker, Closed
 from harness.node import binary, environment
 from harness.pace import patience
 from harness.streams import Stream
-from .test_children_tree_paging import pages
+from .helpers import pages
 
 
 def curlewd(*arguments, data=None):

@@ -5,23 +5,10 @@ import fnmatch
 import pytest
 
 from harness.client import Client, expect, target
-from .test_delete_recursive import plant
+from .helpers import pages, plant
 
 NAMES = ['0', '10', '2', 'A', 'B', 'a', 'a ', 'a-', 'a.', 'aa', 'b', 'z', '~', 'é', 'ü', '日', '本']
 TREE = ['a', 'a/x', 'a/x/1', 'a/x/2', 'a/y', 'a-', 'a-/k', 'a0', 'b', 'b/q', 'c']
-
-
-def pages(api, path, **query):
-    """Yields all pages of a listing. Fails if the cursor does not advance."""
-    cursor = {}
-    for _ in range(2000):
-        page = expect(api.get(path, **query, **cursor), 200).json
-        yield page
-        if 'next' not in page:
-            return
-        assert cursor.get('cursor') != page['next']
-        cursor = {'cursor': page['next']}
-    raise AssertionError('the list does not end')
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from harness.client import Client, expect, wait_until
 from harness.examples import loopback_address
 from harness.exposition import families
 from harness.node import Daemon
-from .test_startup import run
+from .helpers import run
 
 COLOURS = ('red', 'orange', 'yellow', 'green', 'blue', 'purple', 'grey')
 

@@ -8,7 +8,7 @@ import pytest
 
 from harness.client import Client, Wire, expect, wait_until
 from harness.pace import patience
-from .test_deep_paths import processor_s
+from harness.processes import processor_s
 
 WRITE = b'PUT /v1/znodes/busy HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx'
 

@@ -1,18 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time for paths with thousands of levels grows linearly with their length, not quadratically."""
-import pathlib
-
 from harness.client import Client, expect
+from harness.processes import processor_s
 from harness.streams import Stream
 
 LEVELS = 4000
 MOST_S = 0.5  # several times the linear cost, and a fraction of the quadratic cost
-
-
-def processor_s(daemon):
-    """Returns the CPU time that all threads of the daemon have used so far, in seconds."""
-    tasks = pathlib.Path(f'/proc/{daemon.process.pid}/task').glob('*/schedstat')
-    return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
 
 
 def test_a_wait_below_a_deep_path_costs_little(start):

@@ -3,13 +3,7 @@
 import pytest
 
 from harness.client import Client, expect
-
-
-def plant(api, top, names):
-    """Creates znodes below `top` with few requests. In `names`, parents must come before their children."""
-    for first in range(0, len(names), 500):
-        expect(api.multi(*({'op': 'create', 'path': f'{top}/{name}', 'data': ''}
-                           for name in names[first:first + 500])), 200)
+from .helpers import plant
 
 
 TREE = ['a', 'a/x', 'a/y', 'a/y/deep', 'b', 'c', 'c/z']  # 8 znodes, including `top`

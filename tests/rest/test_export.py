@@ -16,8 +16,7 @@ from harness.client import Client, expect, target, wait_until
 from harness.closed import Closed
 from harness.pace import patience
 from harness.sessions import Session
-from .test_children_tree_paging import pages
-from .test_delete_recursive import plant
+from .helpers import pages, plant
 
 LINES = {'Accept': 'application/x-ndjson'}
 

@@ -5,7 +5,7 @@ import pytest
 from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import IN_FORMAT, Daemon
-from .test_audit import Audit
+from .helpers import Audit
 
 ALL = 'world:anyone:cdrwa'
 

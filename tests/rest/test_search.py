@@ -9,10 +9,8 @@ import pytest
 from harness.client import expect, target
 from harness.closed import Closed
 from harness.pace import patience
-from .test_acl import protect
-from .test_children_tree_paging import pages
-from .test_deep_paths import processor_s
-from .test_delete_recursive import plant
+from harness.processes import processor_s
+from .helpers import pages, plant, protect
 
 MEGABYTE = 1_000_000
 

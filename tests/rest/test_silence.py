@@ -11,7 +11,7 @@ import pytest
 from harness.client import Client, Wire, expect
 from harness.exposition import gauge
 from harness.pace import patience
-from .test_deep_paths import processor_s
+from harness.processes import processor_s
 
 
 def test_a_silent_connection_is_closed_and_frees_its_slot(start):

@@ -4,20 +4,14 @@ import os
 import re
 import signal
 import socket
-import subprocess
 
 import pytest
 
 from harness.client import Client, Wire, expect, target, wait_until
 from harness.examples import loopback_address
-from harness.node import Daemon, binary, environment
+from harness.node import Daemon
 from harness.pace import patience
-
-
-def run(*arguments, **environ):
-    """Runs curlewd and waits for it to exit."""
-    return subprocess.run([binary(), *map(str, arguments)], capture_output=True, text=True,
-                          timeout=patience(30), env=environment(**environ), stdin=subprocess.DEVNULL)
+from .helpers import run
 
 
 def test_help_lists_every_option():

@@ -17,6 +17,7 @@ from harness.certificates import make_authority, make_certificate, make_client
 from harness.client import Client, Wire, expect, wait_until
 from harness.closed import Closed
 from harness.exposition import POLLS, gauge
+from harness.loopback import own_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.sessions import Session
@@ -107,16 +108,6 @@ def test_a_client_may_ask_for_http_1_0(daemon, files, offered, chosen):
         assert connection.selected_alpn_protocol() == chosen
         connection.sendall(b'GET /livez HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n')
         assert read_all(connection).split()[1] == b'200'
-
-
-def own_address():
-    """Returns an address of this machine that is not a loopback address."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.connect(('192.0.2.1', 9))  # sends nothing
-        except OSError:
-            pytest.skip('NO NETWORK: nobody could ask from beyond the loopback address')
-        return probe.getsockname()[0]
 
 
 def test_other_machines_need_tls_except_for_probes(files, start):

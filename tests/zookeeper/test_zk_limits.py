@@ -6,11 +6,10 @@ import socket
 
 import pytest
 
-from rest.test_deep_paths import processor_s
-
 from harness.client import Client, expect, wait_until
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.processes import processor_s
 from harness.zookeeper.raw import AUTH, EXISTS, GET, PING, SET_WATCHES, Raw, integer, text, texts, watch
 
 COUNT = 104  # GET_ALL_CHILDREN_NUMBER: a short request that walks a tree

@@ -2,10 +2,9 @@
 """ZooKeeper's protocol over TLS, on the same port."""
 import pytest
 
-from rest.test_tls import own_address
-
 from harness.certificates import make_authority, make_certificate
 from harness.client import wait_until
+from harness.loopback import own_address
 from harness.node import Daemon
 from harness.zookeeper.raw import Raw, ask
 

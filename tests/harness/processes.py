@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads the state of a process from /proc."""
+import pathlib
+
+
+def processor_s(daemon):
+    """Returns the CPU time that all threads of the daemon have used so far, in seconds."""
+    tasks = pathlib.Path(f'/proc/{daemon.process.pid}/task').glob('*/schedstat')
+    return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
+
+
+def runs(pid):
+    """Returns whether the process is running. A zombie is still listed in /proc, but does not count."""
+    try:
+        return pathlib.Path(f'/proc/{pid}/stat').read_text(encoding='utf-8').rpartition(')')[2].split()[0] != 'Z'
+    except OSError:
+        return False
