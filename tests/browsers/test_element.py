@@ -3,7 +3,7 @@
 import json
 
 from harness.browsers.pages import ELEMENTS, STATES, TEXTS, all_are, equals, shows, values
-from harness.client import wait_until
+from harness.wait import wait_until
 
 FIRST = f'{ELEMENTS}[0]'
 

@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 
 # The reload command. It reads the file and waits while `hold` exists. It fails if `broken` exists or the text is "bad".
 RELOAD = '''

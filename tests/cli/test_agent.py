@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew
 from harness.examples import loopback_address
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 from .agents import children_of, lines_of, need, service_fixture  # noqa: F401
 from .entries import join
 from .relay import Relay

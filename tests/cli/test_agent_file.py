@@ -8,7 +8,7 @@ import struct
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from .agents import lines_of, need, service_fixture  # noqa: F401
 
 ACCESS, DEFAULT = 'system.posix_acl_access', 'system.posix_acl_default'

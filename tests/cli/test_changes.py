@@ -6,9 +6,9 @@ import signal
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew
 from harness.node import IN_FORMAT
+from harness.wait import wait_until
 from .relay import Relay
 from .terminal import Shell
 

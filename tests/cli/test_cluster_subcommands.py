@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
 from harness.node import binary
+from harness.wait import wait_until
 from .terminal import at_terminal
 
 

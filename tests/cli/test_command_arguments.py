@@ -2,7 +2,7 @@
 """The command of `lock`, `elect` and `watch` keeps its own options, even without `--` before it."""
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 
 
 @pytest.mark.parametrize('word', ['lock', 'elect'])

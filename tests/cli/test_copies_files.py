@@ -11,9 +11,9 @@ import unicodedata
 
 import pytest
 
-from harness.client import wait_until
 from harness.pace import patience
 from harness.trees import plant, read, write_files
+from harness.wait import wait_until
 from .terminal import at_terminal
 
 LEFT_OUT = ['.git', '.gitignore', '.svn', '.hg', '.DS_Store', 'app.yml~', '#app.yml#', '.#app.yml', '.app.yml.swp', '..data']

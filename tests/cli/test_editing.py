@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from .terminal import at_terminal
 
 

@@ -6,11 +6,12 @@ import time
 import pytest
 
 from harness.certificates import certtool
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.command import Curlew
 from harness.examples import loopback_address
 from harness.exposition import gauge
 from harness.node import Daemon
+from harness.wait import wait_until
 
 pytestmark = pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
 

@@ -7,11 +7,11 @@ import subprocess
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import wait_until
 from harness.command import Curlew, command as program, root_token
 from harness.node import binary
 from harness.pace import leisure, patience
 from harness.processes import runs
+from harness.wait import wait_until
 from .entries import WAITS, members
 from .terminal import at_terminal
 from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401

@@ -6,8 +6,8 @@ import signal
 
 import pytest
 
-from harness.client import wait_until
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 from .entries import WAITS, members
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401

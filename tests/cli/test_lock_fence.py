@@ -5,11 +5,11 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew
 from harness.examples import loopback_address
 from harness.node import Daemon, binary
 from harness.pace import patience
+from harness.wait import wait_until
 from .trouble import node_fixture  # noqa: F401
 
 

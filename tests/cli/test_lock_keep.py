@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew, command as program
 from harness.pace import leisure, patience
 from harness.processes import runs
+from harness.wait import wait_until
 from .entries import holder, is_free
 from .relay import Relay
 from .terminal import at_terminal

@@ -10,10 +10,11 @@ import time
 
 import pytest
 
-from harness.client import Wire, wait_until
+from harness.client import Wire
 from harness.command import Curlew, command as program
 from harness.pace import leisure, patience
 from harness.processes import runs
+from harness.wait import wait_until
 from .entries import holder, is_free
 from .relay import Relay
 from .terminal import at_terminal

@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from .entries import holder, is_free
 from .terminal import Shell
 

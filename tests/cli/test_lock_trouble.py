@@ -8,10 +8,10 @@ import threading
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew, root_token
 from harness.node import binary
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 from .entries import holder
 from .relay import Relay
 from .terminal import at_terminal

@@ -11,8 +11,8 @@ import threading
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import wait_until
 from harness.command import Curlew
+from harness.wait import wait_until
 from .agents import need
 from .relay import Relay
 from .terminal import at_terminal

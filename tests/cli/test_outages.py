@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
 from harness.pace import patience
+from harness.wait import wait_until
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 

@@ -7,8 +7,9 @@ import threading
 
 import pytest
 
-from harness.client import Client, wait_until
+from harness.client import Client
 from harness.command import Curlew
+from harness.wait import wait_until
 
 PAUSE_S = 0.2
 

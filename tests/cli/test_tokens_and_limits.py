@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from harness.client import wait_until
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 

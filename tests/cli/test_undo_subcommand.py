@@ -6,8 +6,9 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.command import Curlew
+from harness.wait import wait_until
 from .relay import Relay
 from .terminal import Shell, at_terminal
 

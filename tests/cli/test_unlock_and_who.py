@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from harness.client import wait_until
 from harness.command import Curlew
+from harness.wait import wait_until
 from .relay import Relay
 from .terminal import at_terminal
 

@@ -36,10 +36,11 @@ import subprocess
 import sys
 import threading
 
-from harness.client import TIMEOUT_S, wait_until
+from harness.client import TIMEOUT_S
 from harness.node import SOURCE, environment
 from harness.pace import patience
 from harness.trio import is_suspended
+from harness.wait import wait_until
 
 HERE = pathlib.Path(__file__).parent
 # The command of each driver, and the variable that names a file of trusted certificates.

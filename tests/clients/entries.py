@@ -2,8 +2,8 @@
 """Helpers for the tests of locks, sessions and members."""
 import time
 
-from harness.client import wait_until
 from harness.pace import leisure
+from harness.wait import wait_until
 from .network import renewal
 
 LEASE_S = leisure(3)  # the timeout of a lease that a test lets expire, or keeps for longer than that

@@ -11,7 +11,7 @@ import threading
 import time
 import urllib.parse
 
-from harness.client import wait_until
+from harness.wait import wait_until
 
 
 def page(status, body='<html>Something else</html>', content_type='text/html', more=''):

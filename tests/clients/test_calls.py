@@ -2,8 +2,9 @@
 """Reads and writes are exact, and a program can exit after close() (F1)."""
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.trio import ROOT_TOKEN
+from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, outlast
 from .network import locking, read
 

@@ -6,9 +6,10 @@ import signal
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.pace import leisure
 from harness.trio import Trio
+from harness.wait import wait_until
 from .entries import NEVER_S, Holder, entries, outlast, queue_up
 from .network import holding, watching
 

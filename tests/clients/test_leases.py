@@ -5,8 +5,9 @@ import time
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.pace import leisure
+from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, Holder, entries, last_renewal, outlast, queue_up
 from .network import holding, locking, page, problem, renewal, write
 

@@ -22,10 +22,11 @@ import pytest
 import curlew
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
 from harness.trio import ROOT_TOKEN
+from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, entries
 from .network import anything, renewal, watching
 

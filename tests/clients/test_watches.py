@@ -2,7 +2,8 @@
 """A copy shows only states that existed, and is `live` only when it is current (F12, F13)."""
 import json
 
-from harness.client import expect, wait_until
+from harness.client import expect
+from harness.wait import wait_until
 from .driver import texts
 from .network import page, watching
 

@@ -7,10 +7,11 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
+from harness.wait import wait_until
 from .hands import button, click, has, labelled, log_in, reach, shows
 
 pytestmark = pytest.mark.takes_turns

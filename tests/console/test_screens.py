@@ -3,9 +3,10 @@
 import json
 import subprocess
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import Daemon, binary, environment
+from harness.wait import wait_until
 from .hands import button, has, labelled, shows
 
 MARKUP = '<img src=x onerror=document.title="ran">'

@@ -7,9 +7,10 @@ import urllib.parse
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import SOURCE
+from harness.wait import wait_until
 from .hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
 
 pytestmark = pytest.mark.takes_turns

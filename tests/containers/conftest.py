@@ -6,8 +6,8 @@ import uuid
 
 import pytest
 
-from harness.client import wait_until
 from harness.examples import loopback_address
+from harness.wait import wait_until
 from .lib import engine
 from .lib.project import Project
 

@@ -6,8 +6,9 @@ import time
 import pytest
 import yaml
 
-from harness.client import Wire, wait_until
+from harness.client import Wire
 from harness.pace import patience
+from harness.wait import wait_until
 from .lib import engine
 from .lib.project import DEADLINE_S, FILE, NODES, Project
 

@@ -7,8 +7,8 @@ import http.client
 import pytest
 
 from harness.browsers import chromium
-from harness.client import wait_until
 from harness.examples import examples, page
+from harness.wait import wait_until
 from .lib import engine
 from .lib.project import Project
 

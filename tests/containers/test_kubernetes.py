@@ -6,8 +6,9 @@ import shutil
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import section
+from harness.wait import wait_until
 from .lib import engine
 from .lib.kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
 

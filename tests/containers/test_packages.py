@@ -8,7 +8,7 @@ import uuid
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from .lib import engine
 
 IMAGE = f'curlew-test-systemd:{engine.TAG}'

@@ -8,8 +8,8 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
 from harness.pace import patience
+from harness.wait import wait_until
 from .lib.machines import Machines
 from .lib.reader import WORKSTATION, Reader, blocks
 

@@ -7,8 +7,9 @@ import time
 
 import pytest
 
-from harness.client import Client, wait_until
+from harness.client import Client
 from harness.pace import patience
+from harness.wait import wait_until
 from .lib import engine
 from .lib.load import Load
 from .lib.project import NODES

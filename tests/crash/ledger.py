@@ -10,8 +10,9 @@ import threading
 import time
 import uuid
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.pace import patience
+from harness.wait import wait_until
 
 TOPS = ('/register', '/single', '/pair', '/queue')
 LONG = os.environ.get('CURLEW_LONG') == '1'  # run more rounds

@@ -14,10 +14,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from kazoo.client import KazooClient
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.faults.cramped import MIB, fill, free_bytes, tmpfs
 from harness.node import binary, environment
 from harness.sessions import Session
+from harness.wait import wait_until
 
 
 @pytest.fixture

@@ -10,9 +10,10 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.faults.cramped import MIB, ext4, fill, memory_limit, tmpfs
 from harness.node import binary, environment
+from harness.wait import wait_until
 
 MB = 1_000_000
 

@@ -10,9 +10,10 @@ import subprocess
 import pytest
 
 from harness.browsers import chromium
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address, page
 from harness.node import FAULTS, SOURCE, binary, environment
+from harness.wait import wait_until
 
 RESTART = 'setTimeout(() => keepRunning(name, command, variables), RESTART_S * 1000);'
 ON_REQUEST = "process.once('SIGUSR2', () => keepRunning(name, command, variables));"

@@ -12,11 +12,12 @@ import sys
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import Shell, examples, execute, page, section
 from harness.node import SOURCE, Daemon, binary, environment
 from harness.pace import patience
 from harness.trio import Trio
+from harness.wait import wait_until
 
 MANUAL = section(page('docs/clients.md'), 'Python')
 COMMANDS = {name: shlex.split(command) for command, name in re.findall(r'`python3 (examples/python/(\w+)\.py.*?)`', page('examples/README.md'))}

@@ -3,7 +3,6 @@
 import http.client
 import json
 import socket
-import time
 import urllib.parse
 
 from harness import contract
@@ -257,15 +256,3 @@ class Wire:
             return not self.buffer and not self._more()
         except socket.timeout:
             return False
-
-
-def wait_until(condition, deadline_s=TIMEOUT_S, what='condition'):
-    """Polls until condition() is true and returns its value."""
-    began = time.monotonic()
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > began + patience(deadline_s):
-            raise AssertionError(f'{what} did not come true in {time.monotonic() - began:.1f} s')
-        time.sleep(0.01)

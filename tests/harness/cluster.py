@@ -14,11 +14,11 @@ from harness.connection import Connection, Lost, NotSent
 from harness.netns import Network
 from harness.node import FAULTS, binary, environment
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 
 CLIENT_PORT, PEER_PORT = 2181, 2190
 SMALL = {'CURLEW_CHECKPOINT_JOURNAL_BYTES': '16MiB'}  # small, because several clusters share the disk
 DEADLINE_S = 30  # for an idle machine, like all times that callers pass
-POLL_S = 0.01
 # setpriv kills a process when the thread that started it ends. This thread lives as long as the test process.
 starter = concurrent.futures.ThreadPoolExecutor(max_workers=1, thread_name_prefix='starter')
 
@@ -242,15 +242,8 @@ class Cluster:
     # ---- Waiting ----
 
     def wait(self, check, what, deadline_s=DEADLINE_S):
-        """Waits until check() returns a true value, and returns that value."""
-        limit = time.monotonic() + patience(deadline_s)
-        while True:
-            result = check()
-            if result:
-                return result
-            if time.monotonic() > limit:
-                raise AssertionError(f'{what}: not within {patience(deadline_s)} s\n{self.describe()}')
-            time.sleep(POLL_S)
+        """Like wait_until, but a failure shows the state of all nodes."""
+        return wait_until(check, deadline_s, what, self.describe)
 
     def wait_ready(self, nodes=None, deadline_s=DEADLINE_S):
         """Waits until these nodes (by default all) report that they have a quorum and have caught up."""

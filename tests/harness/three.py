@@ -5,10 +5,11 @@ import contextlib
 import itertools
 import threading
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 
 DEAD_S = 1
 ALIVE_S = 2  # how long all three run between two kills

@@ -4,9 +4,10 @@ import contextlib
 import pathlib
 import signal
 
-from harness.client import Client, wait_until
+from harness.client import Client
 from harness.examples import loopback_address
 from harness.node import LISTENING, Daemon
+from harness.wait import wait_until
 
 ROOT_TOKEN = 'the-root-token-of-all-three-nodes'
 

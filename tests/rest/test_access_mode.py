@@ -5,9 +5,10 @@ import subprocess
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon, binary, environment
+from harness.wait import wait_until
 
 FIRST, SECOND = (f'{name}-root-token-of-our-own-0123456789' for name in ('first', 'second'))
 

@@ -5,9 +5,10 @@ import time
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.streams import Stream
 from harness.trio import ROOT_TOKEN, Trio
+from harness.wait import wait_until
 
 ROOT = {'Authorization': f'Bearer {ROOT_TOKEN}'}
 BRIEFLY = {'Prefer': 'wait=1'}

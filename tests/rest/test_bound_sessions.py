@@ -12,11 +12,12 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.exposition import POLLS, gauge
 from harness.pace import leisure, patience
 from harness.sessions import Session, session_in_time, wait_gone
 from harness.streams import Ended, Stream
+from harness.wait import wait_until
 
 AT_ONCE_S = 5  # enough for a loaded machine, and far below LONG_MS
 LONG_MS = 3600000  # a timeout that never expires, however busy the machine is

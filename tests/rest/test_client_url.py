@@ -4,9 +4,10 @@ import subprocess
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon, binary, environment
+from harness.wait import wait_until
 
 
 def urls(node):

@@ -4,10 +4,11 @@ import contextlib
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.exposition import families
 from harness.node import Daemon
+from harness.wait import wait_until
 from .helpers import run
 
 COLOURS = ('red', 'orange', 'yellow', 'green', 'blue', 'purple', 'grey')

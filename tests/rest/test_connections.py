@@ -6,9 +6,10 @@ import subprocess
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.pace import patience
 from harness.processes import processor_s
+from harness.wait import wait_until
 
 WRITE = b'PUT /v1/znodes/busy HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx'
 

@@ -6,12 +6,13 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.examples import loopback_address
 from harness.exposition import gauge
 from harness.lock_entries import LockEntry
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 
 SLOTS = 3
 BLOCK = 4096  # the least that a flush writes to the journal

@@ -4,11 +4,12 @@ import json
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.streams import Stream
+from harness.wait import wait_until
 
 SECRET = 'password=hunter2'
 

@@ -12,10 +12,11 @@ import threading
 import pytest
 
 from harness import contract
-from harness.client import Client, expect, target, wait_until
+from harness.client import Client, expect, target
 from harness.closed import Closed
 from harness.pace import patience
 from harness.sessions import Session
+from harness.wait import wait_until
 from .helpers import pages, plant
 
 LINES = {'Accept': 'application/x-ndjson'}

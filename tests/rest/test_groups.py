@@ -5,8 +5,9 @@ import contextlib
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.exposition import POLLS, gauge
+from harness.wait import wait_until
 
 
 def enter(api, target, value=''):

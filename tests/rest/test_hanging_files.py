@@ -7,12 +7,13 @@ import ssl
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Asker
 from harness.examples import loopback_address
 from harness.faults.unreadable import preloading
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 
 PEER_PORT = 2281
 OLD, NEW = (f'the-{age}-token-of-root-0123456789abcdef' for age in ('old', 'new'))

@@ -7,11 +7,12 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
 from harness.sessions import Session
+from harness.wait import wait_until
 
 
 @pytest.fixture(params=[18, 19])

@@ -6,7 +6,8 @@ import uuid
 
 import pytest
 
-from harness.client import Client, expect, target, wait_until
+from harness.client import Client, expect, target
+from harness.wait import wait_until
 
 
 def keyed(key=None):

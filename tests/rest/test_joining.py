@@ -5,9 +5,10 @@ import shutil
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon
+from harness.wait import wait_until
 
 pytestmark = pytest.mark.takes_turns
 

@@ -7,12 +7,13 @@ import subprocess
 
 import pytest
 
-from harness.client import TIMEOUT_S, Client, expect, wait_until
+from harness.client import TIMEOUT_S, Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.sessions import Session
 from harness.streams import Stream
+from harness.wait import wait_until
 
 requests = pytest.importorskip('requests')
 

@@ -9,8 +9,9 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 
 LIMITS = ('--max-url-bytes', 400, '--max-header-bytes', 2000, '--max-body-bytes', 1024,
           '--max-json-depth', 8)

@@ -9,10 +9,11 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.lock_entries import LockEntry
 from harness.node import SOURCE, environment
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import time
 import pytest
 
 from harness import proxies
-from harness.client import wait_until
 from harness.lock_entries import LockEntry
 from harness.pace import patience
+from harness.wait import wait_until
 
 IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # the idle timeout of each proxy; 0 means none
 

@@ -6,9 +6,10 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.exposition import POLLS, gauge
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 
 
 class Poll(threading.Thread):

@@ -7,9 +7,10 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.exposition import gauge
 from harness.node import IN_FORMAT
+from harness.wait import wait_until
 
 SUMMARY = '/v1/history/?summary&since=24h'
 

@@ -5,9 +5,10 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon
+from harness.wait import wait_until
 
 MEMBERS = '/v1/cluster/members'
 

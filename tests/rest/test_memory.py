@@ -12,10 +12,11 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.faults.cramped import memory_limit
 from harness.node import binary
 from harness.pace import patience
+from harness.wait import wait_until
 
 SECONDS = 60 if os.environ.get('CURLEW_LONG') == '1' else 4
 DEADLINE_S = patience(30)

@@ -4,12 +4,13 @@ import json
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.lock_entries import LockEntry
 from harness.pace import leisure
 from harness.sessions import Session, wait_gone
 from harness.streams import Stream
 from harness.trio import ROOT_TOKEN, Trio
+from harness.wait import wait_until
 
 LINES = {'Accept': 'application/x-ndjson'}
 KINDS = ['locks', 'groups']

@@ -10,9 +10,10 @@ import urllib.parse
 import pytest
 
 from harness import proxies
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.streams import Ended, Stream
+from harness.wait import wait_until
 
 REQUESTS = 1000
 

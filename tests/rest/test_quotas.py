@@ -4,10 +4,11 @@ import json
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import IN_FORMAT
 from harness.sessions import session_in_time
+from harness.wait import wait_until
 
 
 def limit(api, path, **most):

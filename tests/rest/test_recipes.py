@@ -6,9 +6,10 @@ import signal
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import Shell, examples, loopback_address, page
 from harness.node import environment
+from harness.wait import wait_until
 
 BLOCKS = [commands for commands, _ in examples(page('docs/recipes.md'))]
 SERVER = '#!/bin/sh\necho $$ $1 >>started\nexec sleep 1000\n'

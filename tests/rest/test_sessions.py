@@ -10,10 +10,11 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.pace import leisure, patience
 from harness.sessions import Session, listed, open_raw, session_in_time, wait_gone
 from harness.streams import Stream
+from harness.wait import wait_until
 
 LATE_S = patience(2)  # how much later than its timeout a session may end on a loaded machine
 

@@ -6,12 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.examples import loopback_address
 from harness.exposition import POLLS, families, gauge, value
 from harness.node import Daemon
 from harness.pace import patience
 from harness.streams import Stream
+from harness.wait import wait_until
 
 OPEN = r'msg="the client port is open, the node is starting" address=\S+:(\d+)'
 

@@ -7,10 +7,11 @@ import socket
 
 import pytest
 
-from harness.client import Client, Wire, expect, target, wait_until
+from harness.client import Client, Wire, expect, target
 from harness.examples import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 from .helpers import run
 
 

@@ -14,7 +14,7 @@ import time
 import pytest
 
 from harness.certificates import make_authority, make_certificate, make_client
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.closed import Closed
 from harness.exposition import POLLS, gauge
 from harness.loopback import own_address
@@ -22,6 +22,7 @@ from harness.node import Daemon
 from harness.pace import patience
 from harness.sessions import Session
 from harness.streams import Stream
+from harness.wait import wait_until
 
 HOST = '127.0.0.1'
 HANDSHAKE_S = 2

@@ -5,11 +5,12 @@ import random
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
 from harness.sessions import Session
+from harness.wait import wait_until
 
 pytestmark = pytest.mark.takes_turns
 

@@ -5,12 +5,13 @@ import threading
 
 import pytest
 
-from harness.client import Wire, expect, wait_until
+from harness.client import Wire, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import Daemon
 from harness.sessions import Session, session_in_time
 from harness.streams import Stream
+from harness.wait import wait_until
 
 CHOSEN = 'a-text.of~our+own/that=is_long-enough-0123456789'.replace('_', '.')
 

@@ -7,10 +7,11 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect, wait_until
+from harness.client import Client, Wire, expect
 from harness.exposition import families, value
 from harness.sessions import Session
 from harness.streams import Stream
+from harness.wait import wait_until
 
 
 @pytest.fixture

@@ -9,9 +9,10 @@ import time
 import pytest
 from kazoo import exceptions
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, CHILDREN, CREATE, EXISTS, GET, PING, SET, SET_WATCHES, Raw, create, integer, put, text, texts, watch
 
 

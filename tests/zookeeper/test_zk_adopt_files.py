@@ -8,8 +8,9 @@ import time
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.node import Daemon, binary, environment
+from harness.wait import wait_until
 from harness.zookeeper import zk_files
 from harness.zookeeper.zk_files import CONTAINER, Server
 from .adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_same_tree, catch_up_by_snapshot,

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from harness.zookeeper import ensemble, raw
 from .adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
 from .adopt_load import Load

@@ -9,8 +9,8 @@ import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
 
-from harness.client import wait_until
 from harness.pace import leisure, patience
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 from harness.zookeeper.switch import Switch

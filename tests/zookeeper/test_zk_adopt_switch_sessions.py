@@ -8,10 +8,11 @@ import subprocess
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.closed import root_token
 from harness.node import binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, create, watch
 from harness.zookeeper.switch import Switch

@@ -4,9 +4,10 @@ import json
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, GET, Raw, create, integer, text, watch
 
 

@@ -9,9 +9,9 @@ import urllib.request
 
 import pytest
 
-from harness.client import wait_until
 from harness.examples import loopback_address
 from harness.pace import patience
+from harness.wait import wait_until
 
 PROGRAM = shutil.which('clickhouse-server', path=f'{os.environ["PATH"]}:/usr/sbin')
 HTTP = 8123

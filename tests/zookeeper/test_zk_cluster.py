@@ -6,8 +6,8 @@ import pytest
 from kazoo.client import KazooState
 from kazoo.retry import KazooRetry
 
-from harness.client import wait_until
 from harness.pace import patience
+from harness.wait import wait_until
 from . import judge, script
 
 

@@ -7,8 +7,9 @@ import subprocess
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.pace import patience
+from harness.wait import wait_until
 
 JARS = [pathlib.Path('/usr/share/java') / f'curator-{name}.jar' for name in ('recipes', 'x-discovery')]
 RECIPES = ['LeaderLatch', 'LeaderSelector', 'InterProcessReadWriteLock', 'InterProcessSemaphoreV2', 'DistributedAtomicLong', 'SharedCount', 'caches',

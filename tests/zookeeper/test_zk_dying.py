@@ -8,7 +8,8 @@ import threading
 import pytest
 from kazoo.retry import KazooRetry
 
-from harness.client import expect, wait_until
+from harness.client import expect
+from harness.wait import wait_until
 
 TIMES = 20
 RETRY = {'max_tries': -1, 'delay': 0.05, 'max_delay': 0.5}

@@ -8,9 +8,10 @@ import subprocess
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, ask, create, watch
 from .monitors import command, datadog_mntr, datadog_stat, mntr, telegraf, word, zabbix

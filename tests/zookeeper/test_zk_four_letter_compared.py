@@ -3,7 +3,7 @@
 members."""
 import pytest
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from .monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
 

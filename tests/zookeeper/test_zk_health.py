@@ -8,11 +8,12 @@ import time
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.examples import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.three import Cluster
+from harness.wait import wait_until
 from harness.zookeeper.raw import CREATE, SYNC, Raw, create, text
 from .monitors import NOT_SERVING, command, datadog_stat, mntr, word, zabbix
 

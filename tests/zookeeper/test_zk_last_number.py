@@ -6,10 +6,11 @@ import json
 import pytest
 from kazoo.exceptions import LockTimeout
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT, Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 
 JSON = {'Content-Type': 'application/json'}
 LOCK = '/v1/locks/last'

@@ -6,10 +6,11 @@ import socket
 
 import pytest
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import Daemon
 from harness.processes import processor_s
+from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, EXISTS, GET, PING, SET_WATCHES, Raw, integer, text, texts, watch
 
 COUNT = 104  # GET_ALL_CHILDREN_NUMBER: a short request that walks a tree

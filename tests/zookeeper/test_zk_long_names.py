@@ -10,10 +10,11 @@ import pytest
 from kazoo.exceptions import BadArgumentsError, NoNodeError
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
-from harness.client import Client, expect, target, wait_until
+from harness.client import Client, expect, target
 from harness.node import IN_FORMAT, Daemon, binary
 from harness.pace import patience
 from harness.streams import Stream
+from harness.wait import wait_until
 from harness.zookeeper import raw
 
 METHODS = ','.join(f'queryUser{i}' for i in range(50))

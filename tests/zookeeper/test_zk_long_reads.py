@@ -8,9 +8,10 @@ import struct
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.wait import wait_until
 from harness.zookeeper.raw import (AUTH, CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create,
                                    integer, put, text, texts, watch)
 

@@ -5,7 +5,8 @@ import contextlib
 
 import pytest
 
-from harness.client import expect, wait_until
+from harness.client import expect
+from harness.wait import wait_until
 
 ROUNDS = 30
 TTL_S = 30  # long, so that a busy machine does not cause a change of leader

@@ -7,9 +7,10 @@ import pytest
 from kazoo import exceptions
 from kazoo.security import make_acl
 
-from harness.client import expect, wait_until
+from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.wait import wait_until
 from harness.zookeeper.raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 
 QUOTA = '/zookeeper/quota'

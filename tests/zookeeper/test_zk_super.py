@@ -5,9 +5,9 @@ import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
 
-from harness.client import wait_until
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.wait import wait_until
 
 PASSWORD = 'the-old-superDigest-password-0123456789'
 

@@ -3,9 +3,9 @@
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import wait_until
 from harness.loopback import own_address
 from harness.node import Daemon
+from harness.wait import wait_until
 from harness.zookeeper.raw import Raw, ask
 
 

@@ -7,9 +7,10 @@ import uuid
 
 import yaml
 
-from harness.client import Client, wait_until
+from harness.client import Client
 from harness.examples import loopback_address
 from harness.node import FAULTS
+from harness.wait import wait_until
 from . import engine
 
 MANIFESTS = engine.SOURCE / 'docker/kubernetes'

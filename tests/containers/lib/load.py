@@ -7,7 +7,8 @@ import json
 import threading
 import time
 
-from harness.client import Client, wait_until
+from harness.client import Client
+from harness.wait import wait_until
 from .project import DEADLINE_S
 
 ROOT = '/load'

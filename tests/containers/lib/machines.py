@@ -3,7 +3,7 @@
 import subprocess
 import uuid
 
-from harness.client import wait_until
+from harness.wait import wait_until
 from . import engine
 
 IMAGE = f'curlew-test-machine:{engine.TAG}'

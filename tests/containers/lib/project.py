@@ -2,9 +2,10 @@
 """Runs the cluster of docker/compose.yaml with a unique project name and address."""
 import uuid
 
-from harness.client import Client, wait_until
+from harness.client import Client
 from harness.examples import loopback_address
 from harness.node import FAULTS
+from harness.wait import wait_until
 from . import engine
 
 FILE = engine.SOURCE / 'docker/compose.yaml'

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Types the manual's `bash` examples on a workstation."""
-from harness.client import wait_until
 from harness.examples import Shell, examples, execute, page, section
 from harness.node import environment
 from harness.pace import patience
+from harness.wait import wait_until
 from . import engine
 
 WORKSTATION = 'workstation'

@@ -9,10 +9,11 @@ import ssl
 import threading
 
 from harness import certificates, proxies
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.examples import loopback_address
 from harness.node import Daemon
 from harness.trio import ROOT_TOKEN
+from harness.wait import wait_until
 
 
 def certificate(authority, host):

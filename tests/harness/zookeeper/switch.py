@@ -5,10 +5,11 @@ import contextlib
 import subprocess
 import time
 
-from harness.client import Client, expect, wait_until
+from harness.client import Client, expect
 from harness.closed import root_token
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 
 NODES = 3

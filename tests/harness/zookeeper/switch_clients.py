@@ -12,8 +12,8 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss
 from kazoo.protocol.states import KazooState, ZnodeStat
 
-from harness.client import wait_until
 from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper import ensemble
 
 C_PROGRAM = pathlib.Path('/usr/lib/zookeeper/bin/cli_mt')
