@@ -4,14 +4,15 @@ today's programs. The unchanged ones run anyway, as today's tests.
 
 A test has changed if none of today's tests has its code, or if something that it uses has changed: a function, fixture
 or constant of a test file, a data file in its folder, or an example in a document. The test's file, name, comments,
-docstrings and the marks that choose its job do not count. Helper modules and conftest.py do not count either, because
-they send requests and do not define the expected replies.
+docstrings, imports and failure messages do not count, nor do the marks and skips that choose where it runs. Helper
+modules and conftest.py do not count either, because they send requests and do not define the expected replies. The
+release's accepted.txt can name further helpers, in test files.
 
 Two kinds of tests are left out: those that are long in the release, and those that start no program of Curlew. The
 latter only compare old files with each other.
 
-`old_tests.py RELEASE` unpacks the tests of the release with that directory, applies its tests.patch, and prints the
-selected tests as arguments of pytest."""
+`./dev python tests/upgrades/old_tests.py RELEASE` unpacks the tests of the release with that directory, applies its
+tests.patch, and prints the selected tests as arguments of pytest."""
 import ast
 import pathlib
 import re
@@ -21,16 +22,19 @@ import sys
 from typing import NamedTuple
 
 from harness import released
+from upgrades import accepted
 
 HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
-PROGRAM = ('rest/daemon.py', 'binary')  # every test that starts a program of Curlew uses this
-JOB_MARK = re.compile(r'pytest\.mark\.((long|optimised|real_time|takes_turns)\b|skipif.*CURLEW_LONG)')
+# Every test that starts a program of Curlew uses one of these, depending on the release.
+PROGRAM = {('rest/daemon.py', 'binary'), ('harness/node.py', 'binary')}
+JOB_MARK = re.compile(r'pytest\.mark\.(long|optimised|real_time|takes_turns|skipif)\b|needs')
+SKIP = re.compile(r'(if .*:\n *pytest\.skip|need)\(.*\)')
 
 
 class Code(NamedTuple):
     """A function, a class or a constant."""
-    text: str  # its syntax tree without docstrings, test names and ignored marks, plus the files that it names
+    text: str  # its syntax tree without the parts that do not count, plus the files that it names
     uses: set  # the (file, name) of each definition that it may use; some of them do not exist
     long: bool
 
@@ -38,7 +42,7 @@ class Code(NamedTuple):
 def content(path):
     """Returns the content of a file or directory. For a Markdown document, returns only its shell examples."""
     if path.is_dir():
-        return [(entry.name, content(entry)) for entry in sorted(path.iterdir())]
+        return [(entry.name, content(entry)) for entry in sorted(path.iterdir()) if entry.suffix != '.py']
     return re.findall(rb'^```sh\n.*?^```$', path.read_bytes(), re.M | re.S) if path.suffix == '.md' else path.read_bytes()
 
 
@@ -48,21 +52,36 @@ def file_named(text, folder):
     return [content(path)] if re.fullmatch(r'\w[\w./-]{,99}', text) and path.exists() else []
 
 
+def is_ignored(statement):
+    return isinstance(statement, (ast.Import, ast.ImportFrom)) or isinstance(statement, (ast.If, ast.Expr)) and SKIP.fullmatch(ast.unparse(statement))
+
+
+def drop_message(part):
+    if isinstance(part, ast.Assert):
+        part.msg = None
+    if isinstance(part, ast.Call) and ast.unparse(part.func) == 'wait_until':
+        part.args = [argument for argument in part.args if not ast.unparse(argument).startswith(("'", "f'", 'f"'))]
+        part.keywords = [keyword for keyword in part.keywords if keyword.arg not in ('what', 'details')]
+
+
 def read_code(statement, folder, files):
     names, contents, marks = set(), [], []
     for part in ast.walk(statement):
-        names |= {value for field, value in ast.iter_fields(part) if field in ('id', 'attr', 'arg')}
-        if isinstance(part, ast.Constant) and isinstance(part.value, str):
-            contents += file_named(part.value, folder)
+        drop_message(part)
         if isinstance(part, (ast.FunctionDef, ast.ClassDef)):
             marks += [mark for mark in part.decorator_list if JOB_MARK.match(ast.unparse(mark))]
             part.decorator_list = [mark for mark in part.decorator_list if mark not in marks]
             if ast.get_docstring(part) is not None:
                 del part.body[0]
+            part.body = [each for each in part.body if not is_ignored(each)]
             if part.name.startswith('test_'):
                 part.name = 'test'
+    for part in ast.walk(statement):
+        names |= {value for field, value in ast.iter_fields(part) if field in ('id', 'attr', 'arg')}
+        if isinstance(part, ast.Constant) and isinstance(part.value, str):
+            contents += file_named(part.value, folder)
     return Code(ast.dump(statement) + str(contents), {(file, name) for file in files for name in names},
-                any('long' in ast.unparse(mark).lower() for mark in marks))
+                any(re.search(r'mark\.long|CURLEW_LONG', ast.unparse(mark)) for mark in marks))
 
 
 def names_of(statement):
@@ -71,16 +90,22 @@ def names_of(statement):
     return {part.id for part in ast.walk(statement) if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store)}
 
 
+def imported(tree):
+    """Returns the last parts of the names of the modules that a file may import."""
+    modules = {name.name for part in ast.walk(tree) if isinstance(part, (ast.Import, ast.ImportFrom)) for name in part.names}
+    modules |= {part.module for part in ast.walk(tree) if isinstance(part, ast.ImportFrom) and part.module}
+    return {module.rpartition('.')[2] for module in modules}
+
+
 def read_suites(tests, suites):
     """Returns the top-level definitions of some folders in the directory `tests`, as {(file, name): Code}."""
-    found = {}
-    for path in sorted(path for suite in suites for path in tests.glob(f'{suite}/*.py')):
-        file, tree = str(path.relative_to(tests)), ast.parse(path.read_bytes())
-        modules = {name.name for part in ast.walk(tree) if isinstance(part, ast.Import) for name in part.names}
-        modules |= {part.module for part in ast.walk(tree) if isinstance(part, ast.ImportFrom)}
-        files = {file, f'{path.parent.name}/conftest.py', *(f'{suite}/{module}.py' for suite in SUITES for module in modules)}
+    found, paths = {}, sorted(path.relative_to(tests) for suite in suites for path in tests.glob(f'{suite}/*.py'))
+    for path in paths:
+        tree = ast.parse((tests / path).read_bytes())
+        modules = imported(tree)
+        files = {str(path), f'{path.parent}/conftest.py', *(str(other) for other in paths if other.stem in modules)}
         for statement in tree.body:
-            found |= {(file, name): read_code(statement, path.parent, files) for name in names_of(statement)}
+            found |= {(str(path), name): read_code(statement, tests / path.parent, files) for name in names_of(statement)}
     return found
 
 
@@ -96,12 +121,13 @@ def has_changed(key, code, now, texts):
     return now[key].text != code.text if key in now else code.text not in texts
 
 
-def select(old, today):
-    """Returns the selected tests of the directory `old`, as FILE::FUNCTION."""
-    before, now = read_suites(old, SUITES), read_suites(today, ['**'])
+def select(old, today, helpers=()):
+    """Returns the selected tests of the directory `old`, as FILE::FUNCTION. `helpers` have the same form."""
+    before, now = read_suites(old, [*SUITES, 'harness/**']), read_suites(today, ['**'])
     texts = {code.text for code in now.values()}
     changed = {key for key, code in before.items() if pathlib.Path(key[0]).name.startswith('test_') and has_changed(key, code, now, texts)}
-    chosen = with_users(changed, before) & with_users({PROGRAM}, before)
+    changed -= {key for key in changed if '::'.join(key) in helpers and not key[1].startswith('test_')}
+    chosen = with_users(changed, before) & with_users(PROGRAM, before)
     return sorted(f'{file}::{name}' for file, name in chosen if name.startswith('test_') and not before[file, name].long)
 
 
@@ -112,7 +138,7 @@ def main(release):
     released.unpack(commit, tree)
     if (release / 'tests.patch').exists():
         subprocess.run(['patch', '-s', '-p1', '-d', tree, '-i', release / 'tests.patch'], stdout=sys.stderr, check=True)
-    print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent)), sep='\n')
+    print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent, accepted.read(release, 'helper'))), sep='\n')
 
 
 if __name__ == '__main__':

@@ -51,6 +51,9 @@ def write(root, text, names='first', guide=GUIDE):
     (TEST, '', ['test_files', 'test_values']),
     ('def test_values(node, value):', '@pytest.mark.optimised\ndef test_values(node, value):\n    """More."""  # and more', []),
     (TEST, '@pytest.mark.long(30)\ndef test_values():\n    pass', ['test_files', 'test_values']),
+    ('def test_files(node):', '@needs("curl")\ndef test_files(node):\n    import os\n    need("jq")\n    if os.name:\n        pytest.skip("no")', []),
+    ('def test_files(node):', 'def test_files(node):\n    if node:\n        return', ['test_files']),
+    ('value < LIMIT', 'value < LIMIT, "too large"', []),
 ])
 def test_a_test_has_changed_with_its_code_and_what_it_uses(tmp_path, before, after, changed):
     today = write(tmp_path / 'today', TEST.replace(before, after))
@@ -82,6 +85,19 @@ def test_a_shared_module_changes_no_test(tmp_path):
     today = write(tmp_path / 'today', TEST)
     (today / 'rest' / 'daemon.py').write_text('def binary():\n    return 1\n')
     assert not select(write(tmp_path / 'old', TEST), today)
+
+
+def test_an_accepted_helper_changes_no_test(tmp_path):
+    today = write(tmp_path / 'today', TEST.replace('return binary()', 'return None').replace('[1, 2]', '[1]'))
+    helpers = ['rest/test_sample.py::node', 'rest/test_sample.py::test_values']
+    assert select(write(tmp_path / 'old', TEST), today, helpers) == ['rest/test_sample.py::test_values']
+
+
+def test_a_release_can_start_its_programs_through_the_harness(tmp_path):
+    old = write(tmp_path / 'old', TEST.replace('from daemon', 'from harness.node'))
+    (old / 'harness').mkdir()
+    (old / 'rest' / 'daemon.py').rename(old / 'harness' / 'node.py')
+    assert len(select(old, write(tmp_path / 'today', ''))) == 2
 
 
 def test_a_test_that_starts_no_program_is_left_out(tmp_path):
