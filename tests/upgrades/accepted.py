@@ -4,7 +4,7 @@
     test ID      a released test that fails with today's programs
     offer TEXT   a part of a line that test_offer.py reports
     reply LINE   a line that test_replies.py reports
-    helper ID    a fixture or function in a released test file that only starts nodes or waits; old_tests.py ignores its changes
+    same ID SUM  code of a released test file, and the checksum of today's code that checks the same; see old_tests.py
 
 Each of the first three must occur, so that the list stays accurate. This file is also the pytest plugin that checks
 this for the released tests. It imports no module of today's tests, because that would hide the released one."""
@@ -15,7 +15,7 @@ import pytest
 
 def read(release, kind):
     """Returns the differences of one kind, as {difference: reason}."""
-    path, found, reason = pathlib.Path(release, 'accepted.txt'), {'test': {}, 'offer': {}, 'reply': {}, 'helper': {}}, ''
+    path, found, reason = pathlib.Path(release, 'accepted.txt'), {'test': {}, 'offer': {}, 'reply': {}, 'same': {}}, ''
     for number, line in enumerate(path.read_text(encoding='utf-8').splitlines() if path.exists() else [], 1):
         word, _, rest = line.strip().partition(' ')
         if word in ('', '#'):
@@ -23,7 +23,7 @@ def read(release, kind):
         elif word in found and rest and reason:
             found[word][rest] = reason
         else:
-            raise ValueError(f'{path}:{number}: expected "test ID", "offer TEXT", "reply LINE" or "helper ID", below a comment with the reason')
+            raise ValueError(f'{path}:{number}: expected "test ID", "offer TEXT", "reply LINE" or "same ID SUM", below a comment with the reason')
     return found[kind]
 
 

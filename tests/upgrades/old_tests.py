@@ -5,20 +5,22 @@ today's programs. The unchanged ones run anyway, as today's tests.
 A test has changed if none of today's tests has its code, or if something that it uses has changed: a function, fixture
 or constant of a test file, a data file in its folder, or an example in a document. The test's file, name, comments,
 docstrings, imports and failure messages do not count, nor do the marks and skips that choose where it runs. Helper
-modules and conftest.py do not count either, because they send requests and do not define the expected replies. The
-release's accepted.txt can name further helpers, in test files.
+modules and conftest.py do not count either, because they send requests and do not define the expected replies. Code
+that was rewritten, but checks the same, can have a line `same` in the release's accepted.txt, until it changes again.
 
 Two kinds of tests are left out: those that are long in the release, and those that start no program of Curlew. The
 latter only compare old files with each other.
 
 `./dev python tests/upgrades/old_tests.py RELEASE` unpacks the tests of the release with that directory, applies its
-tests.patch, and prints the selected tests as arguments of pytest."""
+tests.patch, and prints the selected tests as arguments of pytest. With --changed, it prints the `same` line of
+each changed definition instead."""
 import ast
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+import zlib
 from typing import NamedTuple
 
 from harness import released
@@ -87,6 +89,8 @@ def read_code(statement, folder, files):
 def names_of(statement):
     if isinstance(statement, (ast.FunctionDef, ast.ClassDef)):
         return {statement.name}
+    if ast.unparse(statement).startswith('if __name__'):
+        return set()
     return {part.id for part in ast.walk(statement) if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store)}
 
 
@@ -121,25 +125,37 @@ def has_changed(key, code, now, texts):
     return now[key].text != code.text if key in now else code.text not in texts
 
 
-def select(old, today, helpers=()):
-    """Returns the selected tests of the directory `old`, as FILE::FUNCTION. `helpers` have the same form."""
-    before, now = read_suites(old, [*SUITES, 'harness/**']), read_suites(today, ['**'])
+def changes(before, now):
+    """Returns the changed definitions of the test files, each with its text for a line `same`."""
     texts = {code.text for code in now.values()}
-    changed = {key for key, code in before.items() if pathlib.Path(key[0]).name.startswith('test_') and has_changed(key, code, now, texts)}
-    changed -= {key for key in changed if '::'.join(key) in helpers and not key[1].startswith('test_')}
+    return {key: f'{"::".join(key)} {zlib.crc32(now[key].text.encode()) if key in now else 0:08x}' for key, code in before.items()
+            if pathlib.Path(key[0]).name.startswith('test_') and has_changed(key, code, now, texts)}
+
+
+def read_both(old, today):
+    return read_suites(old, [*SUITES, 'harness/**']), read_suites(today, ['**'])
+
+
+def select(old, today, same=()):
+    """Returns the selected tests of the directory `old`, as FILE::FUNCTION."""
+    before, now = read_both(old, today)
+    changed = {key for key, line in changes(before, now).items() if line not in same}
     chosen = with_users(changed, before) & with_users(PROGRAM, before)
     return sorted(f'{file}::{name}' for file, name in chosen if name.startswith('test_') and not before[file, name].long)
 
 
-def main(release):
+def main(release, *options):
     commit = released.commit_of(release)
     tree = released.tree(commit).with_suffix('.tests')
     shutil.rmtree(tree, ignore_errors=True)
     released.unpack(commit, tree)
     if (release / 'tests.patch').exists():
         subprocess.run(['patch', '-s', '-p1', '-d', tree, '-i', release / 'tests.patch'], stdout=sys.stderr, check=True)
-    print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent, accepted.read(release, 'helper'))), sep='\n')
+    if options == ('--changed',):
+        print(*(f'same {line}' for line in changes(*read_both(tree / 'tests', HERE.parent)).values()), sep='\n')
+    else:
+        print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent, accepted.read(release, 'same'))), sep='\n')
 
 
 if __name__ == '__main__':
-    main(pathlib.Path(sys.argv[1]).resolve())
+    main(pathlib.Path(sys.argv[1]).resolve(), *sys.argv[2:])

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from . import accepted
-from .old_tests import select
+from .old_tests import changes, read_both, select
 
 HERE = pathlib.Path(__file__).parent
 TEST = '''import pytest
@@ -87,10 +87,11 @@ def test_a_shared_module_changes_no_test(tmp_path):
     assert not select(write(tmp_path / 'old', TEST), today)
 
 
-def test_an_accepted_helper_changes_no_test(tmp_path):
-    today = write(tmp_path / 'today', TEST.replace('return binary()', 'return None').replace('[1, 2]', '[1]'))
-    helpers = ['rest/test_sample.py::node', 'rest/test_sample.py::test_values']
-    assert select(write(tmp_path / 'old', TEST), today, helpers) == ['rest/test_sample.py::test_values']
+def test_code_that_is_accepted_as_the_same_counts_only_when_it_changes_again(tmp_path):
+    old, rewritten = write(tmp_path / 'old', TEST), write(tmp_path / 'rewritten', TEST.replace('value < LIMIT', 'LIMIT > value'))
+    same = changes(*read_both(old, rewritten)).values()
+    assert not select(old, rewritten, same)
+    assert select(old, write(tmp_path / 'today', TEST.replace('value < LIMIT', 'LIMIT >= value')), same) == ['rest/test_sample.py::test_values']
 
 
 def test_a_release_can_start_its_programs_through_the_harness(tmp_path):
