@@ -7,11 +7,13 @@ import statistics
 import sys
 import tempfile
 
+from harness import netns
+from harness.node import binary
 import access
 import beside_zookeeper
 import distant
-from measure import ROUNDS, SECONDS, curlewd, load, program, request, row, setting
-from nodes import Cluster, priced
+from measure import ROUNDS, SECONDS, curlewd, load, request, row, setting
+from nodes import Measured, priced
 
 PAIRS, LOAD_S = 5 * ROUNDS, SECONDS / 4  # many short loads, because machine speed drifts
 READ, WRITE = ("GET", "/v1/znodes/r"), ("PUT", "/v1/znodes/w/k%u?parents", 100)
@@ -46,7 +48,7 @@ def started(other, start):
     """Starts the servers of both builds. `start` is called with a name for their directory."""
     with contextlib.ExitStack() as stack:
         both = []
-        for name, daemon in (("ours", program()), ("other", other)):
+        for name, daemon in (("ours", binary()), ("other", other)):
             with setting(CURLEWD=daemon):
                 both.append(start(name))
             stack.callback(both[-1].stop)
@@ -67,7 +69,7 @@ def one_node(both):
 
 def reads(both):
     for cluster in both:
-        request(cluster.nodes[0].port, "PUT", "/v1/znodes/r", b"x" * 100)
+        request(cluster[1].port, "PUT", "/v1/znodes/r", b"x" * 100)
     pair("3 nodes, read at the leader", both, lambda cluster: ask(cluster.leader().port, 64, READ))
     pair("3 nodes, read at a follower", both, lambda cluster: ask(cluster.follower().port, 64, READ))
 
@@ -129,16 +131,16 @@ def table(directory, other, only):
         with started(other, lambda name: curlewd(place(name), "--tls-certificate", files[0], "--tls-key", files[1])) as both:
             one_node(both)
     if only in (None, "reads", "writes"):
-        with started(other, lambda name: Cluster(place(name), 3)) as both:
+        with started(other, lambda name: Measured(place(name), 3)) as both:
             if only != "writes":
                 reads(both)
             if only != "reads":
                 writes(both)
     if only == "large":
-        with started(other, lambda name: Cluster(place(name), 3)) as both:
+        with started(other, lambda name: Measured(place(name), 3)) as both:
             large_writes(both)
     if only == "distant":
-        if (reason := distant.why_not()) is not None:
+        if (reason := netns.why_not()) is not None:
             sys.exit(f"distant nodes cannot be measured here: {reason}")
         for delay_ms in (0.5, 5):
             with started(other, lambda name: distant.Distant(place(name), delay_ms)) as both:

@@ -17,6 +17,7 @@ import tempfile
 import threading
 import time
 
+from harness.node import SOURCE
 import access
 import adopt
 import against
@@ -27,7 +28,7 @@ import locks
 import nodes
 import python_client
 import watch
-from measure import ROOT, ROUNDS, SECONDS, baseline, compare, curlewd, load, request, row
+from measure import ROUNDS, SECONDS, baseline, compare, curlewd, load, processor_s, request, resident_mib, row
 
 
 def reads(server, fixed, raw):
@@ -56,7 +57,7 @@ def writes(server, fixed, many):
 
 def reads_and_writes(directory):
     server = curlewd(f"{directory}/small")
-    row("idle RSS", server.resident_mib(), "MiB", aim="<= 12")
+    row("idle RSS", resident_mib(server.process), "MiB", aim="<= 12")
     request(server.port, "PUT", "/v1/znodes/r", b"x" * 100)
     request(server.port, "PUT", "/v1/znodes/w", b"")
     size = len(request(server.port, "GET", "/v1/znodes/r")[1])
@@ -65,7 +66,7 @@ def reads_and_writes(directory):
     many = baseline(size, f"{directory}/many", workers=4)
     reads(server, fixed, raw)
     writes(server, fixed, many)
-    row("  RSS after that", server.resident_mib(), "MiB")
+    row("  RSS after that", resident_mib(server.process), "MiB")
     for one in (server, fixed, raw, many):
         one.stop()
 
@@ -88,9 +89,9 @@ def many_connections(directory, count):
         request(server.port, "PUT", "/v1/znodes/w", b"")
         load(server.port, 64, "PUT", "/v1/znodes/w/k%u?parents", 100, keys=10000)
     crowded = servers[0]
-    before_mib = crowded.resident_mib()
+    before_mib = resident_mib(crowded.process)
     opened = idle_connections(crowded.port, count)
-    row(f"{count:,} idle connections, RSS of each", (crowded.resident_mib() - before_mib) * 1024 / count, "KiB")
+    row(f"{count:,} idle connections, RSS of each", (resident_mib(crowded.process) - before_mib) * 1024 / count, "KiB")
     side_by_side("  writes with and without them", servers, "/v1/znodes/w/k%u?parents", keys=10000)
     for one in opened:
         one.close()
@@ -132,9 +133,9 @@ def old_values(directory):
         servers = [curlewd(f"{directory}/format19-{size}"), curlewd(f"{directory}/format18-{size}", "--way-back", "0s")]
 
         def write(server):
-            before_s = server.processor_s()
+            before_s = processor_s(server.process)
             rate = load(server.port, connections, "PUT", "/v1/znodes/w/k%u?parents", size, keys=keys)["rate"]
-            return rate, (server.processor_s() - before_s) / SECONDS / rate * 1e6
+            return rate, (processor_s(server.process) - before_s) / SECONDS / rate * 1e6
 
         rounds = [[write(server) for server in servers] for _ in range(2 + ROUNDS)][2:]
         for i, (what, unit) in enumerate((("writes", "req/s"), ("  processor for each", "us"))):
@@ -252,12 +253,12 @@ def million(directory, nodes):
     server = curlewd(f"{directory}/big")
     seconds = load_million(server, nodes)
     row(f"{nodes:,} znodes of 100 bytes: load by multi", seconds, "s")
-    row("  RSS", server.resident_mib(), "MiB")
+    row("  RSS", resident_mib(server.process), "MiB")
     server.stop()
     server = curlewd(f"{directory}/big")
     row("  restart until it listens", server.start_seconds, "s", aim="<= 3" if nodes <= 1000000 else "<= 10")
     check_million(server.port, nodes)
-    row("  RSS after the restart", server.resident_mib(), "MiB")
+    row("  RSS after the restart", resident_mib(server.process), "MiB")
     page = load(server.port, 1, "GET", "/v1/znodes/big/p0?view=children&limit=1000")
     row("  children page, 1,000 of 100,000, p50", page["p50_us"] / 1000, "ms", aim="<= 3")
     request(server.port, "PUT", "/v1/znodes/busy", b"")
@@ -320,7 +321,7 @@ def main():
         parser.error(f"--only: this table has these parts: {', '.join(parts) or 'none'}")
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    directory = tempfile.mkdtemp(prefix="bench-", dir=ROOT / "build")
+    directory = tempfile.mkdtemp(prefix="bench-", dir=SOURCE / "build")
     memory = tempfile.mkdtemp(prefix="curlew-bench-", dir="/dev/shm")
     beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "baseline"
     last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if arguments.against else "aim"

@@ -12,8 +12,8 @@ import time
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import SET, Raw, create, put
 from limit import Limit
-from measure import BUILD, ROUNDS, SECONDS, address, addresses, processor_s, resident_mib, row, setting
-from nodes import Cluster, leader_first, priced, revive
+from measure import BUILD, ROUNDS, SECONDS, address, addresses, resident_mib, row, setting
+from nodes import Measured, leader_first, priced
 
 PARTS = ["requests", "crowds", "failover"]
 NODES = 3
@@ -37,21 +37,12 @@ class Ensemble:
     def leader(self):
         return next(node for node in self.nodes if ensemble.state(node.port) == "leader")
 
-    def processor_s(self):
-        return sum(processor_s(node.process) for node in self.nodes)
-
-    def revive(self, node):
-        node.start()
+    def __iter__(self):
+        return iter(self.nodes)
 
     def stop(self):
         for node in self.nodes:
             node.stop()
-
-
-class Curlew(Cluster):
-    def revive(self, node):
-        revive(self, node).wait()
-        self.wait_ready()
 
 
 def load(ports, connections, operation, size=0, depth=1, seconds=SECONDS):
@@ -122,7 +113,7 @@ def write(ports, client):
 def outage_ms(cluster):
     """Returns the time from killing the leader to the next successful write through another node."""
     leader = cluster.leader()
-    ports = [node.port for node in cluster.nodes if node is not leader]
+    ports = [node.port for node in cluster if node is not leader]
     client = write(ports, None)
     leader.process.kill()
     began = time.monotonic()
@@ -130,7 +121,9 @@ def outage_ms(cluster):
     took = (time.monotonic() - began) * 1000
     client.close()
     leader.process.wait()
-    cluster.revive(leader)
+    leader.start()
+    if isinstance(cluster, Measured):
+        cluster.wait_ready()
     return took
 
 
@@ -145,7 +138,7 @@ def failovers(both):
 
 def memory(clusters, when):
     for name, kind, aim in (("own memory", "RssAnon", "<= 0.10"), ("  with pages of files", "VmRSS", "")):
-        turn = [max(resident_mib(node.process, kind) for node in cluster.nodes) for cluster in clusters]
+        turn = [max(resident_mib(node.process, kind) for node in cluster) for cluster in clusters]
         row_of_three(f"{name} of a node, {when}", "MiB", [turn], (aim, ""))
 
 
@@ -174,7 +167,7 @@ def crowds(clusters):
 def table(directory, only):
     with contextlib.ExitStack() as stack:
         clusters = []
-        for start in (lambda: Curlew(directory, NODES, *ROOM), lambda: Ensemble(directory, NODES), lambda: Limit(directory)):
+        for start in (lambda: Measured(directory, NODES, *ROOM), lambda: Ensemble(directory, NODES), lambda: Limit(directory)):
             clusters.append(start())
             stack.callback(clusters[-1].stop)
         for cluster in clusters[:2]:

@@ -15,7 +15,7 @@ from harness import certificates
 from harness.browsers import chromium, firefox, pages
 from harness.browsers.installation import Installation
 from harness.client import Client, expect
-from harness.trio import ROOT_TOKEN
+from harness.cluster import ROOT_TOKEN
 from measure import row
 
 PARTS = ["chromium", "firefox"]

@@ -2,22 +2,18 @@
 """Three nodes whose messages are delayed. Needs network namespaces (root)."""
 import sys
 
-from harness import cluster, netns
-from measure import processor_s, program
-
-why_not = netns.why_not
+from harness import netns
+from harness.cluster import Cluster
 
 
 class Distant:
-    """Like nodes.Cluster, but clients must be started inside `with entered()`. The one-way delay between leader and
+    """Like nodes.Measured, but clients must be started inside `with entered()`. The one-way delay between leader and
     follower is `delay_ms`."""
 
     def __init__(self, directory, delay_ms):
-        self.cluster = cluster.Cluster(3, directory, ["--heartbeat", "100ms", "--checkpoint-journal-bytes", "64MiB"])
+        self.cluster = Cluster.for_faults(netns.Network(3), directory, ["--heartbeat", "100ms", "--checkpoint-journal-bytes", "64MiB"])
         self.entered = self.cluster.network.switch.entered
         try:
-            for node in self.cluster:
-                node.program = program()
             self.led_by = self.cluster.start().leader()
             for node in self.cluster.others(self.led_by):
                 self.cluster.network.delay(node.number, delay_ms)
@@ -29,10 +25,10 @@ class Distant:
         """Returns the leader's address first, so that a single client connects to the leader."""
         if self.cluster.leader() is not self.led_by:
             sys.exit("the leader has changed, so the delays are wrong")
-        return [(node.address, cluster.CLIENT_PORT) for node in (self.led_by, *self.cluster.others(self.led_by))]
+        return [(node.address, node.port) for node in (self.led_by, *self.cluster.others(self.led_by))]
 
-    def processor_s(self):
-        return sum(processor_s(node.process) for node in self.cluster)
+    def __iter__(self):
+        return iter(self.cluster)
 
     def stop(self):
         self.cluster.close()

@@ -22,7 +22,7 @@ import threading
 import time
 
 from harness import netns
-from harness.cluster import Cluster, knows_peers
+from harness.cluster import Cluster
 from harness.connection import Lost, NotSent
 from measure import BUILD
 
@@ -222,12 +222,12 @@ def main():
     parser.add_argument('--seed', type=int, default=1)
     parser.add_argument('--only', choices=[*FAULTS, *WISHES])
     arguments = parser.parse_args()
-    reason = netns.why_not() or (None if knows_peers() else 'this curlewd knows no --peers')
+    reason = netns.why_not()
     if reason is not None:
         sys.exit(f'fail-over cannot be measured here: {reason}')
     chance = random.Random(arguments.seed)
     directory = pathlib.Path(tempfile.mkdtemp(prefix='failover-', dir=BUILD))
-    cluster = Cluster(3, directory, ['--heartbeat', '100ms'])  # even on a slow machine
+    cluster = Cluster.for_faults(netns.Network(3), directory, ['--heartbeat', '100ms'])  # even on a slow machine
     print(f'{"fault":18} {"runs":>4} {"median ms":>9} {"p99":>9} {"max":>9} {"longest req.":>13} {"max":>9} '
           f'{"failed":>8}')
     try:

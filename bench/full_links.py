@@ -12,7 +12,7 @@ import threading
 import time
 
 from harness import netns
-from harness.cluster import Cluster, journal_bytes, knows_peers
+from harness.cluster import Cluster, journal_bytes
 from measure import BUILD, row
 
 VALUE_BYTES = 1000000
@@ -42,11 +42,11 @@ def main():
     parser.add_argument('--rate', default='100mbit')
     parser.add_argument('--seconds', type=int, default=30)
     arguments = parser.parse_args()
-    reason = netns.why_not() or (None if knows_peers() else 'this curlewd knows no --peers')
+    reason = netns.why_not()
     if reason is not None:
         sys.exit(f'full links cannot be measured here: {reason}')
     directory = pathlib.Path(tempfile.mkdtemp(prefix='links-', dir=BUILD))
-    cluster = Cluster(arguments.nodes, directory)
+    cluster = Cluster.for_faults(netns.Network(arguments.nodes), directory)
     try:
         cluster.start()
         for node in cluster:

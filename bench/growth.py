@@ -13,7 +13,7 @@ import growth_depth
 import growth_history
 import growth_queues
 from measure import ROUNDS
-from nodes import Cluster
+from nodes import Measured, all_processor_s
 from watch import ROOM
 
 JOBS = [*growth_queues.JOBS, *growth_depth.JOBS, *growth_history.JOBS]
@@ -27,12 +27,12 @@ def cost_s(directory, nodes, run, size):
 
     @contextlib.contextmanager
     def measured():
-        before = cluster.processor_s()
+        before = all_processor_s(cluster)
         yield
-        spent.append(cluster.processor_s() - before)
+        spent.append(all_processor_s(cluster) - before)
 
     os.mkdir(directory)
-    cluster = Cluster(directory, nodes, *ROOM)
+    cluster = Measured(directory, nodes, *ROOM)
     try:
         run(cluster, size, measured)
     finally:

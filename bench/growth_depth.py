@@ -7,7 +7,7 @@ from measure import request
 
 
 def ask(cluster, method, url, body=None):
-    status, reply = request(cluster.nodes[0].port, method, url, body)
+    status, reply = request(cluster[1].port, method, url, body)
     if status >= 300:
         raise RuntimeError(reply[-500:])
 

@@ -10,12 +10,12 @@ from measure import BUILD, request
 
 def curlew(cluster, *arguments, text=None):
     """Runs the client, and returns the lines of its output."""
-    return subprocess.run([BUILD / "curlew", *arguments], env={"CURLEW_URL": f"http://127.0.0.1:{cluster.nodes[0].port}"}, input=text,
+    return subprocess.run([BUILD / "curlew", *arguments], env={"CURLEW_URL": f"http://127.0.0.1:{cluster[1].port}"}, input=text,
                           text=True, stdout=subprocess.PIPE, check=True, timeout=300).stdout.splitlines()
 
 
 def newest_zxid(cluster):
-    return json.loads(request(cluster.nodes[0].port, "PUT", "/v1/znodes/mark", b"")[1])["stat"]["mzxid"]
+    return json.loads(request(cluster[1].port, "PUT", "/v1/znodes/mark", b"")[1])["stat"]["mzxid"]
 
 
 def fill(cluster, size, value="old"):
@@ -25,7 +25,7 @@ def fill(cluster, size, value="old"):
 
 def log_of_import(cluster, size, measured, recorded=False):
     if recorded:
-        request(cluster.nodes[0].port, "PUT", "/v1/history/c")
+        request(cluster[1].port, "PUT", "/v1/history/c")
     fill(cluster, size)
     with measured():
         assert len(curlew(cluster, "log", "/c")) >= size
@@ -42,7 +42,7 @@ def stream_of_import(cluster, size, measured):
     since = newest_zxid(cluster)
     fill(cluster, size)
     curlew(cluster, "put", "/c/end", "")
-    with measured(), socket.create_connection(("127.0.0.1", cluster.nodes[0].port), 60) as stream:
+    with measured(), socket.create_connection(("127.0.0.1", cluster[1].port), 60) as stream:
         stream.sendall(f"GET /v1/watch/c?recursive&since={since} HTTP/1.0\r\nHost: localhost\r\n\r\n".encode())
         assert any(b'"/c/end"' in line for line in stream.makefile("rb"))
 

@@ -18,7 +18,7 @@ def send(connection, method, url, body, accept="*/*"):
 
 def connect(cluster, number):
     """Connects to the nodes in turn."""
-    return socket.create_connection(("127.0.0.1", cluster.nodes[number % len(cluster.nodes)].port), GIVE_UP_S)
+    return socket.create_connection(("127.0.0.1", cluster[1 + number % len(cluster)].port), GIVE_UP_S)
 
 
 def close_each_when(connections, done):
@@ -81,7 +81,7 @@ def is_merged(reply):
 def merge_together(cluster, size, measured):
     """All clients change a member of a value of 2 KB at the same time. Its size stays the same."""
     value = {f"member{number:03}": 10000 for number in range(110)}
-    request(cluster.nodes[0].port, "PUT", "/v1/znodes/value", json.dumps(value, separators=(",", ":")))
+    request(cluster[1].port, "PUT", "/v1/znodes/value", json.dumps(value, separators=(",", ":")))
     connections = [connect(cluster, number) for number in range(size)]
     with measured():
         for number, connection in enumerate(connections):

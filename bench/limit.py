@@ -12,7 +12,7 @@ def link():
 
 
 class Limit:
-    """Like nodes.Cluster. The first node leads."""
+    """Like nodes.Measured. The first node leads."""
 
     def __init__(self, directory):
         near, far = zip(link(), link())
@@ -27,8 +27,8 @@ class Limit:
     def ports(self):
         return [node.port for node in self.nodes]
 
-    def processor_s(self):
-        return sum(node.processor_s() for node in self.nodes)
+    def __iter__(self):
+        return iter(self.nodes)
 
     def stop(self):
         for node in self.nodes:

@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 
+from harness.wait import wait_until
 import watch
 from measure import ROUNDS, SECONDS, request, row
 from session_load import Pipe
@@ -26,8 +27,7 @@ def take(port):
 
 
 def await_waiter(port):
-    while not json.loads(request(port, "GET", "/v1/locks/job")[1])["waiting"]:
-        time.sleep(0.001)
+    wait_until(lambda: json.loads(request(port, "GET", "/v1/locks/job")[1])["waiting"], every_s=0.001)
 
 
 def handover(directory):

@@ -15,15 +15,32 @@ import threading
 import time
 import unittest.mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-BUILD = ROOT / "build"
+from harness.node import LISTENING, SOURCE, Daemon
+
+BUILD = SOURCE / "build"
 SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
 ROUNDS = int(os.environ.get("BENCH_ROUNDS", "3"))
 START_S = 30  # time limit for a server to print its port
 
 
+def resident_mib(process, kind="VmRSS"):
+    """Returns resident memory in MiB. RssAnon is the part that the kernel cannot reclaim; the rest is file-backed
+    pages."""
+    text = pathlib.Path(f"/proc/{process.pid}/status").read_text()
+    return int(re.search(rf"{kind}:\s+(\d+)", text).group(1)) / 1024
+
+
+def processor_s(process):
+    """Returns user plus system processor time. Reads the CPU clock of the process, because /proc has a resolution of
+    only 10 ms."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
+        raise ProcessLookupError(process.pid)
+    return time.clock_gettime(clock.value)
+
+
 class Server:
-    """A process that prints its port."""
+    """A baseline program, which prints its port."""
 
     def __init__(self, arguments, pattern, inherited=()):
         self.name = arguments[0]
@@ -54,40 +71,19 @@ class Server:
             self.process.kill()
             raise
 
-    def resident_mib(self):
-        return resident_mib(self.process)
 
-    def processor_s(self):
-        return processor_s(self.process)
-
-
-def resident_mib(process, kind="VmRSS"):
-    """Returns resident memory in MiB. RssAnon is the part that the kernel cannot reclaim; the rest is file-backed
-    pages."""
-    text = pathlib.Path(f"/proc/{process.pid}/status").read_text()
-    return int(re.search(rf"{kind}:\s+(\d+)", text).group(1)) / 1024
-
-
-def processor_s(process):
-    """Returns user plus system processor time. Reads the CPU clock of the process, because /proc has a resolution of
-    only 10 ms."""
-    clock = ctypes.c_int()
-    if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
-        raise ProcessLookupError(process.pid)
-    return time.clock_gettime(clock.value)
-
-
-def program():
-    """Returns the daemon to measure. CURLEWD selects another one, such as that of an earlier commit."""
-    return os.environ.get("CURLEWD", BUILD / "curlewd")
+def settings():
+    """Returns the variables of the environment that set options of the daemon. Tests drop them, benchmarks do not."""
+    return {name: value for name, value in os.environ.items() if name.startswith("CURLEW_")}
 
 
 def curlewd(data, *options):
-    started = time.monotonic()
-    server = Server([program(), "--data-dir", data, "--listen", "127.0.0.1:0", *options],
-                    r"listening.*?:(\d+)").wait()
+    """Starts the daemon to measure. CURLEWD selects another one, such as that of an earlier commit."""
+    server, started = Daemon(data, *options, environ=settings()), time.monotonic()
+    server.expected_errors = True
+    server.spawn().wait_line(LISTENING)
     server.start_seconds = time.monotonic() - started
-    return server
+    return server.await_ready()
 
 
 def baseline(size, file, workers=2, tls=()):

@@ -2,16 +2,15 @@
 """Benchmarks of a cluster. The nodes, the load and the baseline share one machine, so the figures show the cost of
 replication, not what a cluster on separate machines can do. Writes are compared with the bare server, local reads
 with a single node, and linearizable reads with local ones."""
-import json
 import os
-import socket
 import statistics
 import subprocess
 import sys
-import threading
 import time
 
-from measure import ROOT, ROUNDS, SECONDS, START_S, Server, baseline, compare, curlewd, load, program, request, row
+from harness.cluster import Cluster
+from harness.node import LISTENING, SOURCE
+from measure import ROUNDS, SECONDS, baseline, compare, curlewd, load, processor_s, request, resident_mib, row, settings
 
 PARTS = ["writes", "reads", "catch_up", "failover", "links"]
 MISSED_S = 8  # seconds of writes that a node misses before it catches up
@@ -20,68 +19,39 @@ FAILOVER_RUNS = 10
 SCRIPT_S = 600
 
 
-def free_ports(count):
-    held = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in held]
-    for one in held:
-        one.close()
-    return ports
-
-
 def leader_first(cluster):
     """Returns the ports of the nodes, the leader's first. A single client uses the first one."""
     leader = cluster.leader()
-    return [node.port for node in sorted(cluster.nodes, key=lambda node: node is not leader)]
+    return [node.port for node in sorted(cluster, key=lambda node: node is not leader)]
 
 
-class Cluster:
-    """A running cluster on loopback. The leader is looked up each time it is needed."""
+class Measured(Cluster):
+    """A running cluster whose clients use 127.0.0.1. The leader is looked up each time it is needed."""
 
     def __init__(self, directory, count, *options):
-        peers = ",".join(f"{i}=127.0.0.1:{port}" for i, port in enumerate(free_ports(count), 1))
-        self.nodes = [Server([program(), "--id", str(i), "--peers", peers, "--listen", "127.0.0.1:0",
-                              "--data-dir", f"{directory}/node{i}", *options], r"listening.*?:(\d+)")
-                      for i in range(1, count + 1)]
-        try:
-            for node in self.nodes:
-                node.wait()
-            self.wait_ready()
-        except BaseException:
-            self.stop()
-            raise
-
-    def wait_ready(self):
-        until = time.monotonic() + START_S
-        while any(request(node.port, "GET", "/readyz")[0] != 200 for node in self.nodes):
-            if time.monotonic() > until:
-                sys.exit("the cluster is not ready")
-            time.sleep(0.05)
-
-    def leader(self):
-        number = json.loads(request(self.nodes[0].port, "GET", "/v1/cluster")[1])["leader"]
-        return self.nodes[number - 1]
+        super().__init__(count, directory, options, listen="127.0.0.1:0")
+        self.environ, self.has_peers = settings(), True
+        for node in self:
+            node.expected_errors = True
+        self.__enter__()
 
     def follower(self):
-        leader = self.leader()
-        return next(node for node in self.nodes if node is not leader)
+        return self.others(self.leader())[0]
 
     def ports(self):
         return leader_first(self)
 
-    def processor_s(self):
-        return sum(node.processor_s() for node in self.nodes)
 
-    def stop(self):
-        for node in self.nodes:
-            if node.process.poll() is None:
-                node.stop()
+def all_processor_s(servers):
+    """Returns the processor time of one server, or of all nodes of a cluster."""
+    return sum(processor_s(server.process) for server in ([servers] if hasattr(servers, "process") else servers))
 
 
 def priced(servers, load_once):
     """Runs a load, and adds `cost_s` to its figures: the servers' processor seconds per 100,000 requests."""
-    before = servers.processor_s()
+    before = all_processor_s(servers)
     result = load_once()
-    result["cost_s"] = (servers.processor_s() - before) * 100000 / max(1, result["requests"])
+    result["cost_s"] = (all_processor_s(servers) - before) * 100000 / max(1, result["requests"])
     return result
 
 
@@ -105,7 +75,7 @@ def write_rows(name, cluster, ports, bare, connections, aims):
 
 
 def writes(cluster, directory):
-    request(cluster.nodes[0].port, "PUT", "/v1/znodes/w", b"")
+    request(cluster[1].port, "PUT", "/v1/znodes/w", b"")
     bare = baseline(150, f"{directory}/fixed")
     # Use more workers, because a thread of the library stalls when exactly 128 of its sockets are ready.
     many = baseline(150, f"{directory}/many", workers=4)
@@ -130,7 +100,7 @@ def reads(cluster, directory):
         row(f"  {name} read: processor, 100,000 requests", result["cost_s"], "s")
 
     try:
-        for port in (cluster.nodes[0].port, alone.port):
+        for port in (cluster[1].port, alone.port):
             request(port, "PUT", "/v1/znodes/r", b"x" * 100)
         leader, follower = cluster.leader(), cluster.follower()
         local = "?consistency=local"
@@ -146,11 +116,10 @@ def reads(cluster, directory):
         alone.stop()
 
 
-def is_ready(server):
-    try:
-        return request(server.port, "GET", "/readyz")[0] == 200
-    except (AttributeError, OSError):  # no port printed yet, or not listening
-        return False
+def is_ready(node):
+    found = LISTENING.search(node.log())
+    node.port = found and int(found[2])
+    return found and node.is_ready()
 
 
 def keep_to(process, processors):
@@ -167,32 +136,24 @@ def catch_up(cluster):
     its_own = {max(all_processors)}
     rest = all_processors - its_own or all_processors
     away = cluster.follower()
-    away.process.kill()
-    away.process.wait()
-    others = [node for node in cluster.nodes if node is not away]
+    away.kill()
+    others = cluster.others(away)
     for node in others:
         keep_to(node.process.pid, rest)
     os.sched_setaffinity(0, rest)
     ports = [node.port for node in others]
     load(ports, 64, "PUT", "/v1/znodes/w/k%u?parents", 4000, seconds=MISSED_S, keys=20000)
 
-    def processor_s():
-        return sum(node.processor_s() for node in others)
-
     def writes():
-        used = processor_s()
-        result = load(ports, 64, "PUT", "/v1/znodes/w/k%u?parents", 100, seconds=1, keys=10000)
-        result["cost_s"] = (processor_s() - used) * 100000 / max(1, result["requests"])
-        return result
+        return priced(others, lambda: load(ports, 64, "PUT", "/v1/znodes/w/k%u?parents", 100, seconds=1, keys=10000))
 
     before = [writes() for _ in range(5)]
     os.sched_setaffinity(0, its_own)
-    back = revive(cluster, away)
+    away.spawn()
     os.sched_setaffinity(0, rest)
     began = time.monotonic()
-    threading.Thread(target=back.wait, daemon=True).start()
     during = [writes()]
-    while not is_ready(back) and time.monotonic() - began < CATCH_UP_S:
+    while not is_ready(away) and time.monotonic() - began < CATCH_UP_S:
         during.append(writes())
     for what, key, unit, aim in (("write while a node catches up: rate", "rate", "req/s", ">= 0.90"),
                                  ("  p99", "p99_us", "us", ""),
@@ -203,32 +164,25 @@ def catch_up(cluster):
     os.sched_setaffinity(0, all_processors)
 
 
-def revive(cluster, server):
-    """Restarts a killed node. It gets a new client port."""
-    back = Server(server.process.args, server.pattern)
-    cluster.nodes[cluster.nodes.index(server)] = back
-    return back
-
-
 def in_namespaces(script, *arguments):
     """Runs a benchmark script that creates its own cluster in network namespaces."""
     print(flush=True)
     try:
-        subprocess.run([sys.executable, ROOT / "bench" / script, *arguments], timeout=SCRIPT_S)
+        subprocess.run([sys.executable, SOURCE / "bench" / script, *arguments], timeout=SCRIPT_S)
     except subprocess.TimeoutExpired:
         print(f"{script}: not done within {SCRIPT_S} s")
 
 
 def table(directory, count, only):
-    cluster = Cluster(directory, count)
+    cluster = Measured(directory, count)
     try:
-        row("idle RSS of a node, the largest", max(node.resident_mib() for node in cluster.nodes), "MiB")
-        before = cluster.processor_s()
+        row("idle RSS of a node, the largest", max(resident_mib(node.process) for node in cluster), "MiB")
+        before = all_processor_s(cluster)
         time.sleep(SECONDS)
-        row("idle: processor of a node", (cluster.processor_s() - before) / SECONDS / count * 100, "%")
+        row("idle: processor of a node", (all_processor_s(cluster) - before) / SECONDS / count * 100, "%")
         if only in (None, "writes"):
             writes(cluster, directory)
-            row("  RSS of a node after that, the largest", max(node.resident_mib() for node in cluster.nodes), "MiB")
+            row("  RSS of a node after that, the largest", max(resident_mib(node.process) for node in cluster), "MiB")
         if only in (None, "reads"):
             reads(cluster, directory)
         if only in (None, "catch_up"):

@@ -6,6 +6,7 @@ import sys
 import tempfile
 import time
 
+from harness import netns
 from harness.cluster import Cluster, journal_bytes
 from harness.load import overloading
 
@@ -59,7 +60,7 @@ def main(seconds='60', *names):
           '                   renewal      ttl    small')
     for name in names or CASES:
         with tempfile.TemporaryDirectory(dir='/dev/shm') as directory:
-            cluster = Cluster(3, directory, ['--heartbeat', '100ms'])
+            cluster = Cluster.for_faults(netns.Network(3), directory, ['--heartbeat', '100ms'])
             try:
                 run(cluster.start(), name, float(seconds))
             finally:

@@ -14,7 +14,8 @@ import tempfile
 import threading
 import time
 
-from measure import curlewd, request, row
+from harness.wait import wait_until
+from measure import curlewd, request, resident_mib, row
 
 CONNECTIONS = 16
 AHEAD = 32  # requests in flight per connection
@@ -166,9 +167,9 @@ def end_together(port, name, count, timeout_s, prepare):
         prober.start()
     time.sleep(0.1)
     end()
-    wait_for(lambda: metric(port, "curlew_sessions") < open_count)
+    wait_until(lambda: metric(port, "curlew_sessions") < open_count, GONE_S, every_s=0.005)
     begun = time.monotonic() - 0.1
-    wait_for(lambda: metric(port, "curlew_sessions") <= open_count - count)
+    wait_until(lambda: metric(port, "curlew_sessions") <= open_count - count, GONE_S, every_s=0.005)
     ended = time.monotonic() + 0.1
     for prober in probers.values():
         prober.ending = True
@@ -178,14 +179,6 @@ def end_together(port, name, count, timeout_s, prepare):
     for kind, prober in probers.items():
         row(f"  longest {kind} before", prober.longest_ms(quiet, begun), "ms")
         row(f"  longest {kind} while they end", prober.longest_ms(begun, ended), "ms", aim="50 at most")
-
-
-def wait_for(condition):
-    until = time.monotonic() + GONE_S
-    while not condition():
-        if time.monotonic() > until:
-            raise TimeoutError
-        time.sleep(0.005)
 
 
 def renew(port, credentials):
@@ -213,9 +206,9 @@ def main():
         try:
             request(server.port, "PUT", "/v1/znodes/m", b"")
             request(server.port, "PUT", "/v1/znodes/probe", b"")
-            empty = server.resident_mib()
+            empty = resident_mib(server.process)
             many = open_sessions("open", server.port, options.sessions, 3600000)
-            row("memory per session", (server.resident_mib() - empty) * 1024 / options.sessions, "KiB")
+            row("memory per session", (resident_mib(server.process) - empty) * 1024 / options.sessions, "KiB")
             renew(server.port, many)
             end_together(server.port, "expire", options.ending, options.timeout, await_timeout)
             end_together(server.port, "leave", options.leaving, 3600, await_kill)

@@ -11,10 +11,11 @@ import subprocess
 import tempfile
 import time
 
-from measure import ROOT, curlewd, setting
-from nodes import Cluster
+from harness.node import SOURCE
+from measure import curlewd, setting
+from nodes import Measured
 
-TREE = ROOT / "build-walks"
+TREE = SOURCE / "build-walks"
 REPETITIONS = 60
 SETTLE_S = 0.005  # for the work that follows a reply
 
@@ -25,7 +26,7 @@ def build():
     if not (TREE / "Makefile").exists():
         subprocess.run(["../configure", "-q", "CFLAGS=-O0 -gdwarf-4 -finstrument-functions"], cwd=TREE, check=True)
     subprocess.run(["make", "-s", f"-j{os.cpu_count()}", "V=1", "curlewd"], cwd=TREE, check=True)
-    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", TREE / "entered.so", ROOT / "bench/entered.c"], check=True)
+    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", TREE / "entered.so", SOURCE / "bench/entered.c"], check=True)
 
 
 def functions():
@@ -84,7 +85,7 @@ def main():
                 report("on a single node", node, known, verbose)
             finally:
                 node.stop()
-            cluster = Cluster(directory, 3)
+            cluster = Measured(directory, 3)
             try:
                 report("on a follower of three", cluster.follower(), known, verbose)
             finally:

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from measure import BUILD, ROUNDS, SECONDS, curlewd, load, request, row, setting
+from measure import BUILD, ROUNDS, SECONDS, curlewd, load, processor_s, request, resident_mib, row, setting
 
 PARTS = ["idle", "fanout", "rates", "holder", "sessions"]
 HOLDER_RUNS = 100
@@ -85,13 +85,13 @@ def idle(directory, count, name="idle streams", path="/v1/watch/idle/%u"):
     with server(f"{directory}/crowded") as crowded, server(f"{directory}/quiet") as quiet:
         for one in (crowded, quiet):
             write_load(one.port)
-        before_mib = crowded.resident_mib()
+        before_mib = resident_mib(crowded.process)
         with streams(crowded.port, count, path) as held:
-            row(f"{count:,} {name}, RSS of each", (crowded.resident_mib() - before_mib) * 1024 / count, "KiB")
-            before_s, began = crowded.processor_s(), time.monotonic()
+            row(f"{count:,} {name}, RSS of each", (resident_mib(crowded.process) - before_mib) * 1024 / count, "KiB")
+            before_s, began = processor_s(crowded.process), time.monotonic()
             time.sleep(2 * SECONDS)
             row("  processor while nothing happens",
-                (crowded.processor_s() - before_s) / (time.monotonic() - began) * 100, "%")
+                (processor_s(crowded.process) - before_s) / (time.monotonic() - began) * 100, "%")
             results = [[write_load(one.port) for one in (crowded, quiet)] for _ in range(ROUNDS)]
             if held.ask("count")["lost"] or held.ask("count")["changes"]:
                 sys.exit("idle streams were closed, or received events")
@@ -260,14 +260,14 @@ def metric(port, name):
 def sessions(directory, count):
     file = f"{directory}/credentials"
     with server(f"{directory}/sessions") as one:
-        before_mib = one.resident_mib()
+        before_mib = resident_mib(one.process)
         result = open_sessions(one.port, count, 600000, file)
         row(f"{count:,} sessions: opened", result["rate"], "req/s")
-        row("  RSS of each", (one.resident_mib() - before_mib) * 1024 / count, "KiB")
-        before_s, began = one.processor_s(), time.monotonic()
+        row("  RSS of each", (resident_mib(one.process) - before_mib) * 1024 / count, "KiB")
+        before_s, began = processor_s(one.process), time.monotonic()
         time.sleep(2 * SECONDS)
         row("  processor while nothing happens",
-            (one.processor_s() - before_s) / (time.monotonic() - began) * 100, "%")
+            (processor_s(one.process) - before_s) / (time.monotonic() - began) * 100, "%")
         time.sleep(SECONDS)
         written = metric(one.port, "curlew_journal_written_bytes_total")
         with setting(HEADERS=file, LIMIT=2 * count):

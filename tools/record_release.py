@@ -26,7 +26,7 @@ from unittest import mock
 from harness import released
 from harness.client import Client, expect
 from harness.closed import root_token
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import IN_FORMAT, Daemon
 from harness.wait import wait_until
 from upgrades import new_rules, offer, random_requests, replies

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from harness.browsers.pages import STATES, TEXTS, equals, shows, values
-from harness.trio import ROOT_TOKEN
+from harness.cluster import ROOT_TOKEN
 
 WHO = 'fetch("/v1/whoami").then(reply => reply.json()).then(({user}) => user)'
 LOG_IN = f'fetch("/v1/login", {{method: "POST", headers: {{authorization: "Bearer {ROOT_TOKEN}"}}}}).then(reply => reply.status)'

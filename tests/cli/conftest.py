@@ -6,8 +6,8 @@ import re
 import pytest
 
 from harness.client import Client
+from harness.cluster import Cluster
 from harness.command import Curlew
-from harness.examples import loopback_address
 from harness.node import Daemon
 
 numbers = itertools.count(1)
@@ -55,15 +55,6 @@ def start(tmp_path):
 
 @pytest.fixture(scope='module')
 def cluster(module_path):
-    """A cluster of three nodes on its own loopback address."""
-    address = loopback_address()
-    peers = ','.join(f'{i}={address}:{2280 + i}' for i in (1, 2, 3))
-    nodes = [Daemon(module_path / f'n{i}', '--id', i, '--peers', peers, listen=f'{address}:{2180 + i}', host=address)
-             for i in (1, 2, 3)]
-    for node in nodes:
-        node.spawn()
-    for node in nodes:
-        node.await_ready()
-    yield nodes
-    for node in nodes:
-        node.stop()
+    """The list of the nodes of a cluster, on their own loopback address."""
+    with Cluster(3, module_path) as made:
+        yield list(made)

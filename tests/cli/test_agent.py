@@ -8,7 +8,7 @@ import time
 import pytest
 
 from harness.command import Curlew
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until

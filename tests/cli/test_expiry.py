@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates that expire soon, or have expired, show in `curlew status`, /v1/cluster, the metrics and the log."""
+import contextlib
 import shutil
 import time
 
@@ -7,10 +8,10 @@ import pytest
 
 from harness.certificates import certtool
 from harness.client import Client, expect
+from harness.cluster import Cluster
 from harness.command import Curlew
-from harness.examples import loopback_address
 from harness.exposition import gauge
-from harness.node import Daemon
+from harness.loopback import OneAddress, loopback_address
 from harness.wait import wait_until
 
 pytestmark = pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
@@ -57,19 +58,15 @@ def files(tmp_path):
 @pytest.fixture
 def nodes(files, tmp_path):
     """Returns a function that starts a cluster, with one node for each list of options."""
-    started = []
-
     def start(*options):
-        peers = ','.join(f'{n}={files.address}:{2280 + n}' for n in range(1, len(options) + 1))
-        for number, own in enumerate(options, 1):
-            started.append(Daemon(tmp_path / f'data{number}', '--id', number, '--peers', peers, *own))
-            started[-1].expected_errors = True
-            started[-1].spawn()
-        return [node.await_ready() for node in started]
+        cluster = Cluster(len(options), tmp_path, network=OneAddress(len(options), files.address), listen='127.0.0.1:0')
+        cluster.has_peers = True  # a node without peers has no use for their certificates
+        for node, own in zip(cluster, options):
+            node.options, node.expected_errors = own, True
+        return list(stack.enter_context(cluster))
 
-    yield start
-    for node in started:
-        node.stop()
+    with contextlib.ExitStack() as stack:
+        yield start
 
 
 def warnings(node):

@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 
+from harness.cluster import Cluster
 from harness.command import Curlew
-from harness.examples import loopback_address
-from harness.node import Daemon, binary
+from harness.node import binary
 from harness.pace import patience
 from harness.wait import wait_until
 from .trouble import node_fixture  # noqa: F401
@@ -20,10 +20,7 @@ def cluster_id(curlew):
 @pytest.fixture(scope='module')
 def empty(module_path):
     """The address of a node that has an empty data directory and waits for its peers."""
-    address = loopback_address()
-    peers = ','.join(f'{i}={address}:{2280 + i}' for i in (1, 2, 3))
-    node = Daemon(module_path / 'empty', '--id', 1, '--peers', peers, listen=f'{address}:2181', host=address)
-    node.spawn()
+    node = Cluster(3, module_path / 'empty').spawn(1)
     wait_until(lambda: Curlew(node.listen, home=module_path).run('api', '/v1/cluster').returncode == 0)
     yield node.listen
     node.stop()

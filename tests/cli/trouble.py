@@ -2,7 +2,7 @@
 """Fixtures for tests of tokens and outages. A test file imports those that it needs."""
 import pytest
 
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from .closed_site import Site
 

@@ -6,8 +6,8 @@ import shutil
 
 import pytest
 
+from harness.cluster import ROOT_TOKEN, Cluster
 from harness.pace import patience
-from harness.trio import ROOT_TOKEN, Trio
 from .driver import LANGUAGES, Driver
 from .network import Network
 
@@ -17,14 +17,14 @@ numbers = itertools.count(1)
 @pytest.fixture(scope='module')
 def trio(module_path):
     """Three nodes that the tests of a file share. A file whose tests harm nodes replaces this fixture."""
-    with Trio(module_path) as nodes:
+    with Cluster.closed(module_path) as nodes:
         yield nodes
 
 
 @pytest.fixture
 def api(trio):
     """The test's own view of the cluster, through the last node and without a relay."""
-    with contextlib.closing(trio.client(2)) as client:
+    with contextlib.closing(trio.client(3)) as client:
         yield client
 
 
@@ -36,7 +36,7 @@ def top():
 
 @pytest.fixture
 def network(trio):
-    with Network(trio.nodes) as relays:
+    with Network(list(trio)) as relays:
         yield relays
 
 
@@ -61,4 +61,4 @@ def connect(network, program):
 @pytest.fixture
 def rival(trio, connect):
     """A client that the faults of the relays do not reach."""
-    return connect([f'http://127.0.0.1:{node.port}' for node in trio.nodes])
+    return connect([f'http://127.0.0.1:{node.port}' for node in trio])

@@ -39,7 +39,7 @@ import threading
 from harness.client import TIMEOUT_S
 from harness.node import SOURCE, environment
 from harness.pace import patience
-from harness.trio import is_suspended
+from harness.processes import is_suspended
 from harness.wait import wait_until
 
 HERE = pathlib.Path(__file__).parent

@@ -3,7 +3,7 @@
 import pytest
 
 from harness.client import expect
-from harness.trio import ROOT_TOKEN
+from harness.cluster import ROOT_TOKEN
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, outlast
 from .network import locking, read

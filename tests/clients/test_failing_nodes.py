@@ -7,8 +7,8 @@ import pytest
 
 from harness.certificates import make_authority, make_certificate
 from harness.client import expect
+from harness.cluster import Cluster
 from harness.pace import leisure
-from harness.trio import Trio
 from harness.wait import wait_until
 from .entries import NEVER_S, Holder, entries, outlast, queue_up
 from .network import holding, watching
@@ -27,12 +27,12 @@ def authority(tmp_path):
 @pytest.fixture
 def trio(tmp_path, request):
     """The first node leads. The nodes also speak TLS if the test has an authority."""
-    nodes = Trio(tmp_path)
+    nodes = Cluster.closed(tmp_path)
     if 'authority' in request.fixturenames:
         directory = request.getfixturevalue('authority').parent
-        for node in nodes.nodes:
+        for node in nodes:
             node.options += ['--tls-certificate', str(directory / 'node.pem'), '--tls-key', str(directory / 'node.key')]
-    with nodes, contextlib.closing(nodes.client(0)) as api:
+    with nodes, contextlib.closing(nodes.client(1)) as api:
         wait_until(lambda: api.request('PUT', '/v1/cluster/leader', b'{"id":1}').status == 200, what='the move of the leadership')
         yield nodes
 
@@ -81,7 +81,7 @@ class Scene:
 @pytest.mark.parametrize('linger', [pytest.param(True, marks=pytest.mark.takes_turns), False])
 def test_f5_the_entries_stay_if_their_node_is_killed(trio, connect, api, top, linger):
     scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
-    kill(trio.nodes[0])
+    kill(trio[1])
     scene.assert_copy_follows('new')
     outlast(ELECTION_LEASE_S)
     scene.assert_kept()
@@ -90,7 +90,7 @@ def test_f5_the_entries_stay_if_their_node_is_killed(trio, connect, api, top, li
 
 def test_f5_without_linger_the_new_node_notices_a_killed_holder(trio, connect, network, api, top):
     holder = Holder(connect(timeout=NEVER_S, linger=False), api, top)
-    kill(trio.nodes[0])
+    kill(trio[1])
     wait_until(lambda: len({stream.path for stream in network.seen(holding) if stream.node != 0 and stream.status == 200}) == 3, what='the new streams')
     holder.assert_kept()
     holder.client.driver.kill()
@@ -98,13 +98,13 @@ def test_f5_without_linger_the_new_node_notices_a_killed_holder(trio, connect, n
 
 
 def test_f5_with_tls_and_one_address(trio, authority, connect, api, top):
-    url = f'https://127.0.0.1:{trio.nodes[0].port}'
-    with contextlib.closing(trio.client(0)) as first:
+    url = f'https://127.0.0.1:{trio[1].port}'
+    with contextlib.closing(trio.client(1)) as first:
         wait_until(lambda: all(member['client'] for member in first.request('GET', '/v1/cluster').json['members']), what='the addresses')
     distrusted = connect(url, timeout=leisure(1)).start('put', top + '/distrusted', '')
     scene = Scene(connect, api, top, urls=url, authority=authority, timeout=ELECTION_LEASE_S, linger=False)
     assert distrusted.failure() and api.stat(top + '/distrusted') is None
-    kill(trio.nodes[0])
+    kill(trio[1])
     scene.assert_copy_follows('new')
     outlast(ELECTION_LEASE_S)
     scene.assert_kept()
@@ -114,11 +114,11 @@ def test_f5_with_tls_and_one_address(trio, authority, connect, api, top):
 @pytest.mark.parametrize('linger', [pytest.param(True, marks=pytest.mark.takes_turns), False])
 def test_f6_the_entries_stay_if_their_node_hangs_and_wakes(trio, connect, api, top, linger):
     scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
-    with hanging(trio.nodes[0]):
+    with hanging(trio[1]):
         outlast(ELECTION_LEASE_S)
         scene.assert_copy_follows('hanging')
         scene.assert_kept()
-    expect(trio.client(0).put(top + '/awake'), 201)  # the node has handled its old connections
+    expect(trio.client(1).put(top + '/awake'), 201)  # the node has handled its old connections
     outlast(ELECTION_LEASE_S / 3)
     scene.assert_copy_follows('awake')
     scene.assert_kept()
@@ -134,7 +134,7 @@ def test_f14_the_same_client_recovers_from_the_loss_of_all_nodes(trio, connect, 
     watches = [client.watch(top + '/value'), connect(network.urls[2:]).watch(top + '/value')]
     for watch in watches:
         watch.until('live', old)
-    for node in trio.nodes[:2]:
+    for node in (trio[1], trio[2]):
         kill(node)
     assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
     for watch in watches:
@@ -142,10 +142,10 @@ def test_f14_the_same_client_recovers_from_the_loss_of_all_nodes(trio, connect, 
     streams, changes = len(network.seen(watching)), [len(watch.events) for watch in watches]
     network.relays[2].cut()
     wait_until(lambda: sum(b'bookmark' in stream.reply for stream in network.seen(watching)[streams:]) >= 2, what='the resumed streams')
-    kill(trio.nodes[2])
+    kill(trio[3])
     assert connect(timeout=leisure(1)).fails('get', top).type == 'unavailable'
     assert [len(watch.events) for watch in watches] == changes
-    trio.__enter__()
+    trio.start()
     client.put(top + '/value', 'new')
     for watch in watches:
         watch.until('live', new)

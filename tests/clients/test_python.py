@@ -23,9 +23,9 @@ import curlew
 
 from harness.certificates import make_authority, make_certificate
 from harness.client import expect
+from harness.cluster import ROOT_TOKEN
 from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
-from harness.trio import ROOT_TOKEN
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, entries
 from .network import anything, renewal, watching
@@ -150,7 +150,7 @@ def test_threads_share_a_client_and_leave_nothing_behind(trio, top):
 
     gc.collect()
     before = count()
-    with curlew.Client(f'127.0.0.1:{trio.nodes[0].port}', token=ROOT_TOKEN, timeout=patience(20)) as client:
+    with curlew.Client(f'127.0.0.1:{trio[1].port}', token=ROOT_TOKEN, timeout=patience(20)) as client:
         client.put(top, '0')
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             list(pool.map(work, range(8)))
@@ -256,7 +256,7 @@ def test_a_connection_is_kept_but_not_used_after_its_end(client, network, top):
 
 
 def test_a_large_value_gets_the_refusal_of_the_node(trio, top):
-    with curlew.Client(f'127.0.0.1:{trio.nodes[0].port}', token=ROOT_TOKEN, timeout=patience(20)) as client:
+    with curlew.Client(f'127.0.0.1:{trio[1].port}', token=ROOT_TOKEN, timeout=patience(20)) as client:
         error = failure(client.put, top, bytes(30_000_000))
         assert (error.type, error.outcome, client.get(top)) == ('body-too-large', 'not_applied', None)
 

@@ -128,7 +128,7 @@ def test_a_foreign_page_is_no_result(connect, network, api, top, status):
 
 
 def test_a_redirect_is_not_followed(connect, network, trio, top):
-    with Network(trio.nodes[:1]) as elsewhere:
+    with Network([trio[1]]) as elsewhere:
         fault = network.inject(read, answer=page(307, more=f'Location: {elsewhere.urls[0]}/v1/znodes{top}\r\n'))
         connect().start('get', top).reply()
         assert fault.hit and elsewhere.exchanges == []

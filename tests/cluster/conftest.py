@@ -6,7 +6,7 @@ import os
 import pytest
 
 from harness import netns
-from harness.cluster import Cluster, knows_peers
+from harness.cluster import Cluster
 from harness.faults import powerloss
 
 USUAL_SEED = 2008  # gives test_mix.py most kinds of faults
@@ -47,9 +47,7 @@ def make_cluster(namespaces, tmp_path):
     made = []
 
     def make(size, *options, **more):
-        if size > 1 and not knows_peers():
-            pytest.skip('THIS curlewd DOES NOT SUPPORT --peers, THE CLUSTER WAS NOT TESTED')
-        made.append(Cluster(size, tmp_path / f'cluster{len(made)}', options, **more))
+        made.append(Cluster.for_faults(netns.Network(size), tmp_path / f'cluster{len(made)}', options, **more))
         print(f'logs: {made[-1].directory}/node*.log')
         return made[-1]
 

@@ -52,7 +52,7 @@ def test_leader_with_a_damaged_journal_survives_a_catch_up(make_cluster, disks, 
     away.spawn()
     cluster.wait_ready()
     assert away.ask('GET', '/v1/znodes/n44?raw').body == VALUE
-    assert 'the journal cannot be read back as it was written' in leader.log.read_text()
+    assert 'the journal cannot be read back as it was written' in leader.log_file.read_text()
     assert cluster.leader() is leader
 
 
@@ -88,5 +88,5 @@ def test_node_with_a_damaged_identity_block_is_not_taken_for_an_older_copy(make_
     flip(node.directory / 'identity', newer + 100)
     node.spawn()
     cluster.wait_ready()
-    assert 'one copy in the identity file was unreadable' in node.log.read_text()
+    assert 'one copy in the identity file was unreadable' in node.log_file.read_text()
     cluster.check_logs()

@@ -49,5 +49,5 @@ def test_missing_entries_are_sent_once(make_cluster, count, length, rate):
 def test_checkpoint_is_sent_once(make_cluster):
     cluster, away = fall_behind(make_cluster)
     received = bytes_to_catch_up(cluster, away, '100mbit')
-    size, = map(int, re.findall(r'checkpoint received" slot=\d+ bytes=(\d+)', away.log.read_text()))
+    size, = map(int, re.findall(r'checkpoint received" slot=\d+ bytes=(\d+)', away.log_file.read_text()))
     assert COUNT * len(VALUE) < size < received < MOST * size

@@ -15,7 +15,7 @@ def test_checkpoint_that_does_not_fit_is_explained(make_cluster, tmp_path):
     away.options = ['--disk-reserve-bytes', '1024GiB']
     away.spawn()
     line = r'not enough space to receive and load the checkpoint of a peer" slot=\d+ bytes=(\d+) free_bytes=(\d+) needed_bytes=(\d+)'
-    size, free, needed = map(int, cluster.wait(lambda: re.search(line, away.log.read_text()), 'the disk is too small').groups())
+    size, free, needed = map(int, cluster.wait(lambda: re.search(line, away.log_file.read_text()), 'the disk is too small').groups())
     assert size > COUNT * len(VALUE) and 0 < free < needed == (1024 << 30) + size
     away.terminate()
 
@@ -23,7 +23,7 @@ def test_checkpoint_that_does_not_fit_is_explained(make_cluster, tmp_path):
     away.spawn()
     cluster.wait_ready()
     reply = cluster.wait(lambda: (reply := cluster.leader().ask('PUT', '/v1/znodes/small')).status == 507 and reply, 'the cluster is full')
-    assert f'node {away.number} is nearly full' in reply.json['detail'] and 'restart with a larger --map-size' in away.log.read_text()
+    assert f'node {away.number} is nearly full' in reply.json['detail'] and 'restart with a larger --map-size' in away.log_file.read_text()
     away.terminate()
 
     away.options = []

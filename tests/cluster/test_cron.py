@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from harness.cluster import CLIENT_PORT
+from harness.loopback import CLIENT_PORT
 from harness.node import SOURCE, binary, environment
 from harness.pace import leisure, patience
 

@@ -95,7 +95,7 @@ def full_disks(node):
 
 def lives(*nodes):
     for node in nodes:
-        assert node.alive(), f'{node} has exited\n{tail(node.log)}'
+        assert node.alive(), f'{node} has exited\n{tail(node.log_file)}'
 
 
 @pytest.mark.long
@@ -165,7 +165,7 @@ def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
     cluster.wait(disks[follower.number].has_spares, 'the spare segments exist')
     disks[follower.number].fill(left=0)
     connection = leader.connection()
-    while 'the node waits for space' not in follower.log.read_text():
+    while 'the node waits for space' not in follower.log_file.read_text():
         lives(*cluster)
         for _ in range(200):
             assert connection.request('PUT', '/v1/znodes/small', bytes(1500)).status in (200, 201)
@@ -262,7 +262,7 @@ def test_checkpoint_is_refused_without_space_for_its_database(make_cluster, disk
     for number in range(100):
         assert cluster[1].ask('PUT', f'/v1/znodes/n{number % 6}', bytes([number]) * 1000000).status in (200, 201)
     node.spawn()
-    cluster.wait(lambda: 'not enough space to receive' in tail(node.log), 'the checkpoint is refused')
+    cluster.wait(lambda: 'not enough space to receive' in tail(node.log_file), 'the checkpoint is refused')
     lives(node)
     assert not node.is_ready()
     disk.grow(400)

@@ -14,8 +14,8 @@ import time
 
 import pytest
 
-from harness.cluster import CLIENT_PORT
 from harness.faults.nemesis import hanging, isolated, paused
+from harness.loopback import CLIENT_PORT
 from harness.pace import patience
 
 # The limits of edge/clients/rebind.h, and a margin by which the tests exceed them.

@@ -96,7 +96,7 @@ def test_node_that_joined_by_a_checkpoint_can_be_restored_alone(make_cluster, tm
     write_until_only_a_checkpoint_helps(cluster, initial)
     last.spawn()
     let_in(cluster, initial[0], last)
-    assert 'a checkpoint of another node was installed' in last.log.read_text()
+    assert 'a checkpoint of another node was installed' in last.log_file.read_text()
 
     # The new node replaces the leaving member as a voter.
     assert initial[0].ask('DELETE', f'{MEMBERS}/n3').status == 202
@@ -140,5 +140,5 @@ def test_lost_nodes_that_return_stay_a_separate_cluster(make_cluster, tmp_path):
     assert second.ask('GET', '/v1/znodes/side?raw').body == b'old'
     assert third.ask('GET', '/v1/znodes/side?raw').body == b'new'
     for node in (first, second):
-        cluster.wait(lambda node=node: node.expected_faults in node.log.read_text(), f'{node} says why it is refused')
+        cluster.wait(lambda node=node: node.expected_faults in node.log_file.read_text(), f'{node} says why it is refused')
     cluster.check_logs()

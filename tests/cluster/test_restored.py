@@ -63,7 +63,7 @@ def test_peers_that_saw_a_later_state_refuse_the_older_copy(make_cluster, tmp_pa
         node.expected_faults = 'runs from an older copy of its data directory'
     restored.spawn()
     for node in cluster:
-        cluster.wait(lambda node=node: node.expected_faults in node.log.read_text(), f'{node} logs the older copy')
+        cluster.wait(lambda node=node: node.expected_faults in node.log_file.read_text(), f'{node} logs the older copy')
     assert not restored.is_ready()
     write(other, 40, 41)
 
@@ -99,7 +99,7 @@ def test_only_node_with_the_lost_writes_exits_and_logs_why(make_cluster, tmp_pat
     leader.expected_faults = f'{LOST}|ended by itself with 71'
     leader.spawn()
     assert leader.process.wait(patience(30)) == 71
-    assert LOST in leader.log.read_text()
+    assert LOST in leader.log_file.read_text()
     write(other, 2000, 2001)
 
     # Follow the steps that docs/troubleshooting.md gives for this case.

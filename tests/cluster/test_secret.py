@@ -22,7 +22,7 @@ def test_secret_admits_nodes_and_can_be_rotated(make_cluster, tmp_path):
     fourth.options = ['--peer-secret', other]
     fourth.spawn()
     cluster.wait(lambda: 'does not accept the secret' in why(fourth), 'the fourth says why it is not admitted')
-    cluster.wait(lambda: any('does not accept the secret' in node.log.read_text() for node in initial),
+    cluster.wait(lambda: any('does not accept the secret' in node.log_file.read_text() for node in initial),
                  'an initial member logs it too')
     assert len(initial[0].status()['members']) == 3
     fourth.kill()
@@ -41,5 +41,5 @@ def test_secret_admits_nodes_and_can_be_rotated(make_cluster, tmp_path):
             cluster.wait_ready([node])
     fourth.spawn()
     cluster.wait_ready()
-    assert not any(secret in node.log.read_text() for node in cluster for secret in (OLD, NEW, OTHER))
+    assert not any(secret in node.log_file.read_text() for node in cluster for secret in (OLD, NEW, OTHER))
     cluster.check_logs()

@@ -311,8 +311,8 @@ def await_change(cluster, logs):
     limit = time.monotonic() + patience(DEADLINE_S)
     while time.monotonic() < limit:
         for node, length in logs.items():
-            if node.log.stat().st_size > length:
-                with open(node.log, 'rb') as log:
+            if node.log_file.stat().st_size > length:
+                with open(node.log_file, 'rb') as log:
                     log.seek(length)
                     if CHANGED in log.read():
                         return node
@@ -326,7 +326,7 @@ def test_change_of_voters_completes_when_the_leader_dies(make_cluster, seed):
     spare, = join(cluster, initial[0], 4)
     crowd, chance = Crowd(cluster, seed, cluster), random.Random(seed)
     for turn in range(60 if IS_LONG else 1):
-        logs = {node: node.log.stat().st_size for node in cluster}
+        logs = {node: node.log_file.stat().st_size for node in cluster}
         assert want(spare, spare, 'spare' if turn % 2 else 'voter').status == 200
         leader = await_change(cluster, logs)
         time.sleep(chance.choice([0, chance.uniform(0, 0.004)]))

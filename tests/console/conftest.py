@@ -16,10 +16,8 @@ numbers = itertools.count(1)
 @pytest.fixture(scope='session')
 def nodes(tmp_path_factory):
     """Three nodes that all tests share. A test that stops one must start it again."""
-    running = proxies.cluster(tmp_path_factory.mktemp('nodes'), '--allowed-host', HOST)
-    yield running
-    for node in running:
-        node.stop()
+    with proxies.cluster(tmp_path_factory.mktemp('nodes'), '--allowed-host', HOST) as cluster:
+        yield list(cluster)
 
 
 @pytest.fixture(scope='session')

@@ -6,7 +6,7 @@ import uuid
 
 import pytest
 
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.wait import wait_until
 from .lib import engine
 from .lib.project import Project

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from harness.client import Client
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.pace import patience
 from .lib import engine
 

@@ -11,7 +11,8 @@ import pytest
 
 from harness.browsers import chromium
 from harness.client import Client, expect
-from harness.examples import loopback_address, page
+from harness.examples import page
+from harness.loopback import loopback_address
 from harness.node import FAULTS, SOURCE, binary, environment
 from harness.wait import wait_until
 

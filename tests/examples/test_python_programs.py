@@ -13,10 +13,10 @@ import sys
 import pytest
 
 from harness.client import Client, expect
+from harness.cluster import Cluster
 from harness.examples import Shell, examples, execute, page, section
 from harness.node import SOURCE, Daemon, binary, environment
 from harness.pace import patience
-from harness.trio import Trio
 from harness.wait import wait_until
 
 MANUAL = section(page('docs/clients.md'), 'Python')
@@ -92,7 +92,7 @@ def test_the_election_has_at_most_20_lines_and_is_that_of_the_manual():
 
 @pytest.mark.parametrize('fault', [signal.SIGKILL, pytest.param(signal.SIGSTOP, marks=pytest.mark.takes_turns)])
 def test_the_leader_stays_when_its_node_fails(run, tmp_path, fault):
-    with Trio(tmp_path) as trio, contextlib.closing(trio.client(2)) as api:
+    with Cluster.closed(tmp_path) as trio, contextlib.closing(trio.client(3)) as api:
         def tokens():
             lock = api.request('GET', '/v1/locks/app/leader').json
             return [entry['token'] for entry in lock['held'] + lock['waiting']]
@@ -101,19 +101,19 @@ def test_the_leader_stays_when_its_node_fails(run, tmp_path, fault):
             expect(api.put('/app/config/plan', f'{{"greeting": "{greeting}", "seconds": 0.05}}'), 200)
             wait_until(lambda: api.data('/app/result') == greeting.encode(), what=greeting)
 
-        variables = {'CURLEW_URL': ','.join(f'127.0.0.1:{node.port}' for node in trio.nodes), 'CURLEW_TOKEN_FILE': str(tmp_path / 'root-token')}
+        variables = {'CURLEW_URL': ','.join(f'127.0.0.1:{node.port}' for node in trio), 'CURLEW_TOKEN_FILE': str(tmp_path / 'root-token')}
         wait_until(lambda: api.request('PUT', '/v1/cluster/leader', b'{"id":3}').status == 200, what='the move of the leadership')
         put_plan(variables)
         leader = run(COMMANDS['election'], variables)
         wait_until(lambda: api.data('/app/result') == b'hello', what='the first leader')
         run(COMMANDS['election'], variables)
         queue = wait_until(lambda: len(found := tokens()) == 2 and found, what='the second candidate')
-        trio.nodes[0].process.send_signal(fault)
+        trio[1].process.send_signal(fault)
         try:
             await_greeting('without the node')
         finally:
-            trio.nodes[0].kill()
-            trio.nodes[0].process = None
+            trio[1].kill()
+            trio[1].process = None
         assert tokens() == queue
         leader.interrupt()
         await_greeting('the successor')

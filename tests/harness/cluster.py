@@ -1,54 +1,44 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Starts, stops, kills and queries real daemons, each in its own network namespace. Every wait has a deadline, and
-reports the state of all nodes if it passes."""
+"""Starts, stops, kills and queries clusters of real daemons, on loopback or in network namespaces. Every wait has a
+deadline, and reports the state of all nodes if it passes."""
 import concurrent.futures
+import contextlib
+import itertools
 import json
 import os
 import pathlib
 import re
 import signal
-import subprocess
+import threading
 import time
 
+from harness.client import Client
 from harness.connection import Connection, Lost, NotSent
-from harness.netns import Network
-from harness.node import FAULTS, binary, environment
+from harness.loopback import OneAddress
+from harness.node import FAULTS, LISTENING, Daemon, binary
 from harness.pace import leisure, patience
+from harness.processes import is_suspended
 from harness.wait import wait_until
 
-CLIENT_PORT, PEER_PORT = 2181, 2190
+ROOT_TOKEN = 'the-root-token-of-all-three-nodes'
 SMALL = {'CURLEW_CHECKPOINT_JOURNAL_BYTES': '16MiB'}  # small, because several clusters share the disk
 DEADLINE_S = 30  # for an idle machine, like all times that callers pass
 # setpriv kills a process when the thread that started it ends. This thread lives as long as the test process.
 starter = concurrent.futures.ThreadPoolExecutor(max_workers=1, thread_name_prefix='starter')
 
 
-def knows_peers():
-    """Returns whether the daemon under test supports --peers."""
-    done = subprocess.run([binary(), '--help'], capture_output=True, text=True, env=environment())
-    return '--peers' in done.stdout
+class Node(Daemon):
+    """A daemon that is a member of a cluster. Its `options`, `environ` and `prefix` add to those of the cluster."""
 
-
-def heartbeat(options):
-    """Returns a --heartbeat option, unless `options` has one. It is longer on a slow machine, so that nodes do not
-    consider each other dead."""
-    return [] if '--heartbeat' in options else ['--heartbeat', f'{leisure(100):.0f}ms']
-
-
-class Node:
-    """One member: its data directory, its log and, while it runs, its process."""
-
-    def __init__(self, cluster, number, directory):
-        self.cluster, self.number, self.directory = cluster, number, pathlib.Path(directory)
-        self.space = cluster.network.spaces[number]
-        self.address = cluster.network.client_address(number)
-        self.log = cluster.directory / f'node{number}.log'
+    def __init__(self, cluster, number, listen=None):
+        network = cluster.network
+        (port, peer_port), address = network.ports(number), network.client_address(number)
+        super().__init__(cluster.place(number), listen=listen or f'{address}:{port}', host='127.0.0.1' if listen else address,
+                         log_file=cluster.directory / f'node{number}.log')
+        self.cluster, self.number, self.space = cluster, number, network.spaces[number]
+        self.address, self.port, self.program = self.host, None if listen else port, binary()
+        self.peer = f'{network.peer_address(number)}:{peer_port}'
         self.place = None      # a wrong peer address to announce; None for the real one
-        self.program = binary()
-        self.environ = {}
-        self.options = []      # options for this node only
-        self.prefix = []       # command that wraps the daemon
-        self.process = None
         self.boots = 0         # number of starts
         self.paused = False
         self.expected_faults = None  # pattern of log lines that a test provokes
@@ -60,19 +50,16 @@ class Node:
         return f'node {self.number}'
 
     def command(self):
-        return [*self.space.prefix(), 'setpriv', '--pdeathsig', 'KILL', *self.prefix, str(self.program),
-                *self._name(), '--listen', f'{self.address}:{CLIENT_PORT}',
-                '--access', 'open', '--data-dir', str(self.directory), *self.cluster.peer_options(), *self.options]
+        return [*self.space.prefix(), *self.cluster.prefix, *super().command()]
+
+    def arguments(self):
+        return [*self._name(), *self.cluster.peer_options(), *map(str, self.options)]
 
     def _name(self):
         """Returns the options that identify the node: --id for an initial member, --peer-address for a joining node."""
         if self.number in self.cluster.initial:
             return ['--id', str(self.number)]
         return ['--peer-address', self.place or self.peer]
-
-    @property
-    def peer(self):
-        return f'{self.cluster.network.peer_address(self.number)}:{PEER_PORT}'
 
     def spawn(self):
         """Starts the process without waiting for it."""
@@ -81,44 +68,31 @@ class Node:
         self._note_end()
         self._asked_to_end = False
         self.boots += 1
-        self.process = starter.submit(self._popen).result()
+        return starter.submit(super().spawn).result() if 'setpriv' in self.cluster.prefix else super().spawn()
 
-    def _popen(self):
-        with open(self.log, 'ab') as log:
-            log.write(f'---- start {self.boots} ----\n'.encode())
-            log.flush()
-            return subprocess.Popen(self.command(), env=environment(**{**SMALL, **self.environ}), stdout=log,
-                                    stderr=log, stdin=subprocess.DEVNULL,
-                                    pass_fds=[self.space.descriptor])
-
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
+    def _launch(self, command, environ, **more):
+        return super()._launch(command, {**self.cluster.environ, **environ}, pass_fds=[self.space.descriptor], **more)
 
     def serves(self):
         """Returns whether the process runs and is not paused."""
         return self.alive() and not self.paused
 
     def send(self, signal_number):
-        """Sends a signal that is expected to end the process. Does not wait."""
         self._note_end()
         self._asked_to_end = True
-        self.process.send_signal(signal_number)
+        super().send(signal_number)
 
     def kill(self):
-        """Sends SIGKILL and waits until the process has exited."""
-        self.send(signal.SIGKILL)
-        self.paused = False
-        self.process.wait(patience(DEADLINE_S))
+        status, self.paused = super().kill(), False
         self.on_death(self)
+        return status
 
     def terminate(self):
-        """Sends SIGTERM and waits until the process has exited."""
-        self.send(signal.SIGTERM)
-        status = self.process.wait(patience(DEADLINE_S))
-        had_begun = not tail(self.log, 1).startswith('---- start')  # before its first log line it may have no signal handler
-        if status != 0 and (had_begun or status != -signal.SIGTERM):
+        status = super().terminate()
+        if status != 0 and (self.log() or status != -signal.SIGTERM):  # before its first log line it may have no signal handler
             self.strange.append(f'{self}: after SIGTERM it ended with {status}')
         self.on_death(self)
+        return status
 
     def _note_end(self):
         if self.process is not None and not self._asked_to_end and not self.alive():
@@ -134,7 +108,7 @@ class Node:
         self.paused = False
 
     def connection(self, timeout_s=5):
-        return Connection(self.cluster.network.switch, self.address, CLIENT_PORT, patience(timeout_s))
+        return Connection(self.cluster.network.switch, self.host, self.port, patience(timeout_s))
 
     def ask(self, method, target, body=None, headers=None, timeout_s=15):
         """Sends one request on a new connection. Returns None if there is no reply. The default timeout exceeds the
@@ -167,8 +141,8 @@ class Node:
         if not self.alive():
             ended = 'never started' if self.process is None else f'ended with {self.process.returncode}'
             return f'{self}: not running ({ended})'
-        if self.paused:
-            return f'{self}: stopped'
+        if self.paused or self.port is None:
+            return f'{self}: {"stopped" if self.paused else "not listening"}'
         ready = self.ask('GET', '/readyz?verbose', timeout_s=2)
         return f'{self}: {self.status()} {ready.body if ready else "no answer"}'
 
@@ -176,7 +150,7 @@ class Node:
         """Returns the node's unexpected exits, and the unexpected faults in its log."""
         self._note_end()
         found = list(self.strange)
-        for line in self.log.read_text(errors='replace').splitlines() if self.log.exists() else ():
+        for line in self.log_file.read_text(errors='replace').splitlines() if self.log_file.exists() else ():
             expected = self.expected_faults is not None and re.search(self.expected_faults, line)
             if FAULTS.search(line) and not expected:
                 found.append(f'{self}: {line}')
@@ -184,21 +158,53 @@ class Node:
 
 
 class Cluster:
-    """Several nodes and the network between them. `close` removes the processes and the network."""
+    """Several nodes and the network between them. `close` removes the processes and the network. A `with` block
+    starts the nodes, and checks at its end that they stop cleanly."""
 
-    def __init__(self, size, directory, options=(), place=None, initial=None, network=None):
+    def __init__(self, size, directory, options=(), place=None, initial=None, network=None, listen=None):
         """`place` maps a node's number to its data directory. The first `initial` nodes are the initial members;
-        the others can join. `network` replaces the default network of namespaces."""
+        the others can join. With `listen`, such as 127.0.0.1:0, clients reach all nodes at 127.0.0.1."""
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
-        self.options = [*heartbeat(options), *map(str, options)]
-        self.network = network or Network(size)
+        self.options, self.environ, self.prefix = [*map(str, options)], {}, []
+        self.has_peers = size > 1  # whether the nodes get --peers
+        self.token = None   # the token that client() sends by default
+        self.network = network or OneAddress(size)
         self.initial = self.network.nodes()[:initial]
-        place = place or (lambda number: self.directory / f'node{number}')
-        self.nodes = {number: Node(self, number, place(number)) for number in self.network.nodes()}
+        self.place = place or (lambda number: self.directory / f'node{number}')
+        self.nodes = {number: Node(self, number, listen) for number in self.network.nodes()}
         self.events = []    # (monotonic ns, what happened)
         self.at_close = []  # callbacks that `close` runs first
         self.strange = []   # faults of retired nodes
+
+    @classmethod
+    def for_faults(cls, network, directory, options=(), **more):
+        """Returns an open cluster whose nodes end with the test process. The default heartbeat is longer on a slow
+        machine, so that nodes do not consider each other dead."""
+        heartbeat = [] if '--heartbeat' in options else ['--heartbeat', f'{leisure(100):.0f}ms']
+        cluster = cls(network.size, directory, ['--access', 'open', *heartbeat, *options], network=network, **more)
+        cluster.environ, cluster.prefix = SMALL, ['setpriv', '--pdeathsig', 'KILL']
+        return cluster
+
+    @classmethod
+    def closed(cls, directory, *options, listen='127.0.0.1:0', **more):
+        """Returns three nodes that require tokens. The file root-token in `directory` holds ROOT_TOKEN."""
+        file = directory / 'root-token'
+        cluster = cls(3, directory, ['--access', 'closed', '--root-token-file', file, '--map-size', '1GiB', *options], listen=listen, **more)
+        file.touch(0o600)
+        file.write_text(ROOT_TOKEN)
+        cluster.token = ROOT_TOKEN
+        return cluster
+
+    def __enter__(self):
+        with contextlib.ExitStack() as failure:
+            failure.callback(self.close)
+            self.start()
+            failure.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
 
     def note(self, text):
         self.events.append((time.monotonic_ns(), text))
@@ -216,19 +222,40 @@ class Cluster:
     def majority(self):
         return len(self.initial) // 2 + 1
 
-    def peer_options(self):
-        if len(self) == 1:
-            return self.options
-        peers = ','.join(f'{node}={self.network.peer_address(node)}:{PEER_PORT}' for node in self.initial)
-        return ['--peers', peers, *self.options]
+    def peers(self):
+        """Returns the value of --peers."""
+        return ','.join(f'{number}={self.network.peer_address(number)}:{self.network.ports(number)[1]}' for number in self.initial)
 
-    def start(self):
-        """Starts every node that is not running, and waits until all are ready."""
-        for node in self:
+    def peer_options(self):
+        return ['--peers', self.peers(), *self.options] if self.has_peers else self.options
+
+    def client(self, number, **more):
+        """Returns a client of this node that checks replies against the contract. It works only on loopback."""
+        return Client(self[number].port, host=self[number].host, **{'token': self.token, **more})
+
+    def hosts(self, first):
+        """Returns ZooKeeper's connect string for all nodes, beginning with node `first`."""
+        return ','.join(node.listen for node in (self[first], *self.others(self[first])))
+
+    # ---- Starting and stopping ----
+
+    def spawn(self, number):
+        return self[number].spawn()
+
+    def start(self, *numbers):
+        """Starts those of these nodes (by default all) that are not running, and waits until they are ready."""
+        nodes = [self[number] for number in numbers or self.nodes]
+        for node in nodes:
             if not node.alive():
                 node.spawn()
-        self.wait_ready()
+        self.wait_ready(nodes)
         return self
+
+    def stop(self, *numbers):
+        """Stops these nodes (by default all). Fails unless each exits with status 0 and has logged no fault."""
+        with contextlib.ExitStack() as stack:
+            for number in reversed(numbers or self.nodes):
+                stack.callback(self[number].stop)
 
     def close(self):
         for call in self.at_close:
@@ -248,11 +275,13 @@ class Cluster:
     def wait_ready(self, nodes=None, deadline_s=DEADLINE_S):
         """Waits until these nodes (by default all) report that they have a quorum and have caught up."""
         for node in self if nodes is None else nodes:
+            if node.port is None:
+                node.port = int(self.wait(lambda: self._still_runs(node) and LISTENING.search(node.log()), f'{node} listens', deadline_s)[2])
             self.wait(lambda: self._still_runs(node) and node.is_ready(), f'{node} is ready', deadline_s)
 
     def _still_runs(self, node):
         if not node.alive():
-            raise AssertionError(f'{node} has exited\n{self.describe()}\n{tail(node.log)}')
+            raise AssertionError(f'{node} has exited\n{self.describe()}\n{tail(node.log_file)}')
         return True
 
     def leader(self, among=None, deadline_s=DEADLINE_S):
@@ -296,6 +325,42 @@ class Cluster:
                 node.resume()
             elif not node.alive():
                 node.spawn()
+
+    @contextlib.contextmanager
+    def alone(self, number):
+        """Suspends all other nodes while the block runs."""
+        others = self.others(self[number])
+        try:
+            for node in others:
+                node.pause()
+                wait_until(lambda: is_suspended(node.process.pid), what='the suspension')
+            yield
+        finally:
+            for node in others:
+                node.resume()
+        self.wait_ready()
+
+    @contextlib.contextmanager
+    def killing(self, *victims):
+        """Kills and restarts these nodes one after the other while the block runs. The first one is killed even if
+        the block is short. A node is down for one second, and all run for two between the kills."""
+        over = threading.Event()
+
+        def kill():
+            for victim in itertools.cycle(victims):
+                self[victim].kill()
+                over.wait(1)
+                self[victim].start()
+                if over.wait(patience(2)):
+                    return
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            killer = pool.submit(kill)
+            try:
+                yield
+            finally:
+                over.set()
+            killer.result()
 
     # ---- Inspection ----
 

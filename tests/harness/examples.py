@@ -9,7 +9,6 @@ same way.
 All blocks of one run go to one shell, in its own directory. The documents use 127.0.0.1. An example with fixed ports
 runs on another loopback address, so that it does not collide with other programs."""
 import os
-import random
 import re
 import select
 import signal
@@ -58,11 +57,6 @@ def pattern(expected):
 def matches(expected, printed):
     lines = [line.rstrip('\r') for line in printed.splitlines()]
     return re.fullmatch(pattern(expected), ''.join(f'{line}\n' for line in lines)) is not None
-
-
-def loopback_address():
-    """Returns a random loopback address, which other tests are unlikely to use."""
-    return '127.{}.{}.{}'.format(*(random.SystemRandom().randrange(2, 250) for _ in range(3)))
 
 
 class Shell:

@@ -16,6 +16,8 @@ import subprocess
 import sys
 import threading
 
+from harness.loopback import CLIENT_PORT, PEER_PORT
+
 CLONE_NEWNET = 0x40000000
 SIOCETHTOOL = 0x8946
 # With offloading, the kernel passes on packets without checksums, and merges several packets into one.
@@ -142,6 +144,10 @@ class Network:
     @staticmethod
     def client_address(node):
         return f'10.78.0.{node}'
+
+    @staticmethod
+    def ports(node):
+        return CLIENT_PORT, PEER_PORT
 
     @staticmethod
     def _hardware(node):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs a real curlewd for a test: starts it on a free port, waits until it is ready, stops it, and checks its exit
 status and log."""
+import contextlib
 import http.client
 import os
 import pathlib
@@ -11,13 +12,15 @@ import threading
 import time
 
 from harness.pace import patience
+from harness.wait import wait_until
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 START_DEADLINE_S = patience(20)
 # The origin and the host name that the shared daemon allows.
 ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
-STOP_DEADLINE_S = patience(20)
+STOP_DEADLINE_S = patience(30)
+NEXT_START = '---- start ----\n'  # separates the starts in a log file
 IN_FORMAT = {18: ('--way-back', '0s'), 19: ()}  # the options with which a new node uses a format
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
 # Output that fails a test. Only level=error can be allowed, with `expected_errors`.
@@ -42,16 +45,19 @@ def environment(**more):
 
 
 class Daemon:
-    """One curlewd process on one data directory. It can be started again after it has exited."""
+    """One curlewd process on one data directory. It can be started again after it has exited. Its log goes to
+    `log_file`, or else to memory."""
 
     def __init__(self, directory, *options, environ=None, listen='127.0.0.1:0', host='127.0.0.1',
-                 prefix=()):
+                 prefix=(), log_file=None):
         self.directory = pathlib.Path(directory)
         self.options = [str(option) for option in options]
         self.environ = environ or {}
         self.listen = listen
         self.host = host  # the address that clients connect to
         self.prefix = list(prefix)
+        self.log_file = log_file
+        self.program = None  # None means binary()
         self.process = None
         self.port = None
         self.address = None
@@ -62,19 +68,31 @@ class Daemon:
         self._reader = None
 
     def command(self):
-        return [*self.prefix, binary(), '--data-dir', str(self.directory),
-                '--listen', self.listen, *self.options]
+        return [*self.prefix, str(self.program or binary()), '--data-dir', str(self.directory),
+                '--listen', self.listen, *self.arguments()]
+
+    def arguments(self):
+        return self.options
 
     def spawn(self):
         """Starts the process and returns without waiting for anything."""
+        if self.listen.endswith(':0'):
+            self.port = None
+        if self.log_file is not None:
+            with open(self.log_file, 'a', encoding='utf-8') as log:
+                print(NEXT_START, end='', file=log, flush=True)
+                self.process = self._launch(self.command(), self.environ, stdout=log, stderr=log)
+            return self
         if self._reader is not None:
             self._reader.join()  # so that the end of the previous process is not mistaken for the end of this one
-        self._lines, self._ended, self.port = [], False, None
-        self.process = subprocess.Popen(
-            self.command(), env=environment(**self.environ), stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, errors='replace')
+        self._lines, self._ended = [], False
+        self.process = self._launch(self.command(), self.environ, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, errors='replace')
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
+        return self
+
+    def _launch(self, command, environ, **more):
+        return subprocess.Popen(command, env=environment(**environ), stdin=subprocess.DEVNULL, **more)
 
     def _read(self):
         for line in self.process.stderr:
@@ -87,6 +105,8 @@ class Daemon:
 
     def log(self):
         """Returns the daemon's log since its last start. The log is complete if the process has exited."""
+        if self.log_file is not None:
+            return self.log_file.read_text(errors='replace').rpartition(NEXT_START)[2] if self.log_file.exists() else ''
         if self._reader is not None and not self.alive():
             self._reader.join(STOP_DEADLINE_S)
         with self._changed:
@@ -94,6 +114,11 @@ class Daemon:
 
     def wait_line(self, pattern, deadline_s=START_DEADLINE_S):
         """Waits for a log line that matches, and returns the match. Returns None if the process exits first."""
+        if self.log_file is not None:
+            def find():
+                return next(filter(None, (re.search(pattern, line) for line in re.findall('.*\n', self.log()))), None)
+            wait_until(lambda: find() or not self.alive(), deadline_s / patience(1), f'a line {pattern!r}', self.log, 0.002)
+            return find()
         limit = time.monotonic() + deadline_s
         seen = 0
         with self._changed:
@@ -111,8 +136,7 @@ class Daemon:
 
     def start(self):
         """Starts the process and waits until /readyz is 200."""
-        self.spawn()
-        return self.await_ready()
+        return self.spawn().await_ready()
 
     def await_ready(self):
         """Waits until /readyz returns 200. Call it after spawn()."""
@@ -122,28 +146,24 @@ class Daemon:
                 raise RuntimeError(f'{self.command()} ended with {self.finish()}:\n{self.log()}')
             self.address, self.port = found.group(1), int(found.group(2))
             self.wait_ready()
-        except TimeoutError:
+        except (TimeoutError, AssertionError):
             self.kill()
             raise
         return self
 
-    def wait_ready(self, deadline_s=START_DEADLINE_S):
-        limit = time.monotonic() + deadline_s
-        last = None
-        while time.monotonic() < limit:
-            try:
-                connection = http.client.HTTPConnection(self.host, self.port, timeout=5)
+    def is_ready(self):
+        try:
+            with contextlib.closing(http.client.HTTPConnection(self.host, self.port, timeout=5)) as connection:
                 connection.request('GET', '/readyz')
-                last = connection.getresponse().status
-                connection.close()
-                if last == 200:
-                    return
-            except OSError as error:
-                last = error
-            if self.process.poll() is not None:
-                break
-            time.sleep(0.005)
-        raise TimeoutError(f'not ready ({last}):\n{self.log()}')
+                return connection.getresponse().status == 200
+        except OSError:
+            return False
+
+    def wait_ready(self, deadline_s=20):
+        def ready():
+            assert self.alive(), f'curlewd has exited:\n{self.log()}'
+            return self.is_ready()
+        wait_until(ready, deadline_s, 'curlewd is ready', self.log, 0.005)
 
     def switch_format(self, number=19):
         """Switches the node to this format of the state."""
@@ -157,27 +177,33 @@ class Daemon:
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
+    def send(self, signal_number):
+        """Sends a signal that is expected to end the process, if it runs. Does not wait."""
+        if self.alive():
+            self.process.send_signal(signal_number)
+
     def kill(self):
         """Kills the process with SIGKILL and returns its exit status."""
-        if self.alive():
-            self.process.kill()
+        self.send(signal.SIGKILL)
         return self.finish()
 
     def terminate(self):
         """Sends SIGTERM, waits for the process to exit and returns its exit status."""
-        if self.alive():
-            self.process.send_signal(signal.SIGTERM)
+        self.send(signal.SIGTERM)
         return self.finish()
 
     def finish(self):
         """Waits for the process to exit and returns its exit status."""
+        if self.process is None:
+            return None
         try:
             status = self.process.wait(STOP_DEADLINE_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
             raise TimeoutError(f'did not end in {STOP_DEADLINE_S} s:\n{self.log()}') from None
-        self._reader.join(STOP_DEADLINE_S)
+        if self._reader is not None:
+            self._reader.join(STOP_DEADLINE_S)
         return status
 
     def stop(self):

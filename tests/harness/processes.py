@@ -15,3 +15,7 @@ def runs(pid):
         return pathlib.Path(f'/proc/{pid}/stat').read_text(encoding='utf-8').rpartition(')')[2].split()[0] != 'Z'
     except OSError:
         return False
+
+
+def is_suspended(pid):
+    return all(stat.read_text().rpartition(') ')[2].startswith('T') for stat in pathlib.Path(f'/proc/{pid}/task').glob('*/stat'))

@@ -9,8 +9,9 @@ import time
 
 import pytest
 
-from harness.examples import loopback_address
-from harness.node import SOURCE, Daemon
+from harness.cluster import Cluster
+from harness.loopback import Loopback, loopback_address
+from harness.node import SOURCE
 from harness.pace import patience
 
 DEADLINE_S = patience(20)
@@ -85,14 +86,5 @@ def caddy(directory, nodes):
 
 
 def cluster(directory, *options):
-    """Starts three open nodes, which accept every client of the proxy. Each has its own loopback address, so that it
-    can be restarted on the same port."""
-    hosts = [loopback_address() for _ in NAMES]
-    peers = ','.join(f'{number}={host}:2190' for number, host in enumerate(hosts, 1))
-    nodes = [Daemon(directory / str(number), '--id', number, '--peers', peers, '--access', 'open', *options, host=host,
-                    listen=f'{host}:2181') for number, host in enumerate(hosts, 1)]
-    for node in nodes:
-        node.spawn()
-    for node in nodes:
-        node.await_ready()
-    return nodes
+    """Returns three open nodes, which accept every client of the proxy. Each has its own loopback address."""
+    return Cluster(3, directory, ['--access', 'open', *options], network=Loopback(3))

@@ -6,8 +6,7 @@ import pytest
 
 from harness.client import expect
 from harness.closed import Closed
-from harness.examples import loopback_address
-from harness.node import Daemon
+from harness.cluster import Cluster
 
 ROUNDS = 50
 
@@ -15,17 +14,11 @@ ROUNDS = 50
 @pytest.fixture(scope='module')
 def nodes(module_path):
     """Three closed nodes."""
-    hosts = [loopback_address() for _ in range(3)]
-    peers = ','.join(f'{number}={host}:2190' for number, host in enumerate(hosts, 1))
-    servers = [Daemon(module_path / str(number), '--id', number, '--peers', peers, '--access', 'closed',
-                      '--map-size', '1GiB') for number in (1, 2, 3)]
-    for server in servers:
-        server.spawn()
-    made = [Closed(server.await_ready()) for server in servers]
-    expect(made[0].root.put('/t', 'x'), 201)
-    yield made
+    with Cluster(3, module_path, ['--access', 'closed', '--map-size', '1GiB'], listen='127.0.0.1:0') as cluster:
+        made = [Closed(server) for server in cluster]
+        expect(made[0].root.put('/t', 'x'), 201)
+        yield made
     for each in made:
-        each.server.stop()
         each.check_log()
 
 

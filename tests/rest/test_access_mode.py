@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.cluster import Cluster
 from harness.node import Daemon, binary, environment
 from harness.wait import wait_until
 
@@ -56,27 +56,18 @@ def test_the_token_of_the_installed_node_is_found(start, tmp_path, setting):
 
 
 def test_a_cluster_with_open_and_closed_nodes_warns(tmp_path):
-    addresses = [loopback_address() for _ in range(2)]
-    peers = ','.join(f'{number}={address}:2281' for number, address in enumerate(addresses, 1))
-    nodes = [Daemon(tmp_path / str(number), '--id', number, '--peers', peers, *more)
-             for number, more in ((1, ()), (2, ('--access', 'closed')))]
-    try:
-        for node in nodes:
-            node.spawn()
-        for node in nodes:
-            node.await_ready()
-        client = Client(nodes[0].port)
+    nodes = Cluster(2, tmp_path, listen='127.0.0.1:0')
+    nodes[2].options = ['--access', 'closed']
+    with nodes:
+        client = Client(nodes[1].port)
 
         def told():
             reply = expect(client.request('GET', '/v1/cluster'), 200).json
             return reply['warnings'] and [member['access'] for member in reply['members']]
 
         assert wait_until(told, what='the warning') == ['open', 'closed']
-        assert nodes[0].wait_line('this node is open while another node is closed.*closed_node=2')
+        assert nodes[1].wait_line('this node is open while another node is closed.*closed_node=2')
         client.close()
-    finally:
-        for node in nodes:
-            node.stop()
 
 
 @pytest.mark.parametrize('options, warned', [((), True), (('--access', 'open'), False), (('--access', 'closed'), False)])

@@ -6,7 +6,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import root_token
-from harness.examples import loopback_address
+from harness.cluster import Cluster
 from harness.node import SOURCE, Daemon
 
 SCRIPT = (SOURCE / 'clients/js/curlew.js').read_bytes()
@@ -71,9 +71,7 @@ def test_head_gives_its_length(node):
 
 
 def test_a_node_that_has_never_had_a_leader_serves_it(tmp_path):
-    peers = ','.join(f'{number}={loopback_address()}:2190' for number in (1, 2, 3))
-    alone = Daemon(tmp_path / 'alone', '--id', 1, '--peers', peers)
-    alone.spawn()
+    alone = Cluster(3, tmp_path, listen='127.0.0.1:0').spawn(1)
     try:
         alone.port = int(alone.wait_line(r'the client port is open.*:(\d+)')[1])
         expect(Client(alone.port).request('GET', '/readyz'), 503)

@@ -5,8 +5,9 @@ import subprocess
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import loopback_address
-from harness.node import Daemon, binary, environment
+from harness.cluster import Cluster
+from harness.loopback import Loopback
+from harness.node import binary, environment
 from harness.wait import wait_until
 
 
@@ -27,20 +28,12 @@ def test_the_url_of_a_node_on_all_addresses(start, options, url):
 
 def test_published_counts_in_a_cluster_only_if_it_names_the_host_of_the_node(tmp_path):
     """The Compose file gives all nodes the same value."""
-    hosts = [loopback_address() for _ in range(3)]
-    peers = ','.join(f'{number}={host}:2190' for number, host in enumerate(hosts, 1))
-    more = [[], [], ['--client-url', 'https://n3.example/curlew']]
-    nodes = [Daemon(tmp_path / str(number), '--id', number, '--peers', peers, '--access', 'open', '--map-size', '1GiB',
-                    '--published', f'{hosts[0]}:2181', *options, listen='*:0') for number, options in enumerate(more, 1)]
-    try:
-        for node in nodes:
-            node.spawn()
-        for node in nodes:
-            node.await_ready()
-        wait_until(lambda: urls(nodes[1]) == [f'http://{hosts[0]}:2181', None, 'https://n3.example/curlew'], what='the reports')
-    finally:
-        for node in nodes:
-            node.stop()
+    network = Loopback(3)
+    first = network.peer_address(1)
+    nodes = Cluster(3, tmp_path, ['--access', 'open', '--map-size', '1GiB', '--published', f'{first}:2181'], network=network, listen='*:0')
+    nodes[3].options = ['--client-url', 'https://n3.example/curlew']
+    with nodes:
+        wait_until(lambda: urls(nodes[2]) == [f'http://{first}:2181', None, 'https://n3.example/curlew'], what='the reports')
 
 
 def test_an_open_node_accepts_the_host_of_its_url(start):

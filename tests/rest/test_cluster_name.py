@@ -5,9 +5,8 @@ import contextlib
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.cluster import Cluster
 from harness.exposition import families
-from harness.node import Daemon
 from harness.wait import wait_until
 from .helpers import run
 
@@ -33,17 +32,14 @@ def info(node):
 @pytest.fixture
 def spawn(tmp_path):
     """Returns a function that starts one node of a two-node cluster, without waiting for it."""
-    peers = ','.join(f'{number}={loopback_address()}:2281' for number in (1, 2))
-    nodes = []
+    cluster = Cluster(2, tmp_path, listen='127.0.0.1:0')
 
     def node(number, name):
-        nodes.append(Daemon(tmp_path / str(number), '--id', number, '--peers', peers, '--cluster-name', name))
-        nodes[-1].spawn()
-        return nodes[-1]
+        cluster[number].options = ['--cluster-name', name]
+        return cluster.spawn(number)
 
     yield node
-    for each in nodes:
-        each.stop()
+    cluster.stop()
 
 
 def pair(spawn, *names):

@@ -7,10 +7,9 @@ import time
 import pytest
 
 from harness.client import Client, Wire, expect
-from harness.examples import loopback_address
+from harness.cluster import Cluster
 from harness.exposition import gauge
 from harness.lock_entries import LockEntry
-from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 
@@ -20,14 +19,8 @@ BLOCK = 4096  # the least that a flush writes to the journal
 
 @pytest.fixture(scope='module')
 def three(module_path):
-    peers = ','.join(f'{number}={loopback_address()}:2190' for number in (1, 2, 3))
-    servers = [Daemon(module_path / str(number), '--id', number, '--peers', peers, '--map-size', '1GiB')
-               for number in (1, 2, 3)]
-    for server in servers:
-        server.spawn()
-    yield [server.await_ready() for server in servers]
-    for server in servers:
-        server.stop()
+    with Cluster(3, module_path, ['--map-size', '1GiB'], listen='127.0.0.1:0') as cluster:
+        yield list(cluster)
 
 
 @pytest.fixture(params=[1, 3])

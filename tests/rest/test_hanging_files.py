@@ -9,8 +9,8 @@ import pytest
 from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
 from harness.closed import Asker
-from harness.examples import loopback_address
 from harness.faults.unreadable import preloading
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until

@@ -6,7 +6,8 @@ import pytest
 
 from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.cluster import Cluster
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.wait import wait_until
 
@@ -26,27 +27,20 @@ def certificates(directory, address):
 @pytest.fixture
 def cluster(tmp_path):
     """Returns a function that starts the three initial members. Its attribute `start` starts further nodes."""
-    address = loopback_address()
-    peers = ','.join(f'{n}={address}:{2280 + n}' for n in (1, 2, 3))
-    nodes = []
+    initial = Cluster(3, tmp_path, listen='127.0.0.1:0')
 
     def start(name, *options):
-        node = Daemon(tmp_path / name, '--peers', peers, *options)
-        nodes.append(node)
-        node.spawn()
-        return node
+        node = Daemon(tmp_path / name, '--peers', initial.peers(), *options)
+        initial.at_close.append(node.kill)
+        return node.spawn()
 
     def found(*options):
-        for number in (1, 2, 3):
-            start(f'initial{number}', '--id', number, *options)
-        for node in nodes:
-            node.await_ready()
-        return nodes[:3]
+        initial.options += map(str, options)
+        return list(initial.start())
 
-    found.start, found.address = start, address
+    found.start, found.address = start, initial.network.address
     yield found
-    for node in nodes:
-        node.kill()
+    initial.close()
 
 
 def members(node):

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from harness.client import TIMEOUT_S, Client, expect
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.sessions import Session

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon
 
 ABSENT = ['198.51.100.7', '2001:db8::7', 'fe80::7']  # only bound, never dialled

@@ -16,10 +16,8 @@ IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # the idle timeout of each p
 
 @pytest.fixture(scope='module')
 def nodes(tmp_path_factory):
-    started = proxies.cluster(tmp_path_factory.mktemp('nodes'))
-    yield started
-    for node in started:
-        node.stop()
+    with proxies.cluster(tmp_path_factory.mktemp('nodes')) as cluster:
+        yield list(cluster)
 
 
 @pytest.fixture(params=[proxies.nginx, proxies.haproxy, proxies.caddy], ids=lambda make: make.__name__)

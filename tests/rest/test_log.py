@@ -11,9 +11,9 @@ import time
 
 import pytest
 
-from harness.client import Client, expect
-from harness.examples import loopback_address
-from harness.node import binary, environment
+from harness.client import expect
+from harness.cluster import Cluster
+from harness.node import environment
 from harness.pace import patience
 
 DEADLINE_S = patience(20)
@@ -42,22 +42,17 @@ class Mute:
     """Nodes whose log is never read."""
 
     def __init__(self, directory, sink, count):
-        self.address = loopback_address()
-        peers = ','.join(f'{n}={self.address}:{2280 + n}' for n in range(1, count + 1))
+        self.cluster = Cluster(count, directory, ['--map-size', '1GiB'])
         self.ends = [sink() for _ in range(count)]
-        self.nodes = [
-            subprocess.Popen(
-                [binary(), '--data-dir', directory / str(n), '--listen', f'{self.address}:{2180 + n}', '--id', str(n),
-                 '--map-size', '1GiB', *(['--peers', peers] if count > 1 else [])],
-                env=environment(), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=writer)
-            for n, (_, writer) in enumerate(self.ends, 1)]
+        self.nodes = [subprocess.Popen(node.command(), env=environment(), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=writer)
+                      for node, (_, writer) in zip(self.cluster, self.ends)]
 
     def ask(self, number, method, target, body=None):
         """Repeats the request until the node is up and serves it. An Idempotency-Key ensures that it is applied only
         once."""
         limit = time.monotonic() + DEADLINE_S
         while True:
-            client = Client(2180 + number, host=self.address)
+            client = self.cluster.client(number)
             try:
                 reply = client.request(method, target, body, {'Idempotency-Key': target})
                 if reply.status < 500 or time.monotonic() > limit:

@@ -6,7 +6,8 @@ import pathlib
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import PAGES, Shell, examples, execute, loopback_address, page
+from harness.examples import PAGES, Shell, examples, execute, page
+from harness.loopback import loopback_address
 from harness.node import FAULTS, Daemon, binary, environment
 
 ADDRESS = '127.0.0.1'

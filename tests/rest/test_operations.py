@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provokes the failures that docs/operations.md and docs/troubleshooting.md describe, and checks that the nodes
 print the messages that these pages quote."""
+import contextlib
 import re
 import shutil
 import subprocess
-import time
 
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import Shell, examples, execute, loopback_address, page, section
+from harness.cluster import Cluster
+from harness.examples import Shell, examples, execute, page, section
+from harness.loopback import OneAddress
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 
 pytestmark = pytest.mark.takes_turns
 
@@ -30,48 +33,15 @@ def log_lines(text):
 
 # ---- Incidents ----
 
-class Trio:
-    """Three nodes on an address of their own."""
-
-    def __init__(self, directory):
-        self.address, self.directory, self.nodes, self.printed = loopback_address(), directory, {}, ''
-
-    def peers(self, numbers=(1, 2, 3)):
-        return ','.join(f'{n}={self.address}:{2280 + n}' for n in numbers)
-
-    def spawn(self, number, members=(1, 2, 3), place=None):
-        node = Daemon(self.directory / str(place or number), '--id', number, '--peers', self.peers(members),
-                      '--map-size', '1GiB')
-        self.nodes[number] = node
-        node.spawn()
-        return node
-
-    def start(self, *numbers):
-        nodes = [self.spawn(number) for number in numbers]
-        for node in nodes:
-            node.port = int(node.wait_line(r'msg="listening" address=\S+:(\d+)').group(1))
-        for node in nodes:
-            node.wait_ready()
-
-    def stop(self, *numbers):
-        for number in numbers:
-            node = self.nodes.pop(number)
-            node.terminate()
-            self.printed += node.log()
-
-    def log(self):
-        return (self.printed + ''.join(node.log() for node in self.nodes.values())).replace(self.address, ADDRESS)
-
-    def place(self, number):
-        return self.directory / str(number)
-
 
 @pytest.fixture
 def trio(tmp_path):
-    made = Trio(tmp_path)
-    yield made
-    for node in made.nodes.values():
-        node.kill()
+    """Three nodes that do not run yet. Their `address` is that for peers."""
+    with contextlib.closing(Cluster(3, tmp_path, ['--map-size', '1GiB'], listen='127.0.0.1:0')) as made:
+        made.address = made.network.address
+        for node in made:
+            node.expected_errors = True
+        yield made
 
 
 def expect_lines(trio, title, count=None):
@@ -87,10 +57,9 @@ def expect_quoted(trio, message):
 
 
 def expect_logged(trio, *wanted):
-    limit = time.monotonic() + DEADLINE_S
-    while missing := [line for line in wanted if line not in trio.log()]:
-        assert time.monotonic() < limit, f'never logged: {missing}\nlog:\n{trio.log()}'
-        time.sleep(0.02)
+    def log():
+        return ''.join(file.read_text() for file in trio.directory.glob('node*.log')).replace(trio.address, ADDRESS)
+    wait_until(lambda: all(line in log() for line in wanted), 30, f'the lines {wanted}', log)
 
 
 def test_cluster_creation_logs_the_documented_lines(trio):
@@ -108,7 +77,7 @@ def test_a_node_that_lost_its_directory_rejoins(trio):
     node = trio.spawn(3)
     expect_lines(trio, 'A data directory is lost', 2)
     node.port = int(node.wait_line(r'msg="listening" address=\S+:(\d+)').group(1))
-    wait_until(lambda: why(node) == 'ready', f'{why(node)}')
+    wait_until(lambda: why(node) == 'ready', what=f'{why(node)}')
 
 
 def test_two_lost_directories_of_three_block_until_one_is_back(trio):
@@ -124,13 +93,13 @@ def test_two_lost_directories_of_three_block_until_one_is_back(trio):
     trio.spawn(2)
     for node in (trio.nodes[2], trio.nodes[3]):  # node 3's new number depends on what node 1 has proposed in between
         node.port = int(node.wait_line(r'msg="listening" address=\S+:(\d+)').group(1))
-        wait_until(lambda node=node: why(node) == 'ready', f'{why(node)}')
+        wait_until(lambda node=node: why(node) == 'ready', what=f'{why(node)}')
 
 
 def test_a_lost_majority_is_recovered_by_a_restore(trio):
     trio.start(1, 2, 3)
     expect(Client(trio.nodes[1].port).put('/a', 'x'), 201)
-    wait_until(lambda: why(trio.nodes[3]) == 'ready' and Client(trio.nodes[3].port).get('/a').status == 200, 'node 3 has it')
+    wait_until(lambda: why(trio.nodes[3]) == 'ready' and Client(trio.nodes[3].port).get('/a').status == 200, what='node 3 has it')
     trio.stop(1, 2, 3)
     for number in (1, 2):
         shutil.rmtree(trio.place(number))
@@ -140,7 +109,7 @@ def test_a_lost_majority_is_recovered_by_a_restore(trio):
     trio.start(1, 2, 3)
     for node in trio.nodes.values():
         assert Client(node.port).data('/a') == b'x'
-    wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['tolerates'] == 1, 'all vote')
+    wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['tolerates'] == 1, what='all vote')
 
 
 def test_a_new_node_replaces_a_lost_one(trio):
@@ -155,7 +124,7 @@ def test_a_new_node_replaces_a_lost_one(trio):
     def voters():
         return [each['id'] for each in ask(trio.nodes[1], members).json['members'] if each['role'] == 'voter']
 
-    wait_until(lambda: voters() == [1, 2, 8], f'{voters()}')
+    wait_until(lambda: voters() == [1, 2, 8], what=f'{voters()}')
 
 
 def test_the_data_of_the_last_node_can_be_moved_to_a_new_cluster(trio, tmp_path, start):
@@ -163,7 +132,7 @@ def test_the_data_of_the_last_node_can_be_moved_to_a_new_cluster(trio, tmp_path,
     api = Client(trio.nodes[1].port)
     for number in range(1500):
         expect(api.put(f'/n{number:04d}', f'"{number}" ü' * (300 if number % 100 == 0 else 1)), 201)
-    wait_until(lambda: Client(trio.nodes[3].port).get('/', consistency='local').zxid >= 1500, 'node 3 follows')
+    wait_until(lambda: Client(trio.nodes[3].port).get('/', consistency='local').zxid >= 1500, what='node 3 follows')
     trio.stop(1, 2)
     shutil.rmtree(trio.place(1))
     shutil.rmtree(trio.place(2))
@@ -201,7 +170,8 @@ def test_an_older_copy_of_a_directory_is_detected(trio):
 def test_the_directory_of_another_node_is_refused(trio):
     trio.start(1, 2, 3)
     trio.stop(2, 3)
-    node = trio.spawn(2, place=3)
+    trio[2].directory = trio.place(3)
+    node = trio.spawn(2)
     assert node.process.wait(DEADLINE_S) == 78
     expect_quoted(trio, 'the data directory belongs to node 3, but')
 
@@ -209,9 +179,11 @@ def test_the_directory_of_another_node_is_refused(trio):
 def test_an_edited_peer_list_is_refused(trio):
     trio.start(1, 2, 3)
     trio.stop(3)
-    node = trio.spawn(3, (1, 2, 3, 4, 5))
+    five = Cluster(5, trio.directory, trio.options, network=OneAddress(5, trio.address), listen='127.0.0.1:0')
+    trio.at_close.append(five.close)
+    node = five.spawn(3)
     assert node.process.wait(DEADLINE_S) == 78
-    trio.spawn(4, (1, 2, 3, 4, 5))
+    five.spawn(4)
     expect_quoted(trio, 'the members cannot be changed by editing the list')
     expect_quoted(trio, 'is not among the members')
 
@@ -226,13 +198,6 @@ def ask(node, target, method='GET', body=None, wait=1):
         client.close()
 
 
-def wait_until(check, what):
-    limit = time.monotonic() + DEADLINE_S
-    while not check():
-        assert time.monotonic() < limit, what
-        time.sleep(0.02)
-
-
 def why(node):
     reply = ask(node, '/readyz?verbose')
     return reply.json.get('detail', 'ready')
@@ -244,7 +209,7 @@ def test_a_node_without_a_quorum_says_so_and_serves_local_reads(trio):
     ask(trio.nodes[2], '/v1/znodes/a', wait=60)  # ensures that node 2 has the write too
     trio.stop(1, 3)
     node = trio.nodes[2]
-    wait_until(lambda: why(node).startswith('no quorum'), f'{node.log()}')
+    wait_until(lambda: why(node).startswith('no quorum'), what=f'{node.log()}')
     assert f'`{why(node).partition(",")[0]}`' in document()
     status = ask(node, '/v1/cluster').json
     assert status['leader'] is None
@@ -272,7 +237,7 @@ def test_a_node_without_a_quorum_says_so_and_serves_local_reads(trio):
 
 def test_a_follower_serves_its_own_write_and_refuses_a_future_zxid(trio):
     trio.start(1, 2, 3)
-    wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['leader'], 'a leader')
+    wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['leader'], what='a leader')
     follower = trio.nodes[ask(trio.nodes[1], '/v1/cluster').json['leader'] % 3 + 1]
     zxid = ask(follower, '/v1/znodes/a', 'PUT', b'x', wait=60).zxid
     assert ask(follower, '/v1/znodes/a?raw', wait=60).body == b'x'

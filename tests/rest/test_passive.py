@@ -5,11 +5,11 @@ import json
 import pytest
 
 from harness.client import expect
+from harness.cluster import ROOT_TOKEN, Cluster
 from harness.lock_entries import LockEntry
 from harness.pace import leisure
 from harness.sessions import Session, wait_gone
 from harness.streams import Stream
-from harness.trio import ROOT_TOKEN, Trio
 from harness.wait import wait_until
 
 LINES = {'Accept': 'application/x-ndjson'}
@@ -98,9 +98,9 @@ def test_closing_ends_the_session(api, top):
 
 
 def test_a_node_without_a_majority_cuts_a_passive_holder(tmp_path):
-    with Trio(tmp_path) as trio:
+    with Cluster.closed(tmp_path) as trio:
         query = f'timeout={round(leisure(3000))}ms&passive'
-        with LockEntry(trio.nodes[2].port, '/v1/locks/a', query=query, headers={'Authorization': f'Bearer {ROOT_TOKEN}'}) as entry:
+        with LockEntry(trio[3].port, '/v1/locks/a', query=query, headers={'Authorization': f'Bearer {ROOT_TOKEN}'}) as entry:
             entry.token()
-            with trio.third_alone():
+            with trio.alone(3):
                 assert entry.end() == 'cut'

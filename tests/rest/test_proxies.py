@@ -11,7 +11,7 @@ import pytest
 
 from harness import proxies
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.streams import Ended, Stream
 from harness.wait import wait_until
 
@@ -20,10 +20,8 @@ REQUESTS = 1000
 
 @pytest.fixture
 def nodes(tmp_path):
-    started = proxies.cluster(tmp_path)
-    yield started
-    for node in started:
-        node.stop()
+    with proxies.cluster(tmp_path) as cluster:
+        yield list(cluster)
 
 
 class Load:

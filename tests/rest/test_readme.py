@@ -7,7 +7,8 @@ import stat
 
 import pytest
 
-from harness.examples import Shell, examples, execute, loopback_address, matches, section
+from harness.examples import Shell, examples, execute, matches, section
+from harness.loopback import loopback_address
 from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'

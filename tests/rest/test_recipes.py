@@ -7,7 +7,8 @@ import signal
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import Shell, examples, loopback_address, page
+from harness.examples import Shell, examples, page
+from harness.loopback import loopback_address
 from harness.node import environment
 from harness.wait import wait_until
 

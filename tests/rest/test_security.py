@@ -4,7 +4,8 @@ import shutil
 
 import pytest
 
-from harness.examples import Shell, examples, execute, loopback_address
+from harness.examples import Shell, examples, execute
+from harness.loopback import loopback_address
 from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'

@@ -7,8 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from harness.client import Client, Wire, expect
-from harness.examples import loopback_address
 from harness.exposition import POLLS, families, gauge, value
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.streams import Stream

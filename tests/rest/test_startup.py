@@ -8,7 +8,7 @@ import socket
 import pytest
 
 from harness.client import Client, Wire, expect, target
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until

@@ -10,8 +10,8 @@ from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import BadVersionError
 
 from harness.checkers import alone
-from harness.cluster import CLIENT_PORT
 from harness.connection import znode
+from harness.loopback import CLIENT_PORT
 from harness.pace import leisure, patience
 
 PLACE = '/beside'

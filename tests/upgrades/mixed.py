@@ -4,9 +4,9 @@ import json
 import pathlib
 
 from harness import released
-from harness.cluster import CLIENT_PORT, Cluster, Node
+from harness.cluster import Cluster, Node
 from harness.connection import Reply
-from harness.loopback import Loopback
+from harness.loopback import CLIENT_PORT, Loopback
 from harness.node import binary
 
 FORMAT = '/v1/cluster/format'
@@ -29,7 +29,7 @@ def variant() -> pathlib.Path:
 
 def make(directory: pathlib.Path, programs: list[pathlib.Path], initial: int | None = None) -> Cluster:
     """Returns a cluster with one node for each program. No node is started yet."""
-    cluster = Cluster(len(programs), directory / 'cluster', network=Loopback(len(programs)), initial=initial)
+    cluster = Cluster.for_faults(Loopback(len(programs)), directory / 'cluster', initial=initial)
     for node, program in zip(cluster, programs):
         node.program = program
     return cluster
@@ -61,4 +61,4 @@ def wait_upgrade(node: Node, state: str, words: str = '') -> dict:
 
 
 def wait_logged(node: Node, words: str) -> None:
-    node.cluster.wait(lambda: words in node.log.read_text(errors='replace'), f'{node} logs "{words}"')
+    node.cluster.wait(lambda: words in node.log_file.read_text(errors='replace'), f'{node} logs "{words}"')

@@ -12,9 +12,9 @@ from unittest import mock
 
 import yaml
 
+from harness.cluster import Cluster
 from harness.node import environment
 from harness.pace import patience
-from harness.three import Cluster
 
 # Matches the options whose error for a wrong value names the bounds or choices. The other options take a file, an
 # address or a name.
@@ -38,12 +38,8 @@ def follower(curlewd):
     """Starts a cluster and yields a follower. Only a node of a cluster has metrics about peers, and a follower has
     all of them as soon as it is ready."""
     with tempfile.TemporaryDirectory() as directory, mock.patch.dict(os.environ, CURLEWD=str(curlewd)):
-        cluster = Cluster(pathlib.Path(directory))
-        try:
-            yield next(node for node in cluster.nodes.values() if '\ncurlew_is_leader 0\n' in fetch(node, '/metrics'))
-        finally:
-            for node in cluster.nodes.values():
-                node.stop()
+        with Cluster(3, directory, ['--map-size', '1GiB']) as cluster:
+            yield next(node for node in cluster if '\ncurlew_is_leader 0\n' in fetch(node, '/metrics'))
 
 
 def fetch(node, path):

@@ -175,7 +175,7 @@ def test_a_node_that_was_away_comes_back_with_the_new_release(start, far):
     assert not away.is_ready()
     restart(away, new())
     has_switched(away)
-    assert ('a checkpoint of another node was installed' in away.log.read_text()) == far
+    assert ('a checkpoint of another node was installed' in away.log_file.read_text()) == far
     cluster.wait(lambda: json.loads(away.ask('GET', '/commands/monitor').body).get('snap_count') == int(far), 'the count of checkpoints', 30)
 
 
@@ -188,7 +188,7 @@ def test_an_old_node_that_receives_the_switch_drops_out_and_loses_nothing(start)
     for node in cluster:
         node.expected_faults = REFUSALS + '|the live state could not be changed|the database could not be updated'
     late.resume()
-    cluster.wait(lambda: not late.alive() or 'does not know format 19' in late.log.read_text(), 'the old node is out')
+    cluster.wait(lambda: not late.alive() or 'does not know format 19' in late.log_file.read_text(), 'the old node is out')
     if not late.alive():
         assert late.process.returncode == 71
         assert 'has format version 19 of the state' in fails_to_start(late, old())
@@ -280,7 +280,7 @@ def upgrade_state(node):
 
 def has_changed_leader(cluster):
     """Only the first leader knows that the cluster is new. On a busy machine, another may replace it before the switch."""
-    return len({ballot for node in cluster for ballot in re.findall(r'ballot=(\S+) role=leader', node.log.read_text(errors='replace'))}) > 1
+    return len({ballot for node in cluster for ballot in re.findall(r'ballot=(\S+) role=leader', node.log_file.read_text(errors='replace'))}) > 1
 
 
 def write_at_once(node):

@@ -7,9 +7,9 @@ import pytest
 from kazoo.client import KazooClient
 
 from harness.client import Client
+from harness.cluster import Cluster
 from harness.node import Daemon
 from harness.pace import patience
-from harness.three import Cluster
 
 logging.getLogger('kazoo').setLevel(logging.CRITICAL)
 numbers = itertools.count(1)
@@ -60,16 +60,12 @@ def top(zk):
 
 @pytest.fixture(scope='module')
 def three(module_path):
-    made = Cluster(module_path)
-    yield made
-    for node in made.nodes.values():
-        node.stop()
+    with Cluster(3, module_path, ['--map-size', '1GiB']) as made:
+        yield made
 
 
 @pytest.fixture
 def cluster(three):
     """The three-node cluster. Restarts the nodes that the test has killed."""
     yield three
-    for node in three.nodes.values():
-        if not node.alive():
-            node.start()
+    three.start()

@@ -9,7 +9,7 @@ import urllib.request
 
 import pytest
 
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.pace import patience
 from harness.wait import wait_until
 

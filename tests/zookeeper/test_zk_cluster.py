@@ -12,7 +12,7 @@ from . import judge, script
 
 
 def test_connections_to_followers_survive_the_death_of_the_leader(cluster, connect):
-    leader = cluster.leader()
+    leader = cluster.leader().number
     client = connect(hosts=cluster.nodes[leader % 3 + 1].listen)
     states = []
     client.add_listener(states.append)
@@ -25,7 +25,7 @@ def test_connections_to_followers_survive_the_death_of_the_leader(cluster, conne
 
 
 def test_session_moves_when_its_node_is_killed(cluster, connect):
-    leader = cluster.leader()
+    leader = cluster.leader().number
     client = connect(hosts=cluster.hosts(leader), randomize_hosts=False, timeout=10,
                      connection_retry=KazooRetry(max_tries=-1, delay=0.05, max_delay=0.2))
     session, states = client.client_id, []
@@ -41,7 +41,7 @@ def test_session_moves_when_its_node_is_killed(cluster, connect):
 
 def test_applied_writes_are_a_prefix_of_those_sent(cluster, connect):
     """A client loses its node in the middle of many pipelined writes. The applied writes must have no gaps."""
-    leader = cluster.leader()
+    leader = cluster.leader().number
     client = connect(hosts=cluster.nodes[leader].listen, timeout=4)
     client.create('/log')
     sent = [client.create_async(f'/log/{i:05}') for i in range(3000)]

@@ -9,10 +9,9 @@ import time
 import pytest
 
 from harness.client import expect
-from harness.examples import loopback_address
+from harness.cluster import Cluster
 from harness.node import Daemon
 from harness.pace import patience
-from harness.three import Cluster
 from harness.wait import wait_until
 from harness.zookeeper.raw import CREATE, SYNC, Raw, create, text
 from .monitors import NOT_SERVING, command, datadog_stat, mntr, word, zabbix
@@ -88,12 +87,8 @@ def test_a_lost_majority_shows_within_a_second(cluster, fault, last):
 
 @contextlib.contextmanager
 def own_cluster(directory, *options):
-    cluster = Cluster(directory, *options)
-    try:
-        yield cluster
-    finally:
-        for node in cluster.nodes.values():
-            node.kill()
+    with contextlib.closing(Cluster(3, directory, ['--map-size', '1GiB', *options])) as cluster:
+        yield cluster.start()
 
 
 def test_leader_reports_a_lost_majority_quickly_despite_slow_heartbeats(tmp_path):
@@ -117,32 +112,25 @@ def test_a_spare_is_an_observer(tmp_path):
         leader = cluster.nodes[roles(cluster)[0]]
         place = f'{leader.host}:2284'
         expect(cluster.client(1).request('POST', '/v1/cluster/members', json.dumps({'peer': place}).encode()), 201)
-        spare = cluster.nodes[8] = Daemon(tmp_path / 'spare', '--peers', leader.options[3], '--peer-address', place)
+        spare = cluster.nodes[8] = Daemon(tmp_path / 'spare', '--peers', cluster.peers(), '--peer-address', place)
         spare.start()
         wait_until(lambda: mntr(spare).get('server_state') == 'observer')
         wait_until(lambda: [mntr(leader).get(name) for name in ('synced_followers', 'synced_observers', 'learners', 'quorum_size')] == [2, 1, 3, 3])
 
 
 def test_node_that_reports_its_mode_accepts_clients(tmp_path):
-    place = loopback_address()
-    peers = ','.join(f'{n}={place}:{2280 + n}' for n in (1, 2, 3))
-    nodes = [Daemon(tmp_path / str(n), '--id', n, '--peers', peers, listen=f'{place}:{2180 + n}', host=place) for n in (1, 2, 3)]
-    try:
-        for number, node in enumerate(nodes, 1):
+    with contextlib.closing(Cluster(3, tmp_path)) as nodes:
+        for node in nodes:
             node.spawn()
-            node.port = 2180 + number
             node.wait_line('the client port is open')
-            if number == 1:
+            if node.number == 1:
                 assert_does_not_serve(node)
         waiting, limit = list(nodes), time.monotonic() + patience(20)
         while waiting:  # no sleep, to catch the first moment
             assert time.monotonic() < limit
             for node in [node for node in waiting if datadog_stat(word(node, 'stat'))]:
-                assert Raw(node.port, place).hello() == 10000
+                assert Raw(node.port, node.host).hello() == 10000
                 waiting.remove(node)
-    finally:
-        for node in nodes:
-            node.kill()
 
 
 def test_elections_and_waiting_requests_are_counted(cluster):

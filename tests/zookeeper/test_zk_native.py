@@ -7,7 +7,7 @@ import time
 import pytest
 
 from harness.client import Client, expect
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import patience
 

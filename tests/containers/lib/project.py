@@ -3,7 +3,7 @@
 import uuid
 
 from harness.client import Client
-from harness.examples import loopback_address
+from harness.loopback import loopback_address
 from harness.node import FAULTS
 from harness.wait import wait_until
 from . import engine

@@ -10,9 +10,8 @@ import threading
 
 from harness import certificates, proxies
 from harness.client import Client, expect
-from harness.examples import loopback_address
-from harness.node import Daemon
-from harness.trio import ROOT_TOKEN
+from harness.cluster import ROOT_TOKEN, Cluster
+from harness.loopback import Loopback, loopback_address
 from harness.wait import wait_until
 
 
@@ -66,33 +65,24 @@ class Installation(contextlib.ExitStack):
     def __init__(self, directory, authority):
         super().__init__()
         self.directory, self.authority = directory, authority
-        hosts = [loopback_address() for _ in range(3)]
+        network = Loopback(3)
+        hosts = [network.client_address(number) for number in network.nodes()]
         self.urls = [f'https://{host}:2181' for host in hosts]
         self.site, self.neighbour = Site(authority, loopback_address()), Site(authority, hosts[0])
         self.callback(self.site.stop)
         self.callback(self.neighbour.stop)
-        (directory / 'root-token').touch(0o600)
-        (directory / 'root-token').write_text(ROOT_TOKEN)
-        self.nodes = [self._node(number, hosts) for number in (1, 2, 3)]
+        self.cluster = Cluster.closed(directory, '--cors-token-origin', self.site.origin, '--cors-token-origin', self.neighbour.origin,
+                                      network=network, listen=None)
+        self.nodes = list(self.cluster)
+        for node in self.nodes:
+            public, key = certificate(authority, node.host)
+            node.options = ['--tls-certificate', public, '--tls-key', key]
+            self.callback(lambda node=node: node.stop() if node.alive() else None)
         self._proxy = None
-
-    def _node(self, number, hosts):
-        host, peers = hosts[number - 1], ','.join(f'{each}={host}:2190' for each, host in enumerate(hosts, 1))
-        public, key = certificate(self.authority, host)
-        node = Daemon(self.directory / str(number), '--id', number, '--peers', peers, '--map-size', '1GiB', '--access', 'closed',
-                      '--root-token-file', self.directory / 'root-token', '--tls-certificate', public, '--tls-key', key,
-                      '--cors-token-origin', self.site.origin, '--cors-token-origin', self.neighbour.origin,
-                      host=host, listen=f'{host}:2181')
-        self.callback(lambda: node.stop() if node.alive() else None)
-        return node
 
     def start_nodes(self):
         """Starts the nodes that do not run, and waits until all are ready."""
-        for node in self.nodes:
-            if not node.alive():
-                node.spawn()
-        for node in self.nodes:
-            node.await_ready()
+        self.cluster.start()
 
     def addresses(self, way):
         """Returns the URLs that a page uses, for the way `direct` or `nginx`."""

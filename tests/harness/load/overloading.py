@@ -10,10 +10,10 @@ import subprocess
 import threading
 import time
 
-from harness.cluster import CLIENT_PORT
 from harness.connection import Lost, NotSent
 from harness.faults.nemesis import hanging
 from harness.lock_entries import LockEntry
+from harness.loopback import CLIENT_PORT
 from harness.node import binary, environment
 from harness.zookeeper import raw
 

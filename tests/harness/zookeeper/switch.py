@@ -7,7 +7,8 @@ import time
 
 from harness.client import Client, expect
 from harness.closed import root_token
-from harness.node import Daemon, binary, environment
+from harness.cluster import Cluster
+from harness.node import binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper import ensemble
@@ -41,18 +42,17 @@ class Switch:
         """Node 1 gets the address and the data of ZooKeeper's leader."""
         self.leader, = (server for server in self.zookeepers if ensemble.state(server.port) in ('leader', 'standalone'))
         self.followers = [server for server in self.zookeepers if server is not self.leader]
-        free = ensemble.free_ports(2 * NODES)
-        ports = [server.port for server in (self.leader, *self.followers)] + free[NODES:]
-        peers = ','.join(f'{n}=127.0.0.1:{free[n - 1]}' for n in range(1, NODES + 1))
-        for n in range(1, NODES + 1):
-            self.nodes[n] = Daemon(f'{self.directory}/node{n}', '--id', n, '--peers', peers, '--access', 'closed', *self.options,
-                                   listen=f'127.0.0.1:{ports[n - 1]}')
-            self.ending.callback(self.nodes[n].stop)
+        ports = [server.port for server in (self.leader, *self.followers)] + ensemble.free_ports(NODES)
+        cluster = Cluster(NODES, self.directory, ['--access', 'closed', *self.options], listen='127.0.0.1:0')
+        for node, port in zip(cluster, ports):
+            node.listen = f'127.0.0.1:{port}'
+        self.nodes = cluster.nodes
+        self.ending.callback(cluster.stop)
 
     def adopt(self, *more):
         """Runs `curlewd adopt` on the leader's directory."""
         node = self.nodes[1]
-        ended = subprocess.run([binary(), 'adopt', self.leader.directory / 'data', '--data-dir', node.directory, *node.options, *more],
+        ended = subprocess.run([binary(), 'adopt', self.leader.directory / 'data', '--data-dir', node.directory, *node.arguments(), *more],
                                env=environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=patience(STEP_DEADLINE_S))
         assert ended.returncode == 0, ended.stdout
 
