@@ -9,6 +9,7 @@ import zlib
 import pytest
 
 from harness import pace
+from harness.needs import need
 
 # Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
@@ -68,6 +69,11 @@ def pytest_collection_modifyitems(config, items):
     left_out = outside_turn(items, config.option) if number is None else outside_slice(items, number)
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
+
+
+def pytest_runtest_setup(item):
+    for mark in item.iter_markers('needs'):
+        need(*mark.args)
 
 
 def pytest_report_header():

@@ -23,13 +23,6 @@ def lines_of(path):
     return path.read_text(encoding='utf-8').splitlines() if path.exists() else []
 
 
-def need(*prefix):
-    """Returns `prefix`, which runs a command with some privilege. Skips the test if the prefix does not work here."""
-    if subprocess.run(['sh', '-c', '"$@" true', 'sh', *prefix], capture_output=True, check=False).returncode != 0:
-        pytest.skip(f'cannot run {" ".join(prefix)}')
-    return list(prefix)
-
-
 def children_of(pid):
     return [int(child) for child in pathlib.Path(f'/proc/{pid}/task/{pid}/children').read_text(encoding='ascii').split()]
 

@@ -9,10 +9,11 @@ import pytest
 
 from harness.command import Curlew
 from harness.loopback import loopback_address
+from harness.needs import need_prefix
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
-from .agents import children_of, lines_of, need, service_fixture  # noqa: F401
+from .agents import children_of, lines_of, service_fixture  # noqa: F401
 from .entries import join
 from .relay import Relay
 
@@ -107,7 +108,7 @@ def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
 
 def test_a_failure_is_noticed_if_the_caller_ignores_sigchld(curlew, top, service):
     curlew('put', top, 'bad')
-    service.agent(top, prefix=need('env', '--ignore-signal=CHLD'))
+    service.agent(top, prefix=need_prefix('env', '--ignore-signal=CHLD'))
     service.await_error('exited with status 1')
 
 
@@ -366,7 +367,7 @@ def test_an_empty_group_is_accepted_without_delay_if_there_was_no_outage(curlew,
 def process_1(service, *words, **more):
     """Starts an agent as process 1 of a PID namespace. Returns the `unshare` process, which exits with the agent's
     status, and the agent's pid."""
-    outer = service.watch(*words, prefix=[*need('unshare', '--pid', '--fork'), 'env', '--default-signal=INT'], **more)
+    outer = service.watch(*words, prefix=[*need_prefix('unshare', '--pid', '--fork'), 'env', '--default-signal=INT'], **more)
     return outer, wait_until(lambda: children_of(outer.pid))[0]
 
 

@@ -8,8 +8,9 @@ import struct
 
 import pytest
 
+from harness.needs import need_prefix
 from harness.wait import wait_until
-from .agents import lines_of, need, service_fixture  # noqa: F401
+from .agents import lines_of, service_fixture  # noqa: F401
 
 ACCESS, DEFAULT = 'system.posix_acl_access', 'system.posix_acl_default'
 NO_ID = 0xffffffff
@@ -33,12 +34,12 @@ def give_away(path):
 
 def unprivileged():
     """Returns a prefix that runs a command without root's power to override file permissions."""
-    return need('setpriv', '--bounding-set=-all', '--inh-caps=-all') if os.geteuid() == 0 else []
+    return need_prefix('setpriv', '--bounding-set=-all', '--inh-caps=-all') if os.geteuid() == 0 else []
 
 
 def mounted(script):
     """Returns a prefix that runs a command in a new mount namespace, which `script` sets up."""
-    return [*need('unshare', '--mount'), 'sh', '-ec', f'{script}; exec "$@"', 'sh']
+    return [*need_prefix('unshare', '--mount'), 'sh', '-ec', f'{script}; exec "$@"', 'sh']
 
 
 @pytest.fixture
@@ -76,7 +77,7 @@ def test_a_start_with_an_up_to_date_file_runs_no_command(curlew, top, service, o
 
 
 def traced(service, *options):
-    return [*need('strace', '-o', str(service.home / 'trace')), *options]
+    return [*need_prefix('strace', '-o', str(service.home / 'trace')), *options]
 
 
 def test_the_mark_is_on_the_disk_before_the_file_changes(top, service, old):

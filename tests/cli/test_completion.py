@@ -2,12 +2,12 @@
 """Tab completion: the candidates that `curlew` offers, and the shell scripts that request them. zsh and fish are
 tested only if they are installed."""
 import pathlib
-import shutil
 import subprocess
 
 import pytest
 
 from harness.command import Curlew, command
+from harness.needs import needs
 from harness.node import SOURCE
 
 COMPLETION = SOURCE / 'cli/completion'
@@ -78,15 +78,13 @@ def test_bash_completes_after_an_escaped_name(curlew, top):
     assert shown[0] == f'{typed}d'
 
 
+@needs('fish')
 def test_fish_completes(curlew, filled):
-    if shutil.which('fish') is None:
-        pytest.skip('NO FISH: its completion was not tested')
     shown = ask(curlew, 'fish', '-c', f'source {COMPLETION}/curlew.fish; complete -C "curlew get {filled}/al"')
     assert f'{filled}/alpha/' in shown
 
 
+@needs('zsh')
 def test_zsh_completes(curlew, filled):
-    if shutil.which('zsh') is None:
-        pytest.skip('NO ZSH: its completion was not tested')
     shown = ask(curlew, 'zsh', '-fc', f'compadd() {{ print -l -- "${{@[$@[(i)--]+1,-1]}}" }}; words=(curlew get {filled}/al) CURRENT=3\n. {COMPLETION}/_curlew')
     assert f'{filled}/alpha/' in shown and f'{filled}/alps' in shown

@@ -11,6 +11,7 @@ import unicodedata
 
 import pytest
 
+from harness.needs import needs
 from harness.pace import patience
 from harness.trees import plant, read, write_files
 from harness.wait import wait_until
@@ -174,7 +175,7 @@ def test_export_deletes_nothing_in_an_unrelated_directory(curlew, api, top, tmp_
     assert ended.returncode == 1 and 'is it the right directory?' in ended.stderr and files_of(tmp_path / 'home') == files
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason='NOT ROOT: no file of another user can be made')
+@needs('root')
 def test_a_file_of_another_user_above_the_directory_changes_nothing(curlew, api, top, tmp_path):
     write_files(tmp_path, {'in/a': b'mine', '.curlew': b'{"path":"/in/a","data":" and theirs"}\n{"complete":true}\n'})
     os.chown(tmp_path / '.curlew', 65534, -1)

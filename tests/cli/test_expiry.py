@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates that expire soon, or have expired, show in `curlew status`, /v1/cluster, the metrics and the log."""
 import contextlib
-import shutil
 import time
 
 import pytest
@@ -12,9 +11,10 @@ from harness.cluster import Cluster
 from harness.command import Curlew
 from harness.exposition import gauge
 from harness.loopback import OneAddress, loopback_address
+from harness.needs import needs
 from harness.wait import wait_until
 
-pytestmark = pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
+pytestmark = needs('certtool')
 
 NOW = int(time.time())
 PAST, SOON, FAR = NOW - 86400, NOW + 10 * 86400, NOW + 400 * 86400

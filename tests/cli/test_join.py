@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew join: membership in a group for as long as a command runs."""
-import shutil
 import signal
 import subprocess
 
@@ -8,6 +7,7 @@ import pytest
 
 from harness.certificates import make_authority, make_certificate
 from harness.command import Curlew, command as program, root_token
+from harness.needs import need_prefix, needs
 from harness.node import binary
 from harness.pace import leisure, patience
 from harness.processes import runs
@@ -72,8 +72,7 @@ def test_the_command_has_the_terminal_and_gets_ctrl_c(curlew, top):
 @pytest.mark.parametrize('command', [[], ['--', 'sh', '-c', '(true &); exec sleep 600']], ids=['alone', 'command'])
 def test_as_process_1_join_reaps_orphans_and_ends_on_sigterm(curlew, top, command):
     unshare = ['unshare', '--pid', '--fork', '--kill-child']
-    if subprocess.run([*unshare, 'true'], capture_output=True, check=False).returncode != 0:
-        pytest.skip('no PID namespace can be made')
+    need_prefix(*unshare)
 
     def children(pid):
         with open(f'/proc/{pid}/task/{pid}/children', encoding='ascii') as listed:
@@ -198,7 +197,7 @@ def test_a_malformed_url_runs_no_command(tmp_path):
     assert (ended.returncode, ended.stdout) == (69, b'')
 
 
-@pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
+@needs('certtool')
 def test_an_unknown_certificate_runs_no_command(start, tmp_path):
     files = tmp_path / 'tls'
     make_authority(files)

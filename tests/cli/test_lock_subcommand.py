@@ -12,6 +12,7 @@ import pytest
 
 from harness.client import Wire
 from harness.command import Curlew, command as program
+from harness.needs import needs
 from harness.pace import leisure, patience
 from harness.processes import runs
 from harness.wait import wait_until
@@ -232,7 +233,7 @@ def test_terminated_curlew_leaves_no_process_running(curlew, top, number):
     process.communicate()
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason='only root can start what others may not signal')
+@needs('root')
 def test_curlew_waits_for_a_process_that_it_may_not_signal(curlew, daemon, top, monkeypatch):
     """sudo(8) causes this: the shell around it dies immediately, but the privileged process keeps running."""
     with tempfile.TemporaryDirectory() as home:

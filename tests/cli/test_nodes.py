@@ -12,8 +12,8 @@ import pytest
 
 from harness.certificates import make_authority, make_certificate
 from harness.command import Curlew
+from harness.needs import need_prefix
 from harness.wait import wait_until
-from .agents import need
 from .relay import Relay
 from .terminal import at_terminal
 
@@ -119,7 +119,7 @@ def test_curlew_authority_replaces_the_authorities_of_the_system(start, tmp_path
     shutil.copy(public / 'authority.pem', system / 'ca-certificates.crt')
     node = start('--tls-certificate', public / 'node.pem', '--tls-key', public / 'node.key')
     environ = Curlew(f'https://127.0.0.1:{node.port}', home=tmp_path).environ
-    prefix = [*need('unshare', '--mount'), 'sh', '-ec', 'mount --bind "$0" /etc/ssl/certs; exec "$@"', str(system)]
+    prefix = [*need_prefix('unshare', '--mount'), 'sh', '-ec', 'mount --bind "$0" /etc/ssl/certs; exec "$@"', str(system)]
     assert at_terminal(environ, 'get', '/', prefix=prefix) == (0, '')
     status, shown = at_terminal({**environ, 'CURLEW_AUTHORITY': str(private / 'authority.pem')}, 'get', '/', prefix=prefix)
     assert status == 69 and 'certificate' in shown

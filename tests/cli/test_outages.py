@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+from harness.needs import need_prefix
 from harness.pace import patience
 from harness.wait import wait_until
 from .terminal import at_terminal
@@ -162,8 +163,7 @@ def test_watch_pauses_during_an_outage_and_misses_nothing(site, watch, top, stat
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 def test_process_one_ends_on_a_signal(site, top, number):
     unshare = ['unshare', '--user', '--map-root-user', '--pid', '--fork', '--kill-child']
-    if subprocess.run([*unshare, 'true'], capture_output=True, check=False).returncode != 0:
-        pytest.skip('this machine allows no PID namespace')
+    need_prefix(*unshare)
     outer = subprocess.Popen([*unshare, site.curlew.program, 'watch', top], env=site.curlew.environ,
                              preexec_fn=lambda: signal.signal(number, signal.SIG_DFL))
     try:

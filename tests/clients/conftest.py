@@ -2,11 +2,11 @@
 """Fixtures for the tests that every client library must pass. Each test runs once for each language of driver.py."""
 import contextlib
 import itertools
-import shutil
 
 import pytest
 
 from harness.cluster import ROOT_TOKEN, Cluster
+from harness.needs import need
 from harness.pace import patience
 from .driver import LANGUAGES, Driver
 from .network import Network
@@ -43,9 +43,8 @@ def network(trio):
 @pytest.fixture(params=LANGUAGES)
 def program(request, tmp_path):
     """Returns a function that starts a driver."""
-    interpreter = LANGUAGES[request.param][0][0]
-    if shutil.which(interpreter) is None:
-        pytest.skip(f'{interpreter.upper()} IS NOT INSTALLED')
+    if 'node' in LANGUAGES[request.param][0]:
+        need('node')
     with contextlib.ExitStack() as stack:
         yield lambda **more: stack.enter_context(Driver(request.param, tmp_path / f'driver-{next(numbers)}', **more))
 

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """The JavaScript client apart from faults: the cases of js_cases.mjs, its package, and the example of the manual."""
 import re
-import shutil
 import subprocess
 
 import pytest
 
 from harness.examples import Shell, examples, execute, page, section
+from harness.needs import needs
 from harness.node import SOURCE, Daemon, environment
 from harness.pace import patience
 
 CASES = SOURCE / 'tests/clients/js_cases.mjs'
 
-pytestmark = pytest.mark.skipif(shutil.which('node') is None, reason='NODE IS NOT INSTALLED')
+pytestmark = needs('node')
 
 
 @pytest.fixture(scope='module')

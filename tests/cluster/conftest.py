@@ -8,6 +8,7 @@ import pytest
 from harness import netns
 from harness.cluster import Cluster
 from harness.faults import powerloss
+from harness.needs import need
 
 USUAL_SEED = 2008  # gives test_mix.py most kinds of faults
 
@@ -27,10 +28,7 @@ def seed():
 
 @pytest.fixture(scope='session')
 def namespaces():
-    """Skips the test if network namespaces cannot be created."""
-    reason = netns.why_not()
-    if reason is not None:
-        pytest.skip(f'NO NETWORK NAMESPACES, THE CLUSTER WAS NOT TESTED: {reason}')
+    need('network namespaces')
 
 
 @pytest.fixture
@@ -59,7 +57,4 @@ def make_cluster(namespaces, tmp_path):
 @pytest.fixture
 def library(tmp_path):
     """The preload library that simulates a power loss by dropping writes that were not synced."""
-    path = powerloss.build(tmp_path)
-    if path is None:
-        pytest.skip('NO C COMPILER: power loss was not tested')
-    return path
+    return powerloss.build(tmp_path)

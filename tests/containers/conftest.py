@@ -7,6 +7,7 @@ import uuid
 import pytest
 
 from harness.loopback import loopback_address
+from harness.needs import need
 from harness.wait import wait_until
 from .lib import engine
 from .lib.project import Project
@@ -26,9 +27,7 @@ def pytest_collection_modifyitems(items):
 @pytest.fixture(scope='session')
 def image():
     """The image of this checkout."""
-    reason = engine.why_not()
-    if reason is not None:
-        pytest.skip(f'THE CONTAINERS WERE NOT TESTED: {reason}')
+    need('docker')
     made = engine.Image()
     built.append(made)
     yield made.name
@@ -38,9 +37,7 @@ def image():
 @pytest.fixture(scope='session')
 def packages():
     """The Debian packages of the client and the server."""
-    reason = engine.why_not()
-    if reason is not None:
-        pytest.skip(f'THE PACKAGES WERE NOT TESTED: {reason}')
+    need('docker')
     engine.run(str(engine.SOURCE / 'dev'), 'package')
     return [package for name in ('curlew', 'curlewd') for package in (engine.SOURCE / 'build/packages').glob(f'{name}_*.deb')]
 

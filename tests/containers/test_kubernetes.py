@@ -8,6 +8,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.examples import section
+from harness.needs import needs
 from harness.wait import wait_until
 from .lib import engine
 from .lib.kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
@@ -168,9 +169,8 @@ def test_a_pod_whose_claim_was_deleted_comes_back(pods):
     await_voters(pods, 3)
 
 
+@needs('curl')
 def test_the_backup_is_fetched_checked_and_kept(pods, found, tmp_path):
-    if shutil.which('curl') is None:
-        pytest.skip('CURL IS NOT INSTALLED: the backup was not tried')
     pods.scale(3)
     pods.wait_ready()
     job = found['CronJob', 'curlew-backup']['spec']['jobTemplate']['spec']['template']['spec']

@@ -5,15 +5,11 @@ import re
 
 import pytest
 
+from harness.needs import needs
 from .lib import engine
 from .lib.machines import Machines
 
-
-@pytest.fixture(autouse=True)
-def docker_works():
-    reason = engine.why_not()
-    if reason is not None:
-        pytest.skip(f'./dev WAS NOT TESTED ON A FRESH MACHINE: {reason}')
+pytestmark = needs('docker')
 
 
 @pytest.fixture

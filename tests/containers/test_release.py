@@ -8,6 +8,7 @@ import pytest
 
 from harness import released
 from harness.examples import Shell, execute
+from harness.needs import need
 from harness.node import environment
 from .lib import engine
 from .lib.machines import Machines
@@ -29,9 +30,7 @@ MORE_WRITES = 'n=$(wc -l <written); while kill -0 $writer && [ $(wc -l <written)
 @pytest.fixture(scope='module')
 def files():
     """The directory with the files of a release."""
-    reason = engine.why_not()
-    if reason is not None:
-        pytest.skip(f'THE RELEASE WAS NOT TESTED: {reason}')
+    need('docker')
     engine.run(str(engine.SOURCE / 'dev'), 'release', timeout_s=3 * engine.TIMEOUT_S)
     return engine.SOURCE / 'build/release'
 

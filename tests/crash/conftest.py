@@ -18,10 +18,7 @@ def seed():
 
 @pytest.fixture(scope='module')
 def library(module_path):
-    path = powerloss.build(module_path)
-    if path is None:
-        pytest.skip('NO C COMPILER: power loss was not tested')
-    return path
+    return powerloss.build(module_path)
 
 
 @pytest.fixture

@@ -5,7 +5,6 @@ import http.client
 import itertools
 import os
 import re
-import shutil
 import socket
 import subprocess
 import time
@@ -16,6 +15,7 @@ from kazoo.client import KazooClient
 
 from harness.client import Client, expect
 from harness.faults.cramped import MIB, fill, free_bytes, tmpfs
+from harness.needs import find, need
 from harness.node import binary, environment
 from harness.sessions import Session
 from harness.wait import wait_until
@@ -312,12 +312,11 @@ def test_exports_do_not_use_the_space_that_writes_need(node, disk):
 @pytest.fixture
 def btrfs(tmp_path):
     """A btrfs of 500 MiB."""
-    if os.geteuid() != 0 or shutil.which('mkfs.btrfs') is None:
-        pytest.skip('NOT ROOT, OR NO btrfs-progs: a full btrfs was not tested')
+    need('root', 'mkfs.btrfs')
     image, mount = tmp_path / 'image', tmp_path / 'btrfs'
     mount.mkdir()
     subprocess.run(['truncate', '--size', '500M', image], check=True)
-    subprocess.run(['mkfs.btrfs', '--quiet', image], check=True)
+    subprocess.run([find('mkfs.btrfs'), '--quiet', image], check=True)
     if subprocess.run(['mount', '-o', 'loop', image, mount], check=False).returncode != 0:
         pytest.skip('CANNOT MOUNT A BTRFS: a full one was not tested')
     yield mount

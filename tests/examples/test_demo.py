@@ -13,6 +13,7 @@ from harness.browsers import chromium
 from harness.client import Client, expect
 from harness.examples import page
 from harness.loopback import loopback_address
+from harness.needs import need
 from harness.node import FAULTS, SOURCE, binary, environment
 from harness.wait import wait_until
 
@@ -62,8 +63,7 @@ class Demo:
 
 @pytest.fixture
 def demo(tmp_path):
-    if shutil.which('node') is None:
-        pytest.skip('NODE IS NOT INSTALLED: the example was not run (apt-get install nodejs)')
+    need('node')
     made = Demo(tmp_path)
     try:
         wait_until(lambda: f'http://{made.address}:2180' in made.output(), 60, 'the demo prints its URL')

@@ -15,6 +15,7 @@ import pytest
 from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.examples import Shell, examples, execute, page, section
+from harness.needs import need
 from harness.node import SOURCE, Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
@@ -128,8 +129,7 @@ def in_checkout(shell, _):
 
 def by_pip(shell, directory):
     """pip takes the build tools from Debian's wheels."""
-    if not (SOURCE / '.git').exists() or not list(pathlib.Path('/usr/share/python-wheels').glob('wheel-*')):
-        pytest.skip('PIP NEEDS A GIT CLONE, python3-venv AND python3-wheel-whl')
+    need('git clone', 'wheel')
     shell.run(f'export PIP_NO_INDEX=1 PIP_FIND_LINKS=/usr/share/python-wheels; cd {SOURCE}')
     execute(shell, examples(MANUAL, 'bash'))
     shell.run(f'cd {directory}')
@@ -137,8 +137,7 @@ def by_pip(shell, directory):
 
 def by_debian_package(shell, directory):
     """Builds only python3-curlew, and unpacks it."""
-    if not shutil.which('pybuild'):
-        pytest.skip('pybuild IS NOT INSTALLED')
+    need('pybuild')
     source = directory / 'source'
     for name in ('debian', 'clients/python', 'examples/python', 'docs'):
         shutil.copytree(SOURCE / name, source / name, ignore=shutil.ignore_patterns('__pycache__'))

@@ -2,20 +2,17 @@
 """Proxies in front of a cluster, with the settings that docs/proxies.md shows."""
 import os
 import re
-import shutil
 import socket
 import subprocess
 import time
 
-import pytest
-
 from harness.cluster import Cluster
 from harness.loopback import Loopback, loopback_address
+from harness.needs import PATH, need
 from harness.node import SOURCE
 from harness.pace import patience
 
 DEADLINE_S = patience(20)
-PATH = f'{os.environ["PATH"]}:/usr/sbin:{SOURCE}/build'  # ./dev unpacks the proxies into build/
 NAMES = ('a.example', 'b.example', 'c.example')
 
 
@@ -29,8 +26,7 @@ class Proxy:
     """A proxy that runs in the foreground, listens on its own loopback address and forwards to `nodes`."""
 
     def __init__(self, directory, program, arguments, text, nodes, host=None):
-        if shutil.which(program, path=PATH) is None:
-            pytest.skip(f'there is no {program} here')
+        need(program)
         self.host, self.port = host or loopback_address(), 8080
         for name, node in zip(NAMES, nodes):
             text = text.replace(name, node.host)

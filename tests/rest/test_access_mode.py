@@ -7,6 +7,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.cluster import Cluster
+from harness.needs import needs
 from harness.node import Daemon, binary, environment
 from harness.wait import wait_until
 
@@ -41,10 +42,9 @@ def test_curlewd_token_fails_without_a_running_node(tmp_path):
 
 
 @pytest.mark.parametrize('setting', [False, True])
+@needs('mount namespace')
 def test_the_token_of_the_installed_node_is_found(start, tmp_path, setting):
     """Runs in a private mount namespace, with the directories of the package."""
-    if subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0:
-        pytest.skip('NO MOUNTS OF ITS OWN: the token of an installed node was not tested')
     (tmp_path / 'lib').mkdir()
     (tmp_path / 'default').mkdir()
     (tmp_path / 'default/curlewd').write_text(f'{"" if setting else "#"}CURLEW_LIVE_DIR="{tmp_path}/live"\n')

@@ -2,12 +2,12 @@
 """Runs the alert rules and the dashboard of docs/monitoring through promtool, with two clusters in one Prometheus."""
 import json
 import re
-import shutil
 import subprocess
 
 import pytest
 import yaml
 
+from harness.needs import find, needs
 from harness.node import SOURCE
 
 pytestmark = pytest.mark.takes_turns
@@ -16,7 +16,7 @@ FOLDER = SOURCE / 'docs' / 'monitoring'
 RULES = {rule['alert']: rule for group in yaml.safe_load((FOLDER / 'alerts.yaml').read_text())['groups'] for rule in group['rules']}
 DASHBOARD = json.loads((FOLDER / 'dashboard.json').read_text())
 QUERIES = [target['expr'] for panel in DASHBOARD['panels'] for target in panel['targets']]
-PROMTOOL = shutil.which('promtool') or shutil.which(SOURCE / 'build' / 'promtool')
+PROMTOOL = find('promtool')
 DAY = 86400
 NODES = ('n1', 'n2', 'n3')
 GONE = None  # instead of a value: the series does not exist
@@ -25,8 +25,6 @@ GONE = None  # instead of a value: the series does not exist
 LAYOUTS = {'a job each, no cluster label': lambda name: {'job': name},
            'one job': lambda name: {'job': 'nodes', 'cluster': name},
            'a job each, the same cluster label': lambda name: {'job': name, 'cluster': 'eu'}}
-
-needs_promtool = pytest.mark.skipif(PROMTOOL is None, reason="needs promtool of Debian's package prometheus, in $PATH or in build/")
 
 
 def healthy(job, zxid, access_open, state_format):
@@ -102,12 +100,12 @@ LIVE = {'job': 'live'}
 N2 = {'job': 'live', 'instance': 'n2'}
 
 
-@needs_promtool
+@needs('promtool')
 def test_two_healthy_clusters_fire_nothing(tmp_path):
     expect_alerts(tmp_path, {}, step_s=12 * 3600, steps=8 * 2)
 
 
-@needs_promtool
+@needs('promtool')
 @pytest.mark.parametrize('alert, metric, value, labels, summary', [
     ('CurlewTwoLeaders', 'curlew_is_leader', 1, LIVE, 'more than one node claims to be the leader'),
     ('CurlewAccessMixed', 'curlew_access_open', 1, LIVE,
@@ -121,20 +119,20 @@ def test_an_alert_fires_only_for_the_unhealthy_cluster(tmp_path, alert, metric, 
     expect_alerts(tmp_path, {('live', 'n2', metric): value}, (alert, labels, summary))
 
 
-@needs_promtool
+@needs('promtool')
 def test_lag_is_measured_against_the_nodes_of_the_same_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', node, 'curlew_zxid'): 20500 for node in ('n1', 'n3')},
                   ('CurlewBehind', N2, 'n2 is 20000 changes behind'))
 
 
-@needs_promtool
+@needs('promtool')
 def test_an_upgrade_is_unfinished_in_one_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', 'n2', 'curlew_release_format'): 19},
                   ('CurlewUpgradeUnfinished', LIVE, 'the cluster has not switched to the format of its release for a week'),
                   step_s=12 * 3600, steps=8 * 2)
 
 
-@needs_promtool
+@needs('promtool')
 def test_a_fresh_backup_does_not_hide_the_old_one_of_another_cluster(tmp_path):
     backups = {('live', 'n1', 'curlew_backup_last_success_seconds'): 3 * 3600,
                ('staging', 'n1', 'curlew_backup_last_success_seconds'): 3600,
@@ -142,13 +140,13 @@ def test_a_fresh_backup_does_not_hide_the_old_one_of_another_cluster(tmp_path):
     expect_alerts(tmp_path, backups, ('CurlewBackupOld', LIVE, 'the last backup is 1d 21h 0m 0s old'), step_s=3600, steps=48)
 
 
-@needs_promtool
+@needs('promtool')
 def test_backup_alert_does_not_fire_for_former_labels_of_a_cluster(tmp_path):
     before = {('former', 'n1', 'up'): ['1', '1', 'stale'], ('former', 'n1', 'curlew_backup_last_success_seconds'): ['0', '3600', 'stale']}
     expect_alerts(tmp_path, before, step_s=3600, steps=48)
 
 
-@needs_promtool
+@needs('promtool')
 @pytest.mark.parametrize('nodes, after', [(['n2'], 0), (['n2'], 2), (NODES, 2)], ids=['never up', 'one node', 'all nodes'])
 @pytest.mark.parametrize('step_s, steps', [(60, 3), (12 * 3600, 30 * 2)], ids=['a minute', 'a month'])
 def test_node_down_alert_fires_in_a_job_of_any_name(tmp_path, nodes, after, step_s, steps):
@@ -157,25 +155,25 @@ def test_node_down_alert_fires_in_a_job_of_any_name(tmp_path, nodes, after, step
                   step_s=step_s, steps=steps)
 
 
-@needs_promtool
+@needs('promtool')
 def test_a_cluster_that_was_never_up_fires_in_a_known_job(tmp_path):
     new = {'job': 'known', 'instance': 'n1', 'cluster': 'new'}
     expect_alerts(tmp_path, {('known', 'n1', 'curlew_node_id{cluster="old"}'): 1, ('known', 'n1', 'up{cluster="new"}'): 0},
                   ('CurlewNodeDown', new, 'n1 does not answer scrapes'))
 
 
-@needs_promtool
+@needs('promtool')
 def test_the_alert_ends_when_the_node_is_back(tmp_path):
     expect_alerts(tmp_path, {('live', 'n2', 'up'): '1 0 0 0 0 1'}, steps=5)
 
 
-@needs_promtool
+@needs('promtool')
 def test_the_job_curlew_needs_no_successful_scrape(tmp_path):
     expect_alerts(tmp_path, {('curlew', 'n1', 'up'): 0},
                   ('CurlewNodeDown', {'job': 'curlew', 'instance': 'n1'}, 'n1 does not answer scrapes'))
 
 
-@needs_promtool
+@needs('promtool')
 @pytest.mark.parametrize('peers, chain, certificate, alert, summary', [
     (0, 0, 0, None, None),
     (29 * DAY, 15 * DAY, 15 * DAY, None, None),
@@ -191,7 +189,7 @@ def test_a_certificate_fires_some_weeks_before_it_expires(tmp_path, peers, chain
     expect_alerts(tmp_path, ends, *([(alert, N2, f'a certificate {summary}')] if alert else []))
 
 
-@needs_promtool
+@needs('promtool')
 def test_every_query_of_the_dashboard_runs_and_shows_only_the_chosen_cluster(tmp_path):
     def test_for(layout):
         chosen = layout('live')

@@ -15,6 +15,7 @@ import pytest
 
 from harness.client import Client, Wire, expect
 from harness.closed import Asker, Closed
+from harness.needs import find, needs
 from harness.node import binary, environment
 from harness.pace import patience
 from harness.streams import Stream
@@ -319,12 +320,10 @@ int clock_gettime(clockid_t id, struct timespec *time)
 """
 
 
+@needs('cc')
 def test_clocks_of_two_machines_may_differ_a_little(tmp_path, start, restore):
-    compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
-    if compiler is None:
-        pytest.skip('NO C COMPILER: a clock that is ahead was not tested')
     library = tmp_path / 'ahead.so'
-    subprocess.run([compiler, '-x', 'c', '-shared', '-fPIC', '-o', library, '-'], input=AHEAD.encode(), check=True)
+    subprocess.run([find('cc'), '-x', 'c', '-shared', '-fPIC', '-o', library, '-'], input=AHEAD.encode(), check=True)
     api = Client(start(environ={
         'LD_PRELOAD': str(library),
         'ASAN_OPTIONS': 'verify_asan_link_order=0:' + os.environ.get('ASAN_OPTIONS', '')}).port)

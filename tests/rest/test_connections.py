@@ -2,11 +2,9 @@
 """Many simultaneous connections, and clients that disconnect in the middle of a request."""
 import signal
 import socket
-import subprocess
-
-import pytest
 
 from harness.client import Client, Wire, expect
+from harness.needs import need_prefix
 from harness.pace import patience
 from harness.processes import processor_s
 from harness.wait import wait_until
@@ -74,8 +72,7 @@ def test_an_oversized_chunk_header_does_not_make_the_worker_spin(start):
 def test_shutdown_is_not_delayed_after_the_machine_has_slept(start):
     """The boot clock counts the time asleep, and the monotonic clock does not. One request stays unfinished."""
     asleep = ['unshare', '--time', '--boottime', '600', '--']
-    if subprocess.run([*asleep, 'true'], check=False).returncode != 0:
-        pytest.skip('NO TIME NAMESPACES')
+    need_prefix(*asleep)
     daemon = start(prefix=asleep)
     with Wire(daemon.port, WRITE[:-1]):
         expect(Client(daemon.port).get('/'), 200)

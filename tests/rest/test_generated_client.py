@@ -3,12 +3,12 @@
 builds the request by the rules of OpenAPI alone."""
 import hashlib
 import json
-import os
 import pathlib
 import subprocess
 
 import pytest
 
+from harness.needs import need
 from harness.pace import patience
 
 PERL = '/usr/bin/perl'
@@ -18,8 +18,7 @@ META_SCHEMA = b'https://spec.openapis.org/oas/3.1/schema/2021-05-20'
 @pytest.fixture(scope='module')
 def call(daemon, module_path):
     """Returns a function that calls an operation of the client, and returns the body of the reply."""
-    if not os.path.exists('/usr/share/perl5/OpenAPI/Client.pm'):
-        pytest.skip('OPENAPI::CLIENT IS NOT INSTALLED: nothing was proven with a generated client (apt-get install libopenapi-client-perl)')
+    need('openapi-client')
     # The library would download the schema of OpenAPI 3.1, so its cache gets an empty one. specification.py does that check.
     (module_path / hashlib.md5(META_SCHEMA).hexdigest()).write_text('{}')
     client = subprocess.Popen([PERL, pathlib.Path(__file__).with_name('generated_client.pl'), f'http://127.0.0.1:{daemon.port}'],

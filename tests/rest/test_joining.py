@@ -8,6 +8,7 @@ from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import Daemon
 from harness.wait import wait_until
 
@@ -48,10 +49,7 @@ def members(node):
     return {member['id']: member['role'] for member in status['members']}
 
 
-needs_certtool = pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
-
-
-@needs_certtool
+@needs('certtool')
 def test_a_node_joins_by_being_started(cluster, tmp_path):
     proof = certificates(tmp_path / 'certificates', cluster.address)
     initial = cluster(*proof)
@@ -81,7 +79,7 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
     assert Client(fourth.port).get('/through-it').json['data'] == 'y'
 
 
-@needs_certtool
+@needs('certtool')
 def test_a_wrong_address_can_be_corrected(cluster, tmp_path):
     proof = certificates(tmp_path / 'certificates', cluster.address)
     initial = cluster(*proof)

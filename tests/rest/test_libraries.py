@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Popular HTTP libraries work with their defaults: text that is not ASCII arrives intact, and streams resume."""
 import json
-import os
-import shutil
 import subprocess
 
 import pytest
 
 from harness.client import TIMEOUT_S, Client, expect
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
 from harness.sessions import Session
@@ -109,7 +108,7 @@ for (const kind of ['snapshot', 'changed', 'reset', 'bookmark'])
 """
 
 
-@pytest.mark.skipif(not shutil.which('node') or not os.path.isdir(NODE_MODULE), reason='needs nodejs and node-eventsource')
+@needs('node', 'eventsource')
 def test_the_event_source_of_node_resumes_after_a_restart(tmp_path):
     host, output = loopback_address(), tmp_path / 'events'
     node = Daemon(tmp_path / 'data', listen=f'{host}:2181', host=host).start()

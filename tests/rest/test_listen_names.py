@@ -8,6 +8,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.loopback import loopback_address
+from harness.needs import need, need_prefix
 from harness.node import Daemon
 
 ABSENT = ['198.51.100.7', '2001:db8::7', 'fe80::7']  # only bound, never dialled
@@ -17,8 +18,7 @@ ABSENT = ['198.51.100.7', '2001:db8::7', 'fe80::7']  # only bound, never dialled
 def make(tmp_path):
     """Returns a function that creates a node for which `name` resolves to `addresses`. With `network`, the node gets
     its own network namespace, in which these shell commands run first."""
-    if subprocess.run(['unshare', '--mount', '--net', 'true'], capture_output=True, check=False).returncode != 0:
-        pytest.skip('NO NAMESPACES OF ITS OWN: names with several addresses were not tested')
+    need_prefix('unshare', '--mount', '--net')
     made = []
 
     def run(name, addresses, *options, network=None, **more):
@@ -37,10 +37,7 @@ def make(tmp_path):
 
 @pytest.fixture
 def ipv6():
-    try:
-        socket.create_server(('::1', 0), family=socket.AF_INET6).close()
-    except OSError:
-        pytest.skip('NO IPv6: names with such addresses were not tested')
+    need('ipv6')
 
 
 def bound(node):

@@ -2,13 +2,13 @@
 """./dev does what README.md says: the section "A cluster" runs with a copy of ./dev, on its own address. This file
 also tests examples.py."""
 import re
-import shutil
 import stat
 
 import pytest
 
 from harness.examples import Shell, examples, execute, matches, section
 from harness.loopback import loopback_address
+from harness.needs import need
 from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'
@@ -18,8 +18,7 @@ BUILD = '    build_release\n    cluster_stop\n'  # lines of cluster_start in ./d
 
 @pytest.fixture
 def shell(tmp_path):
-    if shutil.which('curl') is None:
-        pytest.skip('CURL IS NOT INSTALLED: the examples of README.md were not executed')
+    need('curl')
     made = Shell(tmp_path, environment(EDITOR='sed -i s/dark/light/'))
     yield made
     made.close()

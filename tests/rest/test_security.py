@@ -1,20 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Executes the examples of docs/security.md (see examples.py) on their own closed node."""
-import shutil
-
-import pytest
-
 from harness.examples import Shell, examples, execute
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import FAULTS, SOURCE, binary, environment
 
 ADDRESS = '127.0.0.1'
 
 
+@needs('curl', 'jq')
 def test_the_usual_tasks_work(tmp_path):
-    for program in ('curl', 'jq'):
-        if shutil.which(program) is None:
-            pytest.skip(f'NO {program.upper()}: the examples of docs/security.md were not executed')
     (tmp_path / 'curlewd').symlink_to(binary())
     environ = environment()
     shell = Shell(tmp_path, {**environ, 'PATH': f'{tmp_path}:{environ["PATH"]}'})

@@ -9,6 +9,7 @@ import pytest
 
 from harness.client import Client, Wire, expect, target
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
@@ -288,12 +289,8 @@ def test_a_checkpoint_carries_everything_over_a_restart(start):
     assert (again.json, again.headers['Idempotency-Replayed']) == (first.json, 'true')
 
 
+@needs('ipv6')
 def test_ipv6_can_be_listened_on(tmp_path):
-    try:
-        with socket.socket(socket.AF_INET6) as probe:
-            probe.bind(('::1', 0))
-    except OSError:
-        pytest.skip('NO IPv6 ON THIS MACHINE')
     daemon = Daemon(tmp_path / 'data', listen='[::1]:0')
     daemon.spawn()
     found = daemon.wait_line(r'msg="listening" address=\[::1\]:(\d+)')

@@ -257,6 +257,7 @@ run_ci() {
     [ ${#chosen[@]} -gt 0 ] || chosen=("${usual_jobs[@]}")
     require_git
     require_ci_packages "${zookeeper_packages[@]}"
+    ! command -v dpkg-query >/dev/null || export TESTS_PACKAGES="${test_packages[*]} ${ci_packages[*]} ${zookeeper_packages[*]}"
     if docker version >/dev/null 2>&1; then
         require_packages mmdebstrap
         docker compose version >/dev/null 2>&1 || require_packages docker-compose

@@ -10,6 +10,7 @@ import subprocess
 
 import pytest
 
+from harness.needs import need
 from harness.wait import wait_until
 from harness.zookeeper import ensemble, raw
 from .adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
@@ -28,8 +29,7 @@ def servers(tmp_path):
     made = []
 
     def start(count=1, version=None, encoding='UTF-8', **settings):
-        if ensemble.missing(version):
-            pytest.skip(f'no real ZooKeeper: {ensemble.missing(version)}')
+        need(f'zookeeper {version}' if version else 'zookeeper')
         ports = ensemble.free_ports(3 * count)
         if count > 1:
             settings |= {f'server.{n + 1}': f'127.0.0.1:{ports[count + n]}:{ports[2 * count + n]}' for n in range(count)}

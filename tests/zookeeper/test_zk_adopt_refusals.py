@@ -11,6 +11,7 @@ import threading
 import pytest
 
 from harness.client import Client, expect
+from harness.needs import need, needs
 from harness.node import binary, environment
 from harness.zookeeper import raw, zk_files
 from harness.zookeeper.zk_files import Server
@@ -339,8 +340,8 @@ def test_process_that_only_reads_the_log_is_not_taken_for_a_server(server, targe
 @pytest.mark.parametrize('hidden', [False, True])
 def test_running_server_is_detected_by_its_configuration(server, target, tmp_path, hidden):
     """In a container, root usually may not inspect the open files of another user's process."""
-    if hidden and os.geteuid() != 0:
-        pytest.skip('NOT ROOT: no process of another user can be started')
+    if hidden:
+        need('root')
     server.create('/a')
     (tmp_path / 'zoo.cfg').write_text(f'# dataDir=/tmp\r\ntickTime=2000\r\n dataDir = {server.directory} \r\n')
     prefix = ['setpriv', '--bounding-set', '-sys_ptrace'] * hidden
@@ -656,7 +657,7 @@ def test_client_znodes_below_zookeeper_need_leave_out(server, target):
     assert_adopts(server, target, server.directory, '--leave-out')
 
 
-@pytest.mark.skipif(subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0, reason='no namespace for mounts')
+@needs('mount namespace')
 def test_preparation_detects_that_the_final_run_will_lack_disk_space(server, target):
     server.create('/a')
     target.mkdir()

@@ -9,18 +9,18 @@ import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
 
+from harness.needs import needs
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CREATE, DELETE, GET, SET, Raw, create, integer, put, text, watch
 from harness.zookeeper.switch import Switch
-from harness.zookeeper.switch_clients import C_PROGRAM, Clients
+from harness.zookeeper.switch_clients import Clients
 
 pytestmark = [
     pytest.mark.optimised,  # the sessions must outlast the switch, and four Java programs load the machine
     pytest.mark.filterwarnings('ignore::DeprecationWarning:kazoo'),
-    pytest.mark.skipif(bool(ensemble.missing()), reason=str(ensemble.missing())),
-    pytest.mark.skipif(not C_PROGRAM.exists(), reason="Debian's package zookeeper-bin is not installed")]
+    needs('zookeeper', 'cli_mt')]
 
 WRITERS = ('kazoo-1', 'kazoo-2', 'java-writer', 'c-writer')
 WORKERS = (*WRITERS, 'kazoo-locker-1', 'kazoo-locker-2', 'java-locker')

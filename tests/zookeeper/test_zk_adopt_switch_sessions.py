@@ -10,6 +10,7 @@ import pytest
 
 from harness.client import expect
 from harness.closed import root_token
+from harness.needs import needs
 from harness.node import binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
@@ -17,7 +18,7 @@ from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, create, watch
 from harness.zookeeper.switch import Switch
 
-pytestmark = pytest.mark.skipif(bool(ensemble.missing()), reason=str(ensemble.missing()))
+pytestmark = needs('zookeeper')
 
 TIMEOUT_MS = 600000
 NUMBERS = (1, 200)  # two servers, because a standalone one ignores its number

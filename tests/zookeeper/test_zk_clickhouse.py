@@ -2,18 +2,17 @@
 """Two ClickHouse servers write to a replicated table while the three nodes are killed and restarted."""
 import concurrent.futures
 import contextlib
-import os
-import shutil
 import subprocess
 import urllib.request
 
 import pytest
 
 from harness.loopback import loopback_address
+from harness.needs import find, needs
 from harness.pace import patience
 from harness.wait import wait_until
 
-PROGRAM = shutil.which('clickhouse-server', path=f'{os.environ["PATH"]}:/usr/sbin')
+PROGRAM = find('clickhouse-server')
 HTTP = 8123
 ROWS = 100  # rows inserted per server, each in its own block
 TABLE = "CREATE TABLE rows (day Date, name String) ENGINE = ReplicatedMergeTree('/clickhouse/rows', '{replica}', day, name, 8192)"
@@ -77,7 +76,7 @@ def servers(cluster, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not PROGRAM, reason="Debian's package clickhouse-server is not installed")
+@needs('clickhouse-server')
 def test_both_replicas_get_all_rows(cluster, servers):
     for server in servers:
         server.query(TABLE)

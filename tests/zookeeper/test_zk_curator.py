@@ -2,12 +2,12 @@
 """Runs Curator's recipes while nodes are killed, and checks their znodes over HTTP on another node.
 test_zk_one_lock.py covers Curator's lock."""
 import pathlib
-import shutil
 import subprocess
 
 import pytest
 
 from harness.client import expect
+from harness.needs import needs
 from harness.pace import patience
 from harness.wait import wait_until
 
@@ -27,8 +27,7 @@ def program(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not shutil.which('java') or not all(jar.exists() for jar in JARS),
-                    reason="Java and Debian's packages libcurator-recipes-java and libcurator-discovery-java are not installed")
+@needs('java', 'curator-recipes', 'curator-discovery')
 def test_curator_recipes_work_while_nodes_are_killed(cluster, program):
     done = []
     with cluster.killing(1, 3):

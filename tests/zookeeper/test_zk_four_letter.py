@@ -9,10 +9,10 @@ import subprocess
 import pytest
 
 from harness.client import Client, expect
+from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
-from harness.zookeeper import ensemble
 from harness.zookeeper.raw import CLOSE, CREATE, GET, Raw, ask, create, watch
 from .monitors import command, datadog_mntr, datadog_stat, mntr, telegraf, word, zabbix
 
@@ -59,7 +59,7 @@ def test_the_tools_get_their_values_without_a_token(start, access):
 
 
 @pytest.mark.optimised
-@pytest.mark.skipif(not SERVER_SCRIPT.exists() or bool(ensemble.missing()), reason="Debian's package zookeeper is not installed")
+@needs('zookeeper', 'zkServer.sh')
 def test_zkserver_status_works_on_a_closed_node(start, tmp_path):
     node = start('--access', 'closed')
     (tmp_path / 'zoo.cfg').write_text(f'dataDir={tmp_path}\nclientPort={node.port}\nclientPortAddress=127.0.0.1\n')

@@ -3,6 +3,7 @@
 members."""
 import pytest
 
+from harness.needs import need
 from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from .monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
@@ -17,8 +18,7 @@ COMMANDS = 'monitor mntr server_stats srvr stats stat connections cons configura
 @pytest.fixture(scope='module', params=ensemble.VERSIONS)
 def real(request, module_path):
     """Maps each mode to a ZooKeeper in that mode. Its `admin` attribute is the port of its AdminServer."""
-    if ensemble.missing(request.param):
-        pytest.skip(ensemble.missing(request.param))
+    need(f'zookeeper {request.param}')
     ports = iter(ensemble.free_ports(13))
     peers = {f'server.{number}': f'127.0.0.1:{next(ports)}:{next(ports)}' for number in (1, 2, 3)}
     servers = []

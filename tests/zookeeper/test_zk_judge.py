@@ -6,6 +6,7 @@ import pathlib
 
 import pytest
 
+from harness.needs import need
 from harness.zookeeper import ensemble
 from . import judge, script
 from .differences import DIFFERENCES
@@ -27,9 +28,7 @@ def test_answers_match_zookeepers_transcripts(daemon, path):
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.takes_turns
 def test_random_scripts_get_the_same_answers_as_from_zookeeper(daemon, tmp_path, version):
-    reason = ensemble.missing(version)
-    if reason:
-        pytest.skip(f'no real ZooKeeper to compare with: {reason}')
+    need(f'zookeeper {version}')
     zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()
     try:
         assert judge.hold(judge.Judge(zookeeper.port, daemon.port, version), range(FIRST, FIRST + SCRIPTS), most=1) == 0

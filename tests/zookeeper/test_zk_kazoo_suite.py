@@ -11,6 +11,7 @@ import sys
 import kazoo
 import pytest
 
+from harness.needs import needs
 from harness.node import binary, environment
 from harness.pace import patience
 from harness.zookeeper.ensemble import free_ports
@@ -39,9 +40,8 @@ def run(command, environ):
 @pytest.mark.long
 @pytest.mark.parametrize('names', [
     'barrier lock counter election queue party lease', 'partitioner watchers', 'client connection interrupt sasl'])
+@needs('kazoo.tests')
 def test_kazoos_own_tests_pass(names, tmp_path):
-    if not TESTS.is_dir():
-        pytest.skip("NO TESTS OF KAZOO: Debian's python3-kazoo has them")
     (tmp_path / 'mock.py').write_text('from unittest.mock import *\n', encoding='utf-8')  # kazoo's tests import it by its old name
     environ = environment(CURLEWD=binary(), PATH=f'{pathlib.Path(__file__).parent}/kazoo_java:{os.environ["PATH"]}', PYTHONPATH=str(tmp_path),
                           TMPDIR=str(tmp_path), ZOOKEEPER_CLASSPATH='none', ZOOKEEPER_VERSION='3.9.5',

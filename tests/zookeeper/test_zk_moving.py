@@ -9,6 +9,7 @@ import pytest
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
 
 from harness.closed import root_token
+from harness.needs import need
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.zookeeper import ensemble
@@ -19,8 +20,8 @@ pytestmark = pytest.mark.takes_turns(together=True)
 @pytest.fixture(scope='module', params=['zookeeper', 'curlew'])
 def old(request, module_path):
     """The server that the data is moved from."""
-    if request.param == 'zookeeper' and ensemble.missing():
-        pytest.skip(f'NO ZOOKEEPER: {ensemble.missing()}')
+    if request.param == 'zookeeper':
+        need('zookeeper')
     server = (ensemble.quick if request.param == 'zookeeper' else Daemon)(module_path / request.param).start()
     yield server
     server.stop()

@@ -8,6 +8,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
 
@@ -46,7 +47,7 @@ def node(tmp_path):
     server.stop()
 
 
-installed = pytest.mark.skipif(not PROGRAM.exists(), reason="Debian's package zookeeper-bin is not installed")
+installed = needs('cli_mt')
 
 
 @installed

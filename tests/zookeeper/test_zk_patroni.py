@@ -6,6 +6,7 @@ import contextlib
 import pytest
 
 from harness.client import expect
+from harness.needs import need
 from harness.wait import wait_until
 
 ROUNDS = 30
@@ -16,7 +17,8 @@ SCOPE = '/service/main'
 @pytest.fixture
 def member(cluster):
     """Returns a function that creates the ZooKeeper connection of one Patroni member."""
-    dcs = pytest.importorskip('patroni.dcs', reason="Debian's package patroni is not installed")
+    need('patroni')
+    from patroni import dcs
     made = []
 
     def join(name):

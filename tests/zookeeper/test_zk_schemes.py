@@ -8,6 +8,7 @@ from kazoo import exceptions
 from kazoo.security import ACL, Id
 
 from harness.client import expect
+from harness.needs import need
 from harness.zookeeper import ensemble
 
 IDS = {
@@ -27,8 +28,7 @@ CASES = [(scheme, id_) for scheme, ids in IDS.items() for id_ in ids]
 @pytest.fixture(scope='module')
 def theirs(module_path):
     """A real ZooKeeper with all schemes enabled."""
-    if ensemble.missing():
-        pytest.skip(f'no real ZooKeeper to compare with: {ensemble.missing()}')
+    need('zookeeper')
     server = ensemble.quick(module_path / 'zookeeper')
     server.options += tuple(f'-Dzookeeper.authProvider.{number}=org.apache.zookeeper.server.auth.{name}AuthenticationProvider'
                             for number, name in enumerate(('SASL', 'X509'), 1))

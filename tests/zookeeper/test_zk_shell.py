@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from harness.client import expect
+from harness.needs import need, needs
 from harness.pace import patience
 from harness.zookeeper import ensemble
 
@@ -93,7 +94,7 @@ def told(port, logs):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not PROGRAM.exists() or ensemble.missing(), reason="Java and Debian's package zookeeper are not installed")
+@needs('zookeeper', 'zkCli.sh')
 def test_every_command_prints_the_same_as_with_zookeeper(daemon, tmp_path):
     zookeeper = ensemble.quick(tmp_path / 'zookeeper').start()
     try:
@@ -161,8 +162,7 @@ def with_one_limit(line):
 @pytest.mark.long
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 def test_quota_commands_print_the_same_as_with_zookeeper(daemon, api, zk, tmp_path, version):
-    if ensemble.missing(version):
-        pytest.skip(f'NO ZOOKEEPER: {ensemble.missing(version)}')
+    need(f'zookeeper {version}')
     zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()
     try:
         expected = quotas_told(zookeeper.port, version)

@@ -9,6 +9,7 @@ import sys
 
 import pytest
 
+from harness.needs import needs
 from harness.pace import patience
 
 TOOZ = importlib.util.find_spec('tooz')
@@ -17,7 +18,7 @@ TIMEOUT_S = 30  # session timeout: on a busy machine, new processes are silent f
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not TOOZ, reason="Debian's package python3-tooz is not installed")
+@needs('tooz')
 def test_toozs_own_tests_pass(daemon, tmp_path):
     tests = pathlib.Path(TOOZ.origin).parent / 'tests'
     done = subprocess.run([sys.executable, '-m', 'pytest', '-q', '-p', 'no:cacheprovider', '--tb=short', *(f'{tests}/{name}' for name in NAMES)],

@@ -8,6 +8,7 @@ import pytest
 from kazoo.security import make_acl, make_digest_acl
 
 from harness.closed import root_token
+from harness.needs import need, needs
 from harness.node import IN_FORMAT, Daemon, binary, environment
 from harness.pace import patience
 from harness.zookeeper import ensemble
@@ -20,8 +21,7 @@ ODD_LIST = [ALL, make_acl('ip', '010.0.0.1', read=True)]
 
 @pytest.fixture(scope='module')
 def old(module_path):
-    if ensemble.missing():
-        pytest.skip(f'NO ZOOKEEPER: {ensemble.missing()}')
+    need('zookeeper')
     server = ensemble.quick(module_path / 'zookeeper')
     server.options += ('-Djute.maxbuffer=4000000',)
     yield server.start()
@@ -124,7 +124,7 @@ def test_export_of_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, th
     assert theirs.exists('/zookeeper/quota/theirs') and below(theirs, '/whole') == {'gone', 'gone/lock'}
 
 
-@pytest.mark.skipif(ensemble.missing() is not None, reason="Java and Debian's package zookeeper are not installed")
+@needs('zookeeper')
 def test_znodes_that_adopt_left_out_are_kept(connect, tmp_path):
     with contextlib.ExitStack() as stack:
         server = ensemble.quick(tmp_path / 'zookeeper').start()

@@ -38,22 +38,6 @@ def compose_command():
     return ['docker-compose'] if shutil.which('docker-compose') else None
 
 
-def why_not():
-    """Returns the reason why containers cannot be tested on this machine, or None if they can."""
-    if shutil.which('docker') is None:
-        return 'there is no docker'
-    try:
-        if not run('docker', 'version', '--format', '{{.Server.Version}}', check=False, timeout_s=20):
-            return 'no Docker engine answers'
-    except subprocess.TimeoutExpired:
-        return 'the Docker engine does not answer'
-    if compose_command() is None:
-        return 'there is neither "docker compose" nor docker-compose'
-    if not docker('image', 'ls', '-q', 'debian:bookworm-slim') and shutil.which('mmdebstrap') is None:
-        return 'there is no image debian:bookworm-slim, and no mmdebstrap to make one'
-    return None
-
-
 def size_of(image):
     return int(docker('image', 'inspect', '-f', '{{.Size}}', image))
 

@@ -7,16 +7,13 @@ import json
 import os
 import pathlib
 import select
-import shutil
 import signal
 import subprocess
 import time
 
-import pytest
-
+from harness.needs import find, need
 from harness.pace import patience
 
-PROGRAMS = ('chromium', 'chromium-browser', 'google-chrome')
 OPTIONS = ('--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-dev-shm-usage',
            '--disable-background-networking', '--disable-extensions',
            # These start processes for the browser's own pages, which no test shows.
@@ -30,8 +27,7 @@ KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp
 
 def trust(directory, authority):
     """Creates a browser's database of certificates, with the authority in this file."""
-    if shutil.which('certutil') is None:
-        pytest.skip('CERTUTIL IS NOT INSTALLED: nothing was proven with TLS in a browser (apt-get install libnss3-tools)')
+    need('certutil')
     directory.mkdir(parents=True, exist_ok=True)
     for arguments in (['-N', '--empty-password'], ['-A', '-n', 'tests', '-t', 'C,,', '-i', authority]):
         subprocess.run(['certutil', '-d', f'sql:{directory}', *arguments], check=True)
@@ -41,14 +37,12 @@ def trust(directory, authority):
 def process(profile, *arguments, authority=None, **more):
     """Runs a browser without the CURLEW environment variables. It trusts the certificate in the file `authority`. On
     exit, kills it and all its child processes."""
-    program = next(filter(None, map(shutil.which, PROGRAMS)), None)
-    if program is None:
-        pytest.skip('CHROMIUM IS NOT INSTALLED: nothing was proven with a real browser (apt-get install chromium)')
+    need('chromium')
     environ = {name: value for name, value in os.environ.items() if not name.startswith('CURLEW')}
     if authority:
         trust(profile / '.pki' / 'nssdb', authority)
         environ['HOME'] = str(profile)
-    running = subprocess.Popen([program, *OPTIONS, f'--user-data-dir={profile}', *arguments], stdout=subprocess.DEVNULL,
+    running = subprocess.Popen([find('chromium'), *OPTIONS, f'--user-data-dir={profile}', *arguments], stdout=subprocess.DEVNULL,
                                stderr=subprocess.DEVNULL, env=environ, start_new_session=True, **more)
     try:
         yield running

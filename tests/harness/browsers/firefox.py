@@ -4,18 +4,15 @@ basic methods of those in chromium.py."""
 import contextlib
 import json
 import os
-import shutil
 import signal
 import socket
 import subprocess
 import time
 
-import pytest
-
 from harness.browsers.chromium import trust
+from harness.needs import find, need
 from harness.pace import patience
 
-PROGRAMS = ('firefox-esr', 'firefox')
 START_S = 60
 DEADLINE_S = 20
 PREFERENCES = {
@@ -54,15 +51,13 @@ VARIABLES = {'MOZ_DISABLE_NONLOCAL_CONNECTIONS': '1', 'MOZ_CRASHREPORTER_DISABLE
 def driven(profile, authority=None):
     """Runs a browser that trusts the certificate in the file `authority`, and yields a Browser object that controls
     it. On exit, kills it and all its child processes."""
-    program = next(filter(None, map(shutil.which, PROGRAMS)), None)
-    if program is None:
-        pytest.skip('FIREFOX IS NOT INSTALLED: nothing was proven with it (apt-get install firefox-esr)')
+    need('firefox')
     profile.mkdir()
     (profile / 'user.js').write_text(''.join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in PREFERENCES.items()))
     if authority:
         trust(profile, authority)
     with open(profile / 'log', 'wb') as log:
-        running = subprocess.Popen([program, '--headless', '--marionette', '--no-remote', '--profile', profile], stdout=log, stderr=log,
+        running = subprocess.Popen([find('firefox'), '--headless', '--marionette', '--no-remote', '--profile', profile], stdout=log, stderr=log,
                                    env={'PATH': os.environ['PATH'], 'HOME': str(profile), **VARIABLES}, start_new_session=True)
     try:
         with socket.create_connection(('127.0.0.1', wait_port(running, profile))) as connection:

@@ -9,6 +9,8 @@ import shutil
 import struct
 import subprocess
 
+from harness.needs import find, need
+
 HEADER = struct.Struct('<II5QIIQ')  # struct record of powerloss.c
 MAGIC = 0x50574c53
 SECTOR = 512
@@ -18,12 +20,10 @@ Entry = collections.namedtuple('Entry', 'type sequence inode offset touched old_
 
 
 def build(directory):
-    """Compiles the library and returns its path, or None if there is no compiler."""
-    compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
-    if compiler is None:
-        return None
+    """Compiles the library and returns its path."""
+    need('cc')
     library = pathlib.Path(directory) / 'powerloss.so'
-    subprocess.run([compiler, '-std=gnu11', '-D_GNU_SOURCE', '-O2', '-fPIC', '-shared', '-Wall',
+    subprocess.run([find('cc'), '-std=gnu11', '-D_GNU_SOURCE', '-O2', '-fPIC', '-shared', '-Wall',
                     '-Wextra', '-Werror', '-o', library, SHIM, '-ldl', '-pthread'], check=True)
     return library
 

@@ -2,10 +2,9 @@
 """Simulates bad disk blocks: once a block is spoiled, a process that reads it gets EIO, as from a real disk."""
 import os
 import pathlib
-import shutil
 import subprocess
 
-import pytest
+from harness.needs import find, need
 
 BLOCK = 4096
 
@@ -74,11 +73,9 @@ ssize_t pread(int descriptor, void *into, size_t length, off_t offset)
 def preloading(directory, source):
     """Compiles the C `source`, and returns an environment in which its functions replace those of a process's
     libraries."""
-    compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
-    if compiler is None:
-        pytest.skip('NO C COMPILER: no function could be replaced')
+    need('cc')
     library = pathlib.Path(directory) / 'preloaded.so'
-    subprocess.run([compiler, '-x', 'c', '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-o', library, '-'], input=source.encode(), check=True)
+    subprocess.run([find('cc'), '-x', 'c', '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-o', library, '-'], input=source.encode(), check=True)
     return {'LD_PRELOAD': str(library), 'ASAN_OPTIONS': 'verify_asan_link_order=0:' + os.environ.get('ASAN_OPTIONS', '')}
 
 
