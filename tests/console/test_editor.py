@@ -4,7 +4,6 @@ of a node."""
 import contextlib
 import json
 import signal
-import time
 
 import pytest
 
@@ -12,7 +11,7 @@ from harness.browsers import chromium
 from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
-from harness.pace import patience
+from harness.wait import wait_until
 from .hands import button, has, hold, reach, shows, write
 
 pytestmark = pytest.mark.takes_turns
@@ -51,12 +50,9 @@ def opened_by(tab, expression):
     browser = tab.browser
     known = {each['targetId'] for each in browser.call('Target.getTargets')['targetInfos']}
     tab.call('Runtime.evaluate', expression=expression, userGesture=True)
-    until = time.monotonic() + patience(10)
     # A new tab cannot be used until it has loaded its page.
-    while not (found := [each for each in browser.call('Target.getTargets')['targetInfos']
-                         if '/console/' in each['url'] and each['type'] == 'page' and each['targetId'] not in known]):
-        assert time.monotonic() < until, 'no tab was opened'
-        time.sleep(0.01)
+    found = wait_until(lambda: [each for each in browser.call('Target.getTargets')['targetInfos']
+                                if '/console/' in each['url'] and each['type'] == 'page' and each['targetId'] not in known], 10, 'a new tab')
     target = found[0]['targetId']
     session = browser.call('Target.attachToTarget', targetId=target, flatten=True)['sessionId']
     new = chromium.Tab(browser, target, session)

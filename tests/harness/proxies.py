@@ -4,13 +4,13 @@ import os
 import re
 import socket
 import subprocess
-import time
 
 from harness.cluster import Cluster
 from harness.loopback import Loopback, loopback_address
 from harness.needs import PATH, need
 from harness.node import SOURCE
 from harness.pace import patience
+from harness.wait import wait_until
 
 DEADLINE_S = patience(20)
 NAMES = ('a.example', 'b.example', 'c.example')
@@ -36,17 +36,13 @@ class Proxy:
         self.process = subprocess.Popen(
             [program, *arguments, str(self.file)], cwd=directory, stdin=subprocess.DEVNULL,
             env={**os.environ, 'PATH': PATH})
-        self._wait()
+        wait_until(self._listens, what=f'the start of {program}', details=self.file.read_text)
 
-    def _wait(self):
-        limit = time.monotonic() + DEADLINE_S
-        while True:
-            try:
-                socket.create_connection((self.host, self.port), timeout=1).close()
-                return
-            except OSError:
-                assert self.process.poll() is None and time.monotonic() < limit, self.file.read_text()
-                time.sleep(0.01)
+    def _listens(self):
+        assert self.process.poll() is None, self.file.read_text()
+        with socket.socket() as probe:
+            probe.settimeout(1)
+            return probe.connect_ex((self.host, self.port)) == 0
 
     def stop(self):
         self.process.terminate()

@@ -2,13 +2,11 @@
 """Requests and readers that several test files use."""
 import json
 import subprocess
-import time
 
 from harness.client import expect
 from harness.node import binary, environment
 from harness.pace import patience
-
-DEADLINE_S = patience(20)
+from harness.wait import wait_until
 
 
 def protect(asker, path, *acl, version=None):
@@ -54,10 +52,5 @@ class Audit:
 
     def await_line(self, **wanted):
         """Waits for a line with these members, and returns the first one."""
-        limit = time.monotonic() + DEADLINE_S
-        while True:
-            for line in self.lines():
-                if all(line.get(name) == value for name, value in wanted.items()):
-                    return line
-            assert time.monotonic() < limit, (wanted, self.lines())
-            time.sleep(0.01)
+        return wait_until(lambda: next((line for line in self.lines() if all(line.get(name) == value for name, value in wanted.items())), None),
+                          what=f'a line with {wanted}', details=self.lines)

@@ -13,6 +13,7 @@ from harness.client import Client, expect
 from harness.closed import Closed
 from harness.exposition import families, value
 from harness.pace import patience
+from harness.wait import wait_until
 from .helpers import Audit
 
 DEADLINE_S = patience(20)
@@ -126,10 +127,7 @@ def lost(client):
 def test_full_disk_loses_audit_lines_but_fails_no_request(start):
     client = Client(start('--audit', '/dev/full').port)
     expect(client.put('/a', 'x'), 201)
-    limit = time.monotonic() + DEADLINE_S
-    while lost(client) == 0:
-        assert time.monotonic() < limit
-        time.sleep(0.01)
+    wait_until(lambda: lost(client) != 0, what='a lost line')
 
 
 def test_slow_reader_of_a_pipe_gets_the_number_of_lost_lines(start, tmp_path):

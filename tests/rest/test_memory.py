@@ -81,13 +81,7 @@ def test_a_small_container_survives_writers_and_clients_that_do_not_read(contain
     for reader in readers:
         reader.close()
 
-    def written():
-        return api.put('/after', VALUE).status in (200, 201)
-
-    limit_s = time.monotonic() + DEADLINE_S
-    while not written():
-        assert time.monotonic() < limit_s, 'the memory is not given back'
-        time.sleep(0.05)
+    wait_until(lambda: api.put('/after', VALUE).status in (200, 201), 30, 'the return of the memory', every_s=0.05)
 
 
 @pytest.mark.optimised

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """ZooKeeper's C client library, driven through its command-line program."""
+import functools
 import pathlib
 import subprocess
-import time
 
 import pytest
 
@@ -11,6 +11,7 @@ from harness.loopback import loopback_address
 from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
+from harness.wait import wait_until
 
 PROGRAM = pathlib.Path('/usr/lib/zookeeper/bin/cli_mt')
 
@@ -29,10 +30,8 @@ class Native:
 
     def wait(self, line, count=1):
         """Waits until the program has printed `line` at least `count` times."""
-        until = time.monotonic() + patience(20)
-        while self.log.read_text(errors='replace').count(line) < count:
-            assert time.monotonic() < until, f'no {line!r}:\n{self.log.read_text(errors="replace")}'
-            time.sleep(0.01)
+        printed = functools.partial(self.log.read_text, errors='replace')
+        wait_until(lambda: printed().count(line) >= count, what=repr(line), details=printed)
 
     def ask(self, command, reply):
         self.tell(command)

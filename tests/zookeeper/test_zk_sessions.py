@@ -2,11 +2,9 @@
 """A session outlives its connections, belongs to one connection at a time, and is also a session of the HTTP API."""
 import pytest
 
-import time
-
 from harness.client import Client, expect
 from harness.node import Daemon
-from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper.raw import CHILDREN, CLOSE, CREATE, EXISTS, GET, PING, Raw, create, watch
 
 
@@ -72,10 +70,7 @@ def test_close_deletes_the_ephemerals(raw, zk, top):
 def test_silent_session_expires(raw, zk, top):
     session = raw(timeout_ms=4000)
     assert session.ask(CREATE, create(f'{top}/e', mode=1)).error == 0
-    limit = time.monotonic() + patience(15)
-    while zk.exists(f'{top}/e'):
-        assert time.monotonic() < limit
-        time.sleep(0.05)
+    wait_until(lambda: not zk.exists(f'{top}/e'), 15, every_s=0.05)
     assert session.ended()
 
 

@@ -13,6 +13,7 @@ import time
 
 from harness.needs import find, need
 from harness.pace import patience
+from harness.wait import wait_until
 
 OPTIONS = ('--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-dev-shm-usage',
            '--disable-background-networking', '--disable-extensions',
@@ -150,17 +151,16 @@ class Tab:
 
     def wait(self, expression, seconds=DEADLINE_S):
         """Waits until the expression is true. An exception counts as false, because the page may still be loading."""
-        until = time.monotonic() + patience(seconds)
-        while not self._is_true(expression):
-            assert time.monotonic() < until, f'not within {seconds} s: {expression}\n{self.text()}\n{self.complaints}'
-            time.sleep(0.01)
+        wait_until(lambda: self._is_true(expression), seconds, expression, lambda: f'{self.text()}\n{self.complaints}')
 
     def wait_complaint(self, text):
         """Waits until a complaint contains `text`. The browser reports complaints asynchronously."""
-        until = time.monotonic() + patience(DEADLINE_S)
-        while not any(text in complaint for complaint in self.complaints):
-            assert time.monotonic() < until, f'no complaint of {text}: {self.complaints}'
+        def has_complained():
+            if any(text in complaint for complaint in self.complaints):
+                return True
             self.run('new Promise((done) => setTimeout(done, 10))')  # each call collects pending events
+            return False
+        wait_until(has_complained, DEADLINE_S, f'a complaint of {text}', lambda: self.complaints, every_s=0)
 
     def _is_true(self, expression):
         attempt = f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()'

@@ -7,11 +7,11 @@ import os
 import signal
 import socket
 import subprocess
-import time
 
 from harness.browsers.chromium import trust
 from harness.needs import find, need
 from harness.pace import patience
+from harness.wait import wait_until
 
 START_S = 60
 DEADLINE_S = 20
@@ -69,10 +69,9 @@ def driven(profile, authority=None):
 
 
 def wait_port(running, profile):
-    file, until = profile / 'MarionetteActivePort', time.monotonic() + patience(START_S)
-    while not (file.exists() and file.read_text()):
-        assert running.poll() is None and time.monotonic() < until, f'Firefox does not start:\n{(profile / "log").read_text()}'
-        time.sleep(0.05)
+    file, log = profile / 'MarionetteActivePort', (profile / 'log').read_text
+    wait_until(lambda: running.poll() is not None or file.exists() and file.read_text(), START_S, 'the start of Firefox', log, 0.05)
+    assert running.poll() is None, f'Firefox does not start:\n{log()}'
     return int(file.read_text())
 
 
@@ -131,10 +130,8 @@ class Tab:
 
     def wait(self, expression, seconds=DEADLINE_S):
         """Waits until the expression is true. An exception counts as false, because the page may still be loading."""
-        until = time.monotonic() + patience(seconds)
-        while not self.run(f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()'):
-            assert time.monotonic() < until, f'not within {seconds} s: {expression}\n{self.text()}'
-            time.sleep(0.05)
+        attempt = f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()'
+        wait_until(lambda: self.run(attempt), seconds, expression, self.text, 0.05)
 
     def text(self):
         return self.run('document.body.innerText')

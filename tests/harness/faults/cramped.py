@@ -4,11 +4,10 @@ import contextlib
 import os
 import pathlib
 import subprocess
-import time
 
 import pytest
 
-from harness.pace import patience
+from harness.wait import wait_until
 
 GROUPS = pathlib.Path('/sys/fs/cgroup')
 MIB = 1 << 20
@@ -68,9 +67,8 @@ def memory_limit(limit, name=''):
             pytest.skip(f'NO CGROUPS: no small container was tried ({error})')
         yield ['sh', '-c', f'echo $$ >{group}/cgroup.procs && exec "$@"', 'sh']
     finally:
-        deadline = time.monotonic() + patience(30)
-        while group.exists():
+        def is_removed():
             with contextlib.suppress(OSError):
                 group.rmdir()
-            assert time.monotonic() < deadline, 'a process is still in the cgroup'
-            time.sleep(0.01)
+            return not group.exists()
+        wait_until(is_removed, 30, 'the end of all processes in the cgroup')

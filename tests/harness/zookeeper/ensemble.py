@@ -13,9 +13,8 @@ import shutil
 import socket
 import subprocess
 import tempfile
-import time
 
-from harness.pace import patience
+from harness.wait import wait_until
 
 VERSIONS = ('3.8', '3.9')
 JAR = pathlib.Path('/usr/share/java/zookeeper.jar')
@@ -32,7 +31,7 @@ JARS_39 = {
     'libzookeeper-java': ['zookeeper-jute', 'zookeeper'],
 }
 DOWNLOAD_DEADLINE_S = 300  # for each of the two apt-get calls
-START_DEADLINE_S = patience(60)
+START_DEADLINE_S = 60
 QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options that make Java start fast
 SETTINGS = {
     'tickTime': 2000, 'initLimit': 10, 'syncLimit': 5, 'maxClientCnxns': 0, 'admin.enableServer': 'false',
@@ -162,12 +161,12 @@ class ZooKeeper:
 
     def wait(self):
         """Waits until the server is serving."""
-        limit = time.monotonic() + START_DEADLINE_S
-        while state(self.port) is None:
-            if time.monotonic() > limit or self.process.poll() is not None:
-                self.stop()
-                raise RuntimeError(f'ZooKeeper does not start:\n{(self.directory / "log").read_text(errors="replace")}')
-            time.sleep(0.05)
+        try:
+            wait_until(lambda: self.process.poll() is not None or state(self.port), START_DEADLINE_S, every_s=0.05)
+            assert self.process.poll() is None
+        except AssertionError:
+            self.stop()
+            raise RuntimeError(f'ZooKeeper does not start:\n{(self.directory / "log").read_text(errors="replace")}') from None
 
     def start(self):
         self.spawn()
