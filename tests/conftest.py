@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Setup for all suites: timeouts that fit the machine, turns, slices of the long tests, and removal of the files of
-passed tests."""
+"""Setup for all suites: timeouts that fit the machine, turns, slices of the long tests, needs, removal of the files of
+passed tests, and fixtures for single nodes."""
 import contextlib
 import shutil
 import signal
@@ -9,7 +9,9 @@ import zlib
 import pytest
 
 from harness import pace
+from harness.client import Client
 from harness.needs import need
+from harness.node import Daemon
 
 # Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
@@ -104,3 +106,34 @@ def module_path(tmp_path_factory, request):
     """A directory that the tests of one file share."""
     with kept_after_failures(request.session, tmp_path_factory.mktemp('module')) as directory:
         yield directory
+
+
+@pytest.fixture(scope='module')
+def daemon(module_path):
+    """A node that the tests of a file share. Some suites replace this fixture."""
+    server = Daemon(module_path / 'data').start()
+    yield server
+    server.stop()
+
+
+@pytest.fixture
+def api(daemon):
+    """A client of the shared daemon."""
+    client = Client(daemon.port)
+    yield client
+    client.close()
+
+
+@pytest.fixture
+def start(tmp_path):
+    """Starts daemons with their own options. Each must exit cleanly at the end of the test."""
+    started = []
+
+    def run(*options, directory=None, **more):
+        server = Daemon(directory or tmp_path / f'data{len(started)}', *options, **more)
+        started.append(server)
+        return server.start()
+
+    yield run
+    for server in started:
+        server.stop()

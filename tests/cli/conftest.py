@@ -5,27 +5,10 @@ import re
 
 import pytest
 
-from harness.client import Client
 from harness.cluster import Cluster
 from harness.command import Curlew
-from harness.node import Daemon
 
 numbers = itertools.count(1)
-
-
-@pytest.fixture(scope='module')
-def daemon(module_path):
-    """A node that the tests of a file share."""
-    server = Daemon(module_path / 'data').start()
-    yield server
-    server.stop()
-
-
-@pytest.fixture
-def api(daemon):
-    client = Client(daemon.port)
-    yield client
-    client.close()
 
 
 @pytest.fixture
@@ -37,20 +20,6 @@ def curlew(daemon, tmp_path):
 def top(request):
     """A path that does not exist yet and that no other test uses."""
     return f'/{re.sub("[^a-z]+", "-", request.node.name)[:40]}-{next(numbers)}'
-
-
-@pytest.fixture
-def start(tmp_path):
-    """Returns a function that starts a node for this test only."""
-    started = []
-
-    def run(*options):
-        started.append(Daemon(tmp_path / f'data{len(started)}', *options).start())
-        return started[-1]
-
-    yield run
-    for server in started:
-        server.stop()
 
 
 @pytest.fixture(scope='module')

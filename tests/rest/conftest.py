@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures: one daemon that most tests of a file share, each test below its own path, and a factory for daemons with
-other options."""
+"""Fixtures: one daemon that most tests of a file share, each test below its own path."""
 import itertools
 import re
 
 import pytest
 
-from harness.client import Client, Wire, expect
+from harness.client import Wire, expect
 from harness.node import ALLOWED_HOST, ALLOWED_ORIGIN, Daemon
 
 numbers = itertools.count(1)
@@ -22,14 +21,6 @@ def daemon(module_path):
                     '--container-retention', '300ms').start()
     yield server
     server.stop()
-
-
-@pytest.fixture
-def api(daemon):
-    """A client of the shared daemon."""
-    client = Client(daemon.port)
-    yield client
-    client.close()
 
 
 @pytest.fixture
@@ -53,18 +44,3 @@ def wire(daemon):
     yield connect
     for connection in opened:
         connection.socket.close()
-
-
-@pytest.fixture
-def start(tmp_path):
-    """Starts daemons with their own options. Each must exit cleanly at the end of the test."""
-    started = []
-
-    def run(*options, directory=None, **more):
-        server = Daemon(directory or tmp_path / f'data{len(started)}', *options, **more)
-        started.append(server)
-        return server.start()
-
-    yield run
-    for server in started:
-        server.stop()

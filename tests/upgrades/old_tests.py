@@ -107,7 +107,7 @@ def read_suites(tests, suites):
     for path in paths:
         tree = ast.parse((tests / path).read_bytes())
         modules = imported(tree)
-        files = {str(path), f'{path.parent}/conftest.py', *(str(other) for other in paths if other.stem in modules)}
+        files = {str(path), 'conftest.py', f'{path.parent}/conftest.py', *(str(other) for other in paths if other.stem in modules)}
         for statement in tree.body:
             found |= {(str(path), name): read_code(statement, tests / path.parent, files) for name in names_of(statement)}
     return found
@@ -133,7 +133,7 @@ def changes(before, now):
 
 
 def read_both(old, today):
-    return read_suites(old, [*SUITES, 'harness/**']), read_suites(today, ['**'])
+    return read_suites(old, [*SUITES, '.', 'harness/**']), read_suites(today, ['**'])
 
 
 def select(old, today, same=()):

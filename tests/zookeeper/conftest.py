@@ -6,7 +6,6 @@ import logging
 import pytest
 from kazoo.client import KazooClient
 
-from harness.client import Client
 from harness.cluster import Cluster
 from harness.node import Daemon
 from harness.pace import patience
@@ -21,13 +20,6 @@ def daemon(module_path):
     server = Daemon(module_path / 'data', '--http-workers', 2).start()
     yield server
     server.stop()
-
-
-@pytest.fixture
-def api(daemon):
-    client = Client(daemon.port)
-    yield client
-    client.close()
 
 
 @pytest.fixture
