@@ -11,6 +11,8 @@ import subprocess
 import pytest
 import yaml
 
+from harness.needs import need
+
 CONSOLE = pathlib.Path(__file__).parents[2] / 'console'
 SEED = 60
 LOADERS = [getattr(yaml, name) for name in ('CSafeLoader', 'SafeLoader') if hasattr(yaml, name)]
@@ -83,6 +85,7 @@ PIECES = ['a', 'name', 'b c', ': ', ':', '- ', '-', '? ', '?', '#', ' #', "'", '
 @pytest.fixture(scope='module')
 def check(tmp_path_factory):
     """Returns a function that maps texts to their complaints. Node loads the files as modules only below a package.json."""
+    need('node')
     folder = tmp_path_factory.mktemp('yaml')
     for file in CONSOLE.glob('*.js'):
         shutil.copy(file, folder)
