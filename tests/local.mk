@@ -42,7 +42,7 @@ QUICK_TESTS = \
 	tests/zookeeper/test_zk_znodes.py
 TESTS += $(check_PROGRAMS) $(QUICK_TESTS)
 TEST_EXTENSIONS = .py
-PY_LOG_COMPILER = $(srcdir)/tests/suite/quick.sh
+PY_LOG_COMPILER = $(srcdir)/tools/quick.sh
 $(QUICK_TESTS:.py=.log): $(bin_PROGRAMS) $(UPGRADE_TOOLS)
 if !CMOCKA
 # The variable hides the target from automake, which would drop its own rule.
@@ -97,7 +97,7 @@ threaded-tests: $(bin_PROGRAMS) $(THREADED_TESTS)
 
 EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tests/cluster tests/containers tests/conftest.py tests/pytest.ini \
 	tests/harness tests/clients tests/browsers tests/examples \
-	tests/suite tests/tidy.sh tests/circles.py tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h
+	tests/suite tests/unit/cmocka_test.h tests/lib/scratch.h
 
 # Running the tests leaves these files in the folders above.
 dist-hook:

@@ -16,7 +16,7 @@ def run(*command, cwd=SOURCE, **environ):
 
 
 def changes(tree):
-    return run('bash', '-euo', 'pipefail', '-c', '. packaging/release.sh; print_changes "$1"', 'bash', tree)
+    return run('bash', '-euo', 'pipefail', '-c', '. tools/release.sh; print_changes "$1"', 'bash', tree)
 
 
 @pytest.fixture
@@ -91,7 +91,7 @@ def test_an_unknown_job_is_refused_with_the_jobs_that_the_workflow_runs():
 
 
 def test_every_folder_of_tests_belongs_to_a_job():
-    script = """. tests/suite/jobs.sh; stage() { echo "${@:2}"; }; for job in "${usual_jobs[@]}"; do "job_$job"; done"""
+    script = """. tools/jobs.sh; stage() { echo "${@:2}"; }; for job in "${usual_jobs[@]}"; do "job_$job"; done"""
     folders = {f'tests/{file.relative_to(SOURCE).parts[1]}' for file in SOURCE.glob('tests/**/test_*.py')}
     assert folders and folders <= set(run('bash', '-c', script).stdout.split())
 
@@ -100,5 +100,5 @@ def test_only_the_tests_of_older_releases_take_turns(tmp_path):
     for name in ('19', '19-1.2'):
         (tmp_path / 'tests/upgrades' / name).mkdir(parents=True)
         (tmp_path / 'tests/upgrades' / name / 'commit.txt').touch()
-    script = '. tests/suite/jobs.sh; stage() { echo "${@:2}"; }; cd "$0"; turn=2/4 job_upgrades'
+    script = '. tools/jobs.sh; stage() { echo "${@:2}"; }; cd "$0"; turn=2/4 job_upgrades'
     assert run('bash', '-c', script, tmp_path).stdout.endswith('old_tests tests/upgrades/19 2/4\nold_tests tests/upgrades/19-1.2 \n')

@@ -19,7 +19,7 @@ def test_it():
 
 def jobs(script, cwd):
     """Runs a script with the functions of jobs.sh."""
-    return subprocess.run(['bash', '-euo', 'pipefail', '-c', f'python=/usr/bin/python3; . tests/suite/jobs.sh; cd {cwd}; begin_run; {script}'],
+    return subprocess.run(['bash', '-euo', 'pipefail', '-c', f'python=/usr/bin/python3; . tools/jobs.sh; cd {cwd}; begin_run; {script}'],
                           cwd=SOURCE, capture_output=True, text=True, check=False, env={'PATH': '/usr/sbin:/usr/bin', 'TMPDIR': str(cwd)})
 
 
@@ -58,7 +58,7 @@ def test_the_seed_follows_the_files_and_the_slice_follows_the_number_of_commits(
 def test_the_results_of_make_check_are_counted(tmp_path, make, counts):
     (tmp_path / 'a.log').write_text('7 passed\n', encoding='utf-8')
     (tmp_path / 'b.log').write_text('3 passed, 1 deselected in 1s\n', encoding='utf-8')
-    script = f'. tests/suite/stages.sh; begin_run; build_tree() {{ {make}; }}; stage sample make_check {tmp_path}; summary'
+    script = f'. tools/stages.sh; begin_run; build_tree() {{ {make}; }}; stage sample make_check {tmp_path}; summary'
     done = subprocess.run(['bash', '-euo', 'pipefail', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False)
     assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')
 

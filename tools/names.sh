@@ -17,7 +17,7 @@ find $folders tests -name '*.[ch]' -o -name '*.py' | xargs cat |
     grep -v '^ *\(//\|#\)' | grep -oE '[A-Za-z_][A-Za-z0-9_]*' | sort -u >"$source"
 
 in_code_style() { sed '/^```/,/^```/d' "$1" | tr '\n' ' ' | grep -oE '`[^`]+`' | tr -d '`' | sort -u; }
-is_file() { [ -e "$1" ] || [ -n "$(find $folders tests docs openapi dev -name "$1" -print -quit)" ]; }
+is_file() { [ -e "$1" ] || [ -n "$(find $folders tests bench tools docs openapi dev -name "$1" -print -quit)" ]; }
 
 [ $# -gt 0 ] || set -- docs/paxos.md docs/architecture.md tests/sim/README.md
 for document in "$@"; do

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Runs a program in a Debian 13 system, on a copy of the tracked files of this checkout. `./dev
 # debian13` calls it as root. The system and the copy stay in build-debian13 for the next run.
-# Usage: tests/suite/debian13.sh COMMIT PROGRAM [ARGUMENT]...
+# Usage: tools/debian13.sh COMMIT PROGRAM [ARGUMENT]...
 set -euo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 root=$PWD/build-debian13/root
 copy=/curlew

@@ -48,7 +48,7 @@ report "$(grep -nE '#include (<(time|pthread|unistd|stdio|uv|sys/.*)\.h>|"paxos/
 # Forbidden calls, unfinished work, sizes, and files that the build would miss.
 report "$(grep -rnE '\b(strcpy|sprintf|strcat|atoi|gets|rand)\(' $folders --include='*.c')" 'unbounded or unchecked library call'
 report "$(grep -rn '<assert.h>' $folders)" 'assert.h: use base/assert.h'
-report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests bench docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'marker of unfinished work'
+report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests bench tools docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'marker of unfinished work'
 report "$(find $folders tests bench -name '*.c' -exec wc -l {} + | awk '$2 != "total" && $1 > 800 {print $2 ": " $1 " lines"}')" 'file longer than 800 lines'
 report "$(find $folders tests bench -name '*.[ch]' -exec awk '
     FNR == 1 && $0 != "// SPDX-License-Identifier: Apache-2.0" || FNR == 2 && !/^\/\/ / {print FILENAME}
@@ -61,7 +61,7 @@ report "$(for d in $(sed -n 's|^include $(srcdir)/\([a-z]*\)/.*|\1|p' Makefile.a
 
 # Only configure.ac defines the version; everything else reads it from there, or is compared with it.
 version=$(sed -n 's/^AC_INIT(\[curlew\], \[\(.*\)\], \[http.*/\1/p' configure.ac)
-report "$(grep -rnE --exclude-dir=offer "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests dev README.md SECURITY.md)" 'repeats the version from configure.ac'
+report "$(grep -rnE --exclude-dir=offer "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests bench tools dev README.md SECURITY.md)" 'repeats the version from configure.ac'
 report "$(grep -LF "\"version\": \"$version\"" clients/js/package.json; grep -LxF "version = \"$version\"" clients/python/pyproject.toml)" "package that does not have version $version"
 report "$(grep -m 1 '^## ' CHANGELOG.md | grep -vxF "## $version")" "CHANGELOG.md does not begin with version $version"
 
@@ -71,7 +71,7 @@ report "$(find $folders -name '*.c' -exec awk '
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/harness/examples.py'
 report "$(grep -rnE '^.{101}' $folders tests bench --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
-report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
+report "$(sh tools/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'
 exit $violations

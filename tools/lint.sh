@@ -4,7 +4,7 @@ set -euo pipefail
 export LC_ALL=C
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-[ $# -eq 0 ] || { echo 'Usage: tests/lint.sh' >&2; exit 64; }
+[ $# -eq 0 ] || { echo 'Usage: tools/lint.sh' >&2; exit 64; }
 
 linters=(clang-tidy shellcheck flake8 mypy tsc eslint)
 python=/usr/bin/python3
@@ -31,7 +31,7 @@ files_for() {
 # The compiler flags are those of the build, so clang's own warnings are findings, too.
 run_clang_tidy() {
     [ -f build/compile_commands.json ] || { echo 'build/compile_commands.json is missing: run ./dev build'; return 1; }
-    xargs -d '\n' -P "$(nproc)" -n 16 clang-tidy --quiet --config-file=tests/lint/clang-tidy.yaml -p build --extra-arg=-O0 |
+    xargs -d '\n' -P "$(nproc)" -n 16 clang-tidy --quiet --config-file=tools/lint/clang-tidy.yaml -p build --extra-arg=-O0 |
         sed -E "/: note: /d; s|^($PWD/build/)?\.\./||"
 }
 
@@ -40,11 +40,11 @@ run_linter() {
     case $1 in
     clang-tidy) run_clang_tidy ;;
     shellcheck) xargs -d '\n' shellcheck --external-sources --format=gcc --exclude=SC2016 ;; # awk and sed have a $ of their own
-    flake8) xargs -d '\n' -P "$(nproc)" -n 64 "$python" -m flake8 --jobs=1 --config=tests/lint/python.ini ;;
-    mypy) xargs -d '\n' "$python" -m mypy --config-file=tests/lint/python.ini --cache-dir=build/mypy --no-error-summary ;;
-    tsc) printf 'tests/lint/%s.json\n' tsconfig strict | xargs -n 1 tsc --pretty false --project |
+    flake8) xargs -d '\n' -P "$(nproc)" -n 64 "$python" -m flake8 --jobs=1 --config=tools/lint/python.ini ;;
+    mypy) xargs -d '\n' "$python" -m mypy --config-file=tools/lint/python.ini --cache-dir=build/mypy --no-error-summary ;;
+    tsc) printf 'tools/lint/%s.json\n' tsconfig strict | xargs -n 1 tsc --pretty false --project |
         sed -E 's/^([^ (]+)\(([0-9]+),([0-9]+)\)/\1:\2:\3/' ;;
-    eslint) NODE_PATH=/usr/share/nodejs xargs -d '\n' eslint --no-eslintrc --config tests/lint/eslint.json --format unix ;;
+    eslint) NODE_PATH=/usr/share/nodejs xargs -d '\n' eslint --no-eslintrc --config tools/lint/eslint.json --format unix ;;
     esac
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # `dev`, which sources this file, has $python and the lists of packages
 # What `./dev test`, `./dev check`, `./dev coverage` and the jobs of `./dev ci` run.
-source tests/suite/stages.sh
+source tools/stages.sh
 
 usual_jobs=(build sim sanitize cluster system clients upgrades timed containers rotate)
 # Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
@@ -50,11 +50,11 @@ check_format() { git ls-files '*.c' '*.h' | xargs clang-format --dry-run -Werror
 
 # Each version of clang-format and of the linters finds different faults, so only those of Debian 12 are used.
 style_stages() {
-    stage 'tidy: layering, sizes, marks' sh tests/tidy.sh
-    stage 'circles between files' "$python" tests/circles.py build
+    stage 'tidy: layering, sizes, marks' sh tools/tidy.sh
+    stage 'circles between files' "$python" tools/circles.py build
     if [[ $(clang-format --version) == *'version 14.'* ]]; then
         stage 'format' check_format
-        stage 'linters' tests/lint.sh
+        stage 'linters' tools/lint.sh
     else
         stage 'format, linters' printf 'SKIPPED: format and linters need the versions of Debian 12 (clang 14)\n2 skipped\n'
     fi
