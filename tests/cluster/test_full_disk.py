@@ -148,9 +148,12 @@ def test_a_node_that_returns_needs_no_room_for_deleted_data(make_cluster, disks)
     cluster[3].options = ['--live-dir', str(disks[3].place / 'live')]
     cluster.start()[3].kill()
     for number in range(50):
-        assert cluster[1].ask('PUT', f'/v1/znodes/big/{number}?parents', bytes(1_000_000)).status == 201
-    assert cluster[1].ask('DELETE', '/v1/znodes/big?recursive').status == 204
-    assert cluster[1].ask('DELETE', '/v1/old-changes').status == 200
+        assert cluster[1].ask('PUT', f'/v1/znodes/{"rest" if number < 12 else "most"}/{number}?parents', bytes(1_000_000)).status == 201
+    for top in 'most', 'rest':
+        for number in 1, 2:  # a backup writes a checkpoint; even the second one is too large for node 3
+            assert cluster[number].ask('GET', '/v1/snapshot').status == 200
+        assert cluster[1].ask('DELETE', f'/v1/znodes/{top}?recursive').status == 204
+        assert cluster[1].ask('DELETE', '/v1/old-changes').status == 200
     cluster[3].spawn()
     cluster.wait_ready()
     cluster.check_logs()
