@@ -46,7 +46,7 @@ def circles_in(calls):
     return {frozenset(other for other in reached[file] if file in reached.get(other, ())) for file in calls} - {frozenset()}
 
 
-def upward_calls(calls, folders):
+def upward_calls(calls: dict[str, set[str]], folders: list[str]) -> list[str]:
     """A header in a lower folder can declare a function of a higher one, so the includes do not show all of these."""
     rank = {file: folders.index(file.rpartition('/')[0] + '/') for file in set(calls).union(*calls.values())}
     return sorted(f'{file} calls {other}, whose folder is later in the table' for file in calls for other in calls[file] if rank[other] > rank[file])
