@@ -22,9 +22,9 @@ check_PROGRAMS += tests/unit/api/wire/test_guard
 tests_unit_api_wire_test_guard_SOURCES = tests/unit/api/wire/test_guard.c $(API_CHECK)
 tests_unit_api_wire_test_guard_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/test_json
-tests_unit_api_test_json_SOURCES = tests/unit/api/test_json.c $(API_CHECK)
-tests_unit_api_test_json_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/api/wire/test_json
+tests_unit_api_wire_test_json_SOURCES = tests/unit/api/wire/test_json.c $(API_CHECK)
+tests_unit_api_wire_test_json_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/api/resources/znodes/test_json_merge
 tests_unit_api_resources_znodes_test_json_merge_SOURCES = tests/unit/api/resources/znodes/test_json_merge.c $(API_CHECK)
