@@ -454,7 +454,8 @@ void swarm_draw(struct world *world, size_t nodes)
         world->swarm.user_requests = 300000;
         world->swarm.watchers += 2;
     }
-    if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) && world->seed % 8 == 5)
+    if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) &&
+        (world->seed % 8 == 5 || world->locks))
         draw_locks(world);
     world->swarm.past_changes = PAST_CHANGES_MAX;
     world->swarm.quota_step = QUOTA_STEP_NODES;

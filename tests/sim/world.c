@@ -101,9 +101,9 @@ void world_replay_command(const struct world_options *options, char *into, size_
 
     if (options->nodes != 0)
         snprintf(nodes, sizeof nodes, " --nodes %zu", options->nodes);
-    snprintf(into, size, "tests/sim/sim --mode %s --seed %" PRIu64 "%s%s%s --log full",
+    snprintf(into, size, "tests/sim/sim --mode %s --seed %" PRIu64 "%s%s%s%s --log full",
              sim_mode_name(options->mode), options->seed, nodes, options->strain ? " --strain" : "",
-             options->members ? " --members" : "");
+             options->members ? " --members" : "", options->locks ? " --locks" : "");
 }
 
 void world_log(struct world *world, const struct node *node, const char *format, ...)
@@ -420,6 +420,7 @@ uint64_t world_run(const struct world_options *options)
                           .log = options->log,
                           .strain = options->strain,
                           .members = options->members,
+                          .locks = options->locks,
                           .made = options->made,
                           .digest = options->seed};
 

@@ -346,6 +346,7 @@ struct world {
     char replay[REPLAY_MAX]; // the command that repeats this run
     bool strain;             // see world_options
     bool members;            // see world_options
+    bool locks;              // see world_options
     void (*made)(const struct choice_stream *choices); // see world_options
 };
 
@@ -356,6 +357,7 @@ struct world_options {
     bool log;
     bool strain;             // force saturated links or slow disks
     bool members;            // force changes of the voters
+    bool locks;              // force lock clients
     const uint32_t *choices; // choices to replay; NULL: draw them from the seed
     size_t choice_count;
     uint64_t *counters;
