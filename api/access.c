@@ -354,13 +354,13 @@ static enum error identify(struct request *request, struct view *view, struct pr
 
 static enum error identify_in_new_view(struct request *request, struct problem *problem)
 {
-    struct live *live = request->service->live;
     struct live_view view;
 
     if (!atomic_load(&request->service->open))
         return identify(request, NULL, problem);
     if (credential_of(request) == NULL && cookie_read(request, problem) != ERROR_OK)
         return problem->error; // the cookie's name is unknown until api_open
+    struct live *live = service_live(request->service);
     enum error error = live_acquire(live, &view);
     if (error != ERROR_OK)
         return problem->error = error;
@@ -536,7 +536,7 @@ static bool is_known(struct request *request, struct view *view)
 // alive anyway.
 bool access_may_keep_alive(struct request *request)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct session_info info;
     struct live_view view;
 

@@ -17,7 +17,7 @@ static bool is_secure(const struct request *request)
 static void write_name(const struct request *request, char name[NAME_MAX_BYTES])
 {
     snprintf(name, NAME_MAX_BYTES, "%scurlew_%08" PRIx32, is_secure(request) ? "__Host-" : "",
-             request->service->cluster_tag);
+             service_cluster_tag(request->service));
 }
 
 // Returns the value of the cookie `name` in a list such as "a=b; c=d", or NULL if it is absent.

@@ -160,7 +160,7 @@ static bool open_view(struct request *request, struct live_view *view)
     request->reply.local = is_local(request);
     if (request->reply.local)
         request->reply.staleness_ms = backend->staleness_ms(backend->context);
-    enum error error = live_acquire(request->service->live, view);
+    enum error error = live_acquire(service_live(request->service), view);
     if (error != ERROR_OK)
         reply_problem(request, &(struct problem){.error = error});
     return error == ERROR_OK;
@@ -168,7 +168,7 @@ static bool open_view(struct request *request, struct live_view *view)
 
 static void answer_in_new_view(struct request *request, bool may_wait)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct live_view view;
 
     if (!open_view(request, &view))
@@ -187,7 +187,7 @@ void read_elsewhere(struct request *request, read_answer answer)
     if (!open_view(request, &view))
         return;
     answer_from(request, view.view, false, answer);
-    live_release(request->service->live, &view);
+    live_release(service_live(request->service), &view);
 }
 
 struct live_view read_take_view(struct request *request)
@@ -238,7 +238,7 @@ void read_after_renewal(struct request *request, uint64_t session, read_answer a
 // remember any number of ids.
 static bool knows_entry(const struct request *request, uint64_t token)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct lock_entry_info info;
     struct live_view view;
 
@@ -265,11 +265,12 @@ void read_lock_entry(struct request *request, uint64_t token, read_answer answer
 
 static void continue_if_session_alive(struct request *request)
 {
-    struct live *live = request->service->live;
+    // A watch without a session gets here during startup too.
+    struct live *live = request->session.id != 0 ? service_live(request->service) : NULL;
     struct live_view view;
     enum error error = ERROR_OK;
 
-    if (request->session.id != 0 && (error = live_acquire(live, &view)) == ERROR_OK) {
+    if (live != NULL && (error = live_acquire(live, &view)) == ERROR_OK) {
         error = session_error(request, view.view);
         live_release(live, &view);
     }

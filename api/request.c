@@ -226,9 +226,28 @@ enum error request_append_body(struct request *request, const void *data, size_t
     return ERROR_OK;
 }
 
+void service_open(struct service *service, struct live *live, uint32_t cluster_tag)
+{
+    service->opened.live = live;
+    service->opened.cluster_tag = cluster_tag;
+    atomic_store(&service->open, true);
+}
+
+struct live *service_live(const struct service *service)
+{
+    ASSERT(atomic_load(&service->open));
+    return service->opened.live;
+}
+
+uint32_t service_cluster_tag(const struct service *service)
+{
+    ASSERT(atomic_load(&service->open));
+    return service->opened.cluster_tag;
+}
+
 uint32_t request_format(const struct request *request)
 {
     const struct service *service = request->service;
 
-    return atomic_load(&service->open) ? live_format(service->live) : FORMAT_NEWEST;
+    return atomic_load(&service->open) ? live_format(service_live(service)) : FORMAT_NEWEST;
 }

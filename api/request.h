@@ -34,7 +34,7 @@ typedef void (*request_step)(struct request *request);
 typedef void (*read_answer)(struct request *request, struct view *view);
 
 // The data that all requests of an api share. Immutable once the api runs, except for the atomics,
-// the turns, and the fields that api_open sets before `open`.
+// the turns, and `opened`.
 struct service {
     struct backend backend;
     struct frontend *frontend;             // borrowed
@@ -42,9 +42,11 @@ struct service {
     struct api_limits limits;
     enum console_mode console;
     struct guard_rules rules;
-    atomic_bool open;        // the state is available, and the next two fields are set
-    struct live *live;       // the database that reads use
-    uint32_t cluster_tag;    // identifies the cluster in event IDs
+    atomic_bool open; // the state is available
+    struct {
+        struct live *live;
+        uint32_t cluster_tag;
+    } opened;                // only for the functions below, because it is set while requests run
     atomic_uint node;        // this node's number, for X-Node; 0 until it has joined
     char request_prefix[12]; // of X-Request-Id; random, so that IDs differ after a restart
     atomic_uint_fast64_t requests;
@@ -75,6 +77,13 @@ struct service {
     // Returns how old the request is, and whether its client is still there.
     struct rebind_request (*inspect)(struct request *request);
 };
+
+// Makes the state available to requests. Call it once.
+void service_open(struct service *service, struct live *live, uint32_t cluster_tag);
+// Return the database that reads use, and the number that identifies the cluster in event IDs. Both
+// assert `open`, so code that runs during startup must check that first.
+struct live *service_live(const struct service *service);
+uint32_t service_cluster_tag(const struct service *service);
 
 struct reply {
     int status;               // STATUS_NONE until the reply is set

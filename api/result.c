@@ -287,11 +287,11 @@ void result_add_owner(const struct request *request, struct problem *problem)
     struct znode node;
 
     if (problem->error != ERROR_NODE_EXISTS ||
-        live_acquire(request->service->live, &live) != ERROR_OK)
+        live_acquire(service_live(request->service), &live) != ERROR_OK)
         return;
     view_read_for(live.view, &request->auth.principal);
     enum error error = view_get(live.view, problem->path, problem->path_length, false, &node);
-    live_release(request->service->live, &live);
+    live_release(service_live(request->service), &live);
     if (error != ERROR_OK || node.stat.owner == 0)
         return;
     problem->has_current = true;
@@ -321,11 +321,11 @@ void result_name_padding(const struct request *request, struct problem *problem)
     struct sum_counter counter;
 
     if (problem->error != ERROR_WRONG_VALUE ||
-        live_acquire(request->service->live, &live) != ERROR_OK)
+        live_acquire(service_live(request->service), &live) != ERROR_OK)
         return;
     view_read_for(live.view, &request->auth.principal);
     bool padded = is_padded(live.view, problem, &counter);
-    live_release(request->service->live, &live);
+    live_release(service_live(request->service), &live);
     if (padded)
         problem_set(problem, problem->error,
                     "the value of %.*s has a line end, white space or a byte order mark, which a "
@@ -342,10 +342,10 @@ void result_name_quota(const struct request *request, struct problem *problem)
     struct quota quota;
 
     if (problem->error != ERROR_QUOTA_EXCEEDED ||
-        live_acquire(request->service->live, &live) != ERROR_OK)
+        live_acquire(service_live(request->service), &live) != ERROR_OK)
         return;
     enum error error = view_quota(live.view, problem->path, problem->path_length, &quota);
-    live_release(request->service->live, &live);
+    live_release(service_live(request->service), &live);
     if (error != ERROR_OK)
         return;
     int shown = shown_of(quota.path_length);

@@ -79,9 +79,7 @@ void api_open(struct api *api, struct live *live)
     service->backend.status(service->backend.context, &status);
     atomic_store(&service->node, status.node);
     atomic_store(&service->frontend->audit.node, status.node);
-    service->live = live;
-    service->cluster_tag = event_id_tag(status.cluster);
-    atomic_store(&service->open, true);
+    service_open(service, live, event_id_tag(status.cluster));
 }
 
 struct protocol api_protocol(struct api *api)

@@ -243,7 +243,8 @@ enum error poll_check_cluster(const struct request *request, struct problem *pro
 {
     const struct event_id *since = &request->query.since;
 
-    if (!poll_wanted(request) || !since->has_tag || since->tag == request->service->cluster_tag)
+    if (!poll_wanted(request) || !since->has_tag ||
+        since->tag == service_cluster_tag(request->service))
         return ERROR_OK;
     return problem_set(problem, ERROR_FUTURE_POSITION,
                        "\"since\" is a position of another cluster");

@@ -100,7 +100,7 @@ static bool pass_barrier(struct watch *watch, bool tick)
 static bool is_foreign(const struct watch *watch)
 {
     return watch->since_unusable ||
-           (watch->since.has_tag && watch->since.tag != watch->service->cluster_tag);
+           (watch->since.has_tag && watch->since.tag != service_cluster_tag(watch->service));
 }
 
 static enum stream_step begin_resumed(struct watch *watch, struct view *view)
@@ -163,7 +163,7 @@ static enum stream_step begin_in(struct watch *watch, struct view *view)
 
 static bool is_reached(const struct watch *watch)
 {
-    struct live *live = watch->service->live;
+    struct live *live = service_live(watch->service);
     struct live_view view;
 
     if (!watch->has_since || is_foreign(watch) || live_acquire(live, &view) != ERROR_OK)
@@ -181,7 +181,7 @@ static enum stream_step begin(struct watch *watch, bool tick)
 
     if (!atomic_load(&service->open))
         return STREAM_IDLE;
-    watch->writer.tag = service->cluster_tag;
+    watch->writer.tag = service_cluster_tag(service);
     if (!is_reached(watch) && !pass_barrier(watch, tick))
         return STREAM_IDLE;
     return watch_with_view(watch, begin_in);

@@ -177,7 +177,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
     struct problem problem = {0};
     struct live_view live;
 
-    enum error error = live_acquire(watch->service->live, &live);
+    enum error error = live_acquire(service_live(watch->service), &live);
     if (error != ERROR_OK)
         return watch_fail(watch, error);
     struct view *view = live.view;
@@ -188,7 +188,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
         step = watch_reset(watch, "access", view_position(view)->zxid);
     else if (read_step != NULL)
         step = read_step(watch, view);
-    live_release(watch->service->live, &live);
+    live_release(service_live(watch->service), &live);
     return step;
 }
 

@@ -365,12 +365,12 @@ static enum error start_api(struct node *node, struct failure *failure)
 }
 
 // Passes the current zxid to the protocols and the hub once. After that the apply thread notifies
-// them.
+// them. ZooKeeper's protocol opens first, because api_open lets /readyz reply with 200.
 static void open_api(struct node *node)
 {
     atomic_store(&node->serving, true);
-    api_open(node->api, node->live);
     zookeeper_open(node->zookeeper, node->live, atomic_load(&node->zxid));
+    api_open(node->api, node->live);
     hub_open(node->frontend->hub, node->live, atomic_load(&node->zxid));
     hub_changed(node->frontend->hub, atomic_load(&node->zxid));
     log_address(node, "listening");

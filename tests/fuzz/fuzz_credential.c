@@ -119,8 +119,7 @@ static void set_stage(const struct client_address *client)
     make_root_token();
     stage.access_mode.closed = true;
     stage.service.access_mode = &stage.access_mode;
-    stage.service.cluster_tag = 0x1234;
-    atomic_store(&stage.service.open, true);
+    service_open(&stage.service, NULL, 0x1234);
     learn_name_of_cookie(client);
     atexit(clear_stage);
 }

@@ -2,10 +2,12 @@
 """The replies of a node during startup: while the cluster is created, and while the journal is replayed."""
 import http.client
 import os
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from harness import contract
 from harness.client import Client, Wire, expect
 from harness.exposition import POLLS, families, gauge, value
 from harness.loopback import loopback_address
@@ -74,6 +76,19 @@ def test_a_node_reports_which_nodes_it_awaits_to_create_the_cluster(spawn, tmp_p
     node(3)
     first.wait_ready()
     expect(api.put('/a', 'x'), 201)  # with the client from before the cluster existed
+
+
+@pytest.mark.parametrize('access', ['open', 'closed'])
+def test_no_route_uses_the_state_during_startup(spawn, tmp_path, access):
+    """A request that did would end the node with a failed assertion."""
+    address = loopback_address()
+    node = spawn(tmp_path / '1', '--id', 1, '--peers', f'1={address}:2281,2={address}:2282', '--access', access)
+    for template, method, _ in contract.operations():
+        head = f'{method} {re.sub("{.*?}", "a", template)} HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=0\r\n'
+        for credential in ('', 'Authorization: Bearer a\r\n', 'Cookie: a=b\r\n', f'Curlew-Session: {NOBODY}\r\n'):
+            with Wire(node.port, f'{head}{credential}Content-Length: 0\r\n\r\n'.encode()) as wire:
+                wire.socket.recv(1)  # a watch may close the connection instead of a reply
+            assert Client(node.port).request('GET', '/livez').status == 200, (method, template, credential)
 
 
 def test_requests_wait_until_the_cluster_is_created(spawn, tmp_path):

@@ -129,10 +129,10 @@ static void finish_put(struct request *request)
 
     if (!result_take(request, &outcome, explain))
         return;
-    enum error error = live_acquire(request->service->live, &view);
+    enum error error = live_acquire(service_live(request->service), &view);
     if (error == ERROR_OK) {
         error = view_quota(view.view, request_path(request), request->path_length, &quota);
-        live_release(request->service->live, &view);
+        live_release(service_live(request->service), &view);
     }
     if (error == ERROR_OK)
         reply_quota(request, (outcome.flags & RESULT_CREATED) != 0 ? 201 : 200, &quota);

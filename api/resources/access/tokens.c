@@ -31,7 +31,7 @@ static void write_id(struct json_writer *json, uint64_t id)
 static void write_made(struct request *request, struct json_writer *json,
                        const struct access_op *access, uint64_t expires_ms)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct token token = {.label = access->label,
                           .label_length = access->label_length,
                           .narrowed = access->narrowed,

@@ -272,7 +272,7 @@ enum error history_parse(const struct request *request, struct list_page *list,
 
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
-    if (query->since.has_tag && query->since.tag != request->service->cluster_tag)
+    if (query->since.has_tag && query->since.tag != service_cluster_tag(request->service))
         return problem_set(problem, ERROR_FUTURE_POSITION,
                            "\"since\" is a position of another cluster");
     if (list_page_parse(request, list, problem) != ERROR_OK)

@@ -27,11 +27,11 @@ static void finish_keep(struct request *request)
 
     if (!result_take(request, &outcome, explain))
         return;
-    problem.error = live_acquire(request->service->live, &view);
+    problem.error = live_acquire(service_live(request->service), &view);
     if (problem.error == ERROR_OK) {
         problem.error = timeline_open(&timeline, view.view, request_path(request),
                                       request->path_length, TIMELINE_ORDER(HISTORY_CHOSEN));
-        live_release(request->service->live, &view);
+        live_release(service_live(request->service), &view);
     }
     uint64_t from = timeline.count > 0 ? timeline_from(&timeline) : 0;
     timeline_deinit(&timeline);

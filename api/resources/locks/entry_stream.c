@@ -310,7 +310,7 @@ static enum error examine(struct lock_entry *entry, struct view *view,
 
 static enum error check_queue(struct lock_entry *entry, struct lock_entry_ahead *ahead)
 {
-    struct live *live = entry->tether.request->service->live;
+    struct live *live = service_live(entry->tether.request->service);
     struct live_view view;
 
     enum error error = live_acquire(live, &view);

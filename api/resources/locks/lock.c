@@ -37,7 +37,7 @@ enum {
 static enum error find_locally(struct request *request, uint64_t token,
                                struct session_info *session, struct problem *problem)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct lock_entry_info info;
     struct live_view view;
 

@@ -196,7 +196,7 @@ void id_page_close(struct id_page *page, enum error error)
 
 enum error session_find(const struct request *request, uint64_t id, struct session_info *session)
 {
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct live_view view;
 
     enum error error = live_acquire(live, &view);

@@ -35,7 +35,7 @@ static void write_bound(struct tether *tether)
 
 static enum stream_step check_session(struct tether *tether)
 {
-    struct live *live = tether->request->service->live;
+    struct live *live = service_live(tether->request->service);
     struct problem problem = {0};
     struct live_view view;
 

@@ -152,7 +152,7 @@ static void *write_file(void *context)
         whole = !atomic_load(&spool->closed) && !atomic_load(&service->frontend->draining) &&
                 next_piece(&spool->lines, spool->view.view) == ERROR_OK && store_piece(spool);
     while (whole && spool->lines.more);
-    live_release(service->live, &spool->view);
+    live_release(service_live(service), &spool->view);
     lines_deinit(&spool->lines);
     atomic_store(&spool->end, whole ? STREAM_END : STREAM_BROKEN);
     stream_wake(spool->stream);
@@ -167,10 +167,11 @@ static bool may_continue(struct spool *spool)
     struct problem problem = {0}; // the client sees only that the stream is cut
     struct live_view now;
 
-    if (atomic_load(&service->frontend->draining) || live_acquire(service->live, &now) != ERROR_OK)
+    if (atomic_load(&service->frontend->draining) ||
+        live_acquire(service_live(service), &now) != ERROR_OK)
         return false;
     enum error error = access_renew(spool->request, now.view, &problem);
-    live_release(service->live, &now);
+    live_release(service_live(service), &now);
     return error == ERROR_OK;
 }
 
@@ -266,7 +267,7 @@ static void answer_large(struct request *request, struct view *view)
     if (problem.error == ERROR_OK && begin_stream(request, &lines, taken, &problem) == ERROR_OK)
         return;
     reply_problem(request, &problem);
-    live_release(request->service->live, &taken);
+    live_release(service_live(request->service), &taken);
     lines_deinit(&lines);
 }
 

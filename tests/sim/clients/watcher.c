@@ -235,7 +235,7 @@ static struct node *choose_node(struct world *world)
 static void set_resume_position(const struct watcher *watcher, struct request *request,
                                 char id[EVENT_ID_MAX])
 {
-    uint32_t tag = request->service->cluster_tag;
+    uint32_t tag = service_cluster_tag(request->service);
 
     if (!watcher->has_id)
         return;
@@ -253,7 +253,7 @@ static void set_resume_position(const struct watcher *watcher, struct request *r
 static bool authorize(struct request *request, const struct requester *requester)
 {
     struct auth *auth = &request->auth;
-    struct live *live = request->service->live;
+    struct live *live = service_live(request->service);
     struct problem problem = {0};
     struct live_view view;
 
@@ -328,7 +328,7 @@ static void attach(struct watcher *watcher)
 // The node writes a new piece only after the previous one was read.
 static ssize_t read_piece(struct watcher *watcher, char *piece, uint32_t room)
 {
-    struct live *live = watcher->request.service->live;
+    struct live *live = service_live(watcher->request.service);
     bool fresh = watcher->unread == 0;
     struct live_view view;
 

@@ -213,10 +213,8 @@ void notifier_start(struct node *node)
     notifier->frontend.hub = hub_start(&notifier->timer);
     hub_open(notifier->frontend.hub, node->live, view_position(live.view)->zxid);
     live_release(node->live, &live);
-    notifier->service.live = node->live;
-    atomic_store(&notifier->service.open, true);
+    service_open(&notifier->service, node->live, event_id_tag(node->identity.cluster));
     notifier->service.frontend = &notifier->frontend;
-    notifier->service.cluster_tag = event_id_tag(node->identity.cluster);
     notifier->frontend.budget.limit = UINT64_MAX;
     notifier->service.limits.wait_default_ms = barrier_ms(node->world);
     notifier->service.backend = (struct backend){.context = node,

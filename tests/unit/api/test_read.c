@@ -71,8 +71,7 @@ static int setup(void **state)
     service->backend.read = hold;
     service->frontend = &fixture->frontend;
     service->access_mode = &closed_node;
-    service->live = fixture->backend.live;
-    service->open = true;
+    service_open(service, fixture->backend.live, 0);
     service->park = park;
     service->unpark = unpark;
     fixture->request.service = service;
@@ -212,7 +211,7 @@ static void a_view_that_was_taken_stays_open(void **state)
 
     read_again(&fixture->request, take);
     assert_int_equal(view_get(fixture->taken.view, "/", 1, false, &node), ERROR_OK);
-    live_release(fixture->service.live, &fixture->taken);
+    live_release(fixture->backend.live, &fixture->taken);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

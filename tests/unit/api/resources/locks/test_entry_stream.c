@@ -110,10 +110,10 @@ static int set_up(void **state)
     fixture.frontend.hub = hub_start(&fixture.timer);
     fixture.service = (struct service){.backend = fixture.backend.port,
                                        .frontend = &fixture.frontend,
-                                       .live = fixture.backend.live,
                                        .set_ack_timeout = set_ack_timeout,
                                        .is_acknowledged = is_acknowledged,
                                        .has_room = has_room};
+    service_open(&fixture.service, fixture.backend.live, 0);
     fixture.service.backend.read = hold_renewal;
     fixture.request = (struct request){.service = &fixture.service, .route = &route};
     execute(&(struct op){.type = OP_ENTER,

@@ -106,11 +106,10 @@ static int set_up(void **state)
                                        .frontend = &fixture.frontend,
                                        .access_mode = &open_node,
                                        .limits = {.body_bytes = 10000, .json_depth = 8},
-                                       .open = true,
-                                       .live = fixture.backend.live,
                                        .park = park,
                                        .unpark = unpark,
                                        .inspect = inspect};
+    service_open(&fixture.service, fixture.backend.live, 0);
     turns_init(&fixture.service.merges);
     backend_hold(&fixture.backend, true);
     return 0;
