@@ -39,7 +39,7 @@ static void write_identity(struct buffer *text, const struct node *node,
 {
     exposition_family(text, "curlew_build_info", "gauge", "The running version.");
     exposition_number(text, "curlew_build_info", "version=\"" PACKAGE_VERSION "\"", 1);
-    exposition_gauge(text, "curlew_node_id", "Number of this node.", node->identity.node);
+    exposition_gauge(text, "curlew_node_id", "Number of this node.", now->node);
     exposition_gauge(text, "curlew_ready", "Whether /readyz answers 200.", now->serving);
     exposition_gauge(text, "curlew_disk_full", "Whether only reads and deletes are served.",
                      now->disk_full);

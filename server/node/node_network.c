@@ -3,7 +3,8 @@
 // frames. Thread: the core loop's.
 //
 // The hello of a peer that has a cluster is accepted only once its boot_count is durable on this
-// node. A thread of libuv's pool writes it, because the core loop must not wait for a disk.
+// node. A thread of libuv's pool writes it, because the core loop must not wait for a disk. That
+// thread works on a copy of the identity, because the core loop continues to read the original.
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +31,7 @@ struct identity_update {
     struct node_met met;
     struct host_port address; // the address in the hello
     bool follows;             // true: update the members; false: a hello
-    struct identity *next;    // the identity with the new members; NULL for a hello
+    struct identity *next;    // the copy that is written
     enum error error;
     struct failure failure;
 };
@@ -64,9 +65,9 @@ static void note(uv_work_t *work)
         CONTAINER_OF(network->identity_updates.head, struct identity_update, link);
 
     first->error =
-        first->next != NULL
+        first->follows
             ? identity_note_members(network->node->disk, first->next, &first->failure)
-            : identity_meet(network->node->disk, network->identity, &first->met, &first->failure);
+            : identity_meet(network->node->disk, first->next, &first->met, &first->failure);
 }
 
 static void dial_members(struct network *network)
@@ -120,6 +121,8 @@ static struct last_run *last_run_of(struct network *network, uint16_t node)
 
 static void accept_peer(struct network *network, const struct identity_update *identity_update)
 {
+    memcpy(network->identity->members, identity_update->next->members,
+           sizeof network->identity->members);
     last_run_note_accepted(last_run_of(network, identity_update->met.node), &identity_update->met);
     if (addresses_note_announced(&network->addresses, network->identity, identity_update->met.node,
                                  &identity_update->address))
@@ -149,7 +152,7 @@ static void noted(uv_work_t *work, int status)
         fatal_exit(
             "the identity file could not be updated with a peer's start or a change of members",
             first->error);
-    if (!network->closed && first->next != NULL)
+    if (!network->closed && first->follows)
         take_members(network, first->next);
     else if (!network->closed && first->error == ERROR_OK)
         accept_peer(network, first);
@@ -160,12 +163,9 @@ static void noted(uv_work_t *work, int status)
     write_next_update(network);
 }
 
-// Builds `change->next` from the member rows. Returns whether its members differ from the current
-// ones.
+// Gives `change->next` the members of the rows. Returns whether they differ from the current ones.
 static bool prepare(struct network *network, struct identity_update *change)
 {
-    change->next = memory_alloc(sizeof *change->next);
-    *change->next = *network->identity;
     addresses_follow(change->next, &network->noted, &network->members);
     if (network->noted.count == 0)
         addresses_take_list(change->next, network->settings.list);
@@ -183,6 +183,8 @@ static void write_next_update(struct network *network)
         return;
     struct identity_update *first =
         CONTAINER_OF(network->identity_updates.head, struct identity_update, link);
+    first->next = memory_alloc(sizeof *first->next);
+    *first->next = *network->identity;
     if (first->follows && !prepare(network, first)) {
         fifo_pop(&network->identity_updates);
         free(first->next);

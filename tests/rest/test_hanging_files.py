@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Calls on the files with certificates, keys and secrets do not return, as on a dead NFS mount."""
+"""Calls on the files with certificates, keys, secrets and the node's identity do not return, as on a dead NFS mount."""
 import os
 import socket
 import ssl
@@ -11,7 +11,7 @@ from harness.client import Client, expect
 from harness.closed import Asker
 from harness.faults.unreadable import preloading
 from harness.loopback import loopback_address
-from harness.node import Daemon
+from harness.node import LISTENING, Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 
@@ -42,14 +42,16 @@ static void hang(const char *path, const char *call)
 #define OPEN(name) int name(const char *path, int flags, int mode) { hang(path, "open"); return NEXT(name)(path, flags, mode); }
 STAT(stat) STAT(stat64) OPEN(open) OPEN(open64)
 
-ssize_t read(int descriptor, void *into, size_t length)
+static void hang_in_read(int descriptor)
 {
     char link[32], path[PATH_MAX] = "";
     snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
     if (readlink(link, path, sizeof path - 1) > 0 && path[0] == '/')
         hang(path, "read");
-    return NEXT(read)(descriptor, into, length);
 }
+
+ssize_t read(int from, void *into, size_t length) { hang_in_read(from); return NEXT(read)(from, into, length); }
+ssize_t pread(int from, void *into, size_t length, off_t at) { hang_in_read(from); return NEXT(pread)(from, into, length, at); }
 """
 
 
@@ -192,3 +194,27 @@ def test_a_pipe_in_place_of_a_file_is_refused(node):
     node.renew_all()
     wait_until(lambda: node.in_use() == ('new', 'new', False, True), what='the new files')
     assert node.log().count('level=error') == 3
+
+
+def test_a_node_judges_new_nodes_while_its_identity_file_hangs(tmp_path, shim):
+    """The update of the file and the judgement both use the peers' start numbers, on different threads."""
+    address = loopback_address()
+    peers = '--peers', f'1={address}:2281,2={address}:2282'
+    first, second = (Daemon(tmp_path / str(n), '--id', n, *peers, environ=shim) for n in (1, 2))
+    stranger = Daemon(tmp_path / '3', '--peer-address', f'{address}:2283', *peers)
+    try:
+        first.spawn()
+        second.start()
+        first.await_ready()
+        assert second.terminate() == 0
+        mark = first.directory / 'identity.read'
+        mark.touch()
+        assert second.spawn().wait_line(LISTENING)
+        stranger.spawn()
+        assert stranger.wait_line('node=1 .*is not invited')
+        mark.unlink()
+        second.await_ready()
+        assert first.terminate() == 0
+    finally:
+        for node in first, second, stranger:
+            node.kill()
