@@ -89,6 +89,7 @@ api_libapi_a_SOURCES = \
 	api/watching/filter.c api/watching/filter.h \
 	api/watching/poll.c api/watching/poll.h \
 	api/watching/watch.c api/watching/watch.h \
+	api/watching/watch_lists.c \
 	api/watching/watch_read.c \
 	api/wire/accept.c api/wire/accept.h \
 	api/wire/acl_json.c api/wire/acl_json.h \

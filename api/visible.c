@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A listing skips a hidden subtree by resuming after an impossible name that sorts after all names
-// in that subtree.
+// The view applies access lists, and this file adds the grants. A listing skips a subtree that a
+// grant hides by resuming after an impossible name that sorts after all names in that subtree.
 #include "api/visible.h"
 
 #include <string.h>
 
 #include "storage/command/path.h"
 #include "storage/view/access.h"
+#include "storage/view/lists.h"
 
 #define AFTER_ALL_NAMES "/\xff" // not UTF-8
 
@@ -28,12 +29,32 @@ static bool find_hiding(const struct principal *principal, size_t top_length, co
     return hiding->path != NULL;
 }
 
-bool visible_is_hidden(const struct principal *principal, size_t top_length, const char *path,
-                       size_t length)
+bool visible_change(const struct principal *principal, size_t top_length, const char *path,
+                    size_t length, size_t hidden_length)
 {
     struct grant hiding;
 
-    return find_hiding(principal, top_length, path, length, &hiding);
+    return hidden_length < top_length && !find_hiding(principal, top_length, path, length, &hiding);
+}
+
+bool visible_name(const struct principal *principal, struct view *view, size_t top_length,
+                  const char *path, size_t length)
+{
+    size_t hidden_length = 0;
+
+    if (length > top_length && view_hidden_length(view, path, path_parent_length(path, length),
+                                                  &hidden_length) != ERROR_OK)
+        return false;
+    return visible_change(principal, top_length, path, length, hidden_length);
+}
+
+bool visible_anywhere(const struct principal *principal, struct view *view, const char *path,
+                      size_t length)
+{
+    struct grant grant;
+
+    return principal_level(principal, path, length, &grant) >= LEVEL_READ &&
+           visible_name(principal, view, grant.path != NULL ? grant.path_length : 1, path, length);
 }
 
 struct listing {

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides which znodes a user may see in a subtree whose top it may read. Where a grant is `none`,
-// the user sees that znode's name and nothing below it. This holds even if there are grants further
-// down: the user must request those subtrees separately. So a listing and the changes that follow
-// it always cover the same znodes. An access list hides only its own znode, not the descendants.
+// The one rule for what a user may see in a subtree, its *top*. Where a grant is `none`, or an
+// access list lacks `r`, the user sees that znode's name and nothing below it. This holds even if
+// the user may read znodes further down: it must request those separately. So a listing and the
+// changes that follow it always cover the same znodes. For the past, see storage/view/lists.h.
 #pragma once
 
 #include "storage/state/access.h"
 #include "storage/view/view.h"
 
-// Returns whether `path` is hidden by a `none` grant below the top, whose path has `top_length`
-// bytes.
-bool visible_is_hidden(const struct principal *principal, size_t top_length, const char *path,
-                       size_t length);
+// Returns whether a change at `path` may be shown below the top, whose path has `top_length` bytes.
+// `hidden_length` is that of the change.
+bool visible_change(const struct principal *principal, size_t top_length, const char *path,
+                    size_t length, size_t hidden_length);
+// Returns whether a listing of the top can show the name of `path`, and no grant hides the znode.
+bool visible_name(const struct principal *principal, struct view *view, size_t top_length,
+                  const char *path, size_t length);
+// Like visible_name, for a list that has no top, such as that of all locks. The top is then the
+// path of the grant that lets the user read `path`.
+bool visible_anywhere(const struct principal *principal, struct view *view, const char *path,
+                      size_t length);
 
 // Like znode_visit. If `denied` is set, the znode is hidden and only its path may be shown.
 typedef bool (*visible_visit)(void *context, const struct znode *node, bool denied);

@@ -40,6 +40,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/changes.h \
 	storage/state/due.c storage/state/due.h \
 	storage/state/erase.c storage/state/erase.h \
+	storage/state/former_lists.c storage/state/former_lists.h \
 	storage/state/execute.c \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
@@ -65,6 +66,7 @@ storage_libstorage_a_SOURCES = \
 	storage/view/changes.c storage/view/changes.h \
 	storage/view/history.c storage/view/history.h \
 	storage/view/live.c storage/view/live.h \
+	storage/view/lists.c storage/view/lists.h \
 	storage/view/lock_entries.c storage/view/lock_entries.h \
 	storage/view/quota.c storage/view/quota.h \
 	storage/view/sessions.c storage/view/sessions.h \

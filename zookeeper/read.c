@@ -188,8 +188,10 @@ static enum zk_error read_number(struct view *view, const struct zk_identity *id
         return zk_error_of(error);
     counting.all = principal_lowest(&identity->principal, path, length, NULL) >= LEVEL_READ;
     if (!counting.all || length != 1 || path[0] != '/') {
+        view_read_all(view); // ZooKeeper counts below an access list too
         error =
             view_tree(view, path, length, NULL, 0, UINT32_MAX, false, count_node, &counting, &more);
+        view_read_for(view, &identity->principal);
         if (error != ERROR_OK || more)
             return error != ERROR_OK ? zk_error_of(error) : ZK_UNIMPLEMENTED;
         all = counting.count - 1;

@@ -3,11 +3,13 @@
 #include "api/watching/entry_values.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/access.h"
 #include "base/hash.h"
 #include "storage/state/lock_entries.h"
 #include "storage/view/changes.h"
+#include "storage/view/lists.h"
 
 enum {
     CHILDREN_MAX = 200000,   // no reply lists a lock or group that has more
@@ -30,6 +32,7 @@ struct scan {
     uint32_t children;
     struct buffer path;     // scratch
     struct buffer suspects; // array of struct suspect
+    bool flipped;           // a list has hidden or revealed a child after `since`
     enum error error;
 };
 
@@ -108,6 +111,17 @@ static enum error search_history(struct scan *scan, bool *differs)
     return error;
 }
 
+static bool find_flip(void *context, const struct list_change *change)
+{
+    struct scan *scan = context;
+    size_t length = scan->request->path_length;
+
+    scan->flipped = change->flips && change->path_length > length &&
+                    path_parent_length(change->path, change->path_length) == length &&
+                    memcmp(change->path, request_path(scan->request), length) == 0;
+    return !scan->flipped;
+}
+
 enum error entry_values_differ(struct entry_values *values, const struct request *request,
                                struct view *view, uint64_t since, bool *differs)
 {
@@ -122,6 +136,9 @@ enum error entry_values_differ(struct entry_values *values, const struct request
     *differs = scan.digest != values->digest;
     if (error == ERROR_OK && !values->known)
         error = search_history(&scan, differs);
+    if (error == ERROR_OK && !values->known && !*differs)
+        error = view_list_changes(view, since, find_flip, &scan);
+    *differs |= scan.flipped;
     *values = (struct entry_values){.known = true, .digest = scan.digest};
     buffer_deinit(&scan.path);
     buffer_deinit(&scan.suspects);

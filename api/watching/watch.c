@@ -106,6 +106,7 @@ static bool is_foreign(const struct watch *watch)
 static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 {
     uint64_t zxid = view_position(view)->zxid;
+    bool changed;
 
     watch->confirmation_due = true;
     if (is_foreign(watch))
@@ -117,6 +118,9 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
     if (visible_grants_since(&watch->request->auth.principal, view) > watch->since.zxid)
         return watch_reset(watch, "access", zxid);
     watch->position = watch->since.zxid;
+    enum error error = watch_check_lists(watch, view, &changed);
+    if (error != ERROR_OK || changed)
+        return error != ERROR_OK ? watch_fail(watch, error) : watch_reset(watch, "access", zxid);
     watch->phase = WATCH_FOLLOW;
     watch_bookmark(watch);
     return STREAM_MORE;
@@ -137,6 +141,7 @@ static enum stream_step begin_at_time(struct watch *watch, struct view *view)
         watch->position = start;
         complete = false;
     }
+    watch->checked = watch->replayed = view_position(view)->zxid;
     watch->phase = WATCH_FOLLOW;
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_boolean(&watch->writer, "complete", complete);

@@ -57,6 +57,9 @@ struct watch {
     uint64_t position;      // all changes up to this zxid are written or irrelevant
     uint64_t last;          // the last zxid that currently needs to be read
     uint32_t written;       // changes of zxid `position` + 1 that are already handled
+    uint64_t checked;       // changes of access lists up to this zxid need no reset
+    uint64_t unlogged;      // up to this zxid, lists may have changed without a trace in the log
+    uint64_t replayed;      // the client keeps no copy of the changes up to this zxid
     bool behind;            // the last read stopped early, so there may be more changes
     size_t root;            // snapshot: index of the filter path being listed
     struct buffer cursor;   // snapshot: the last znode listed; empty if none
@@ -87,10 +90,16 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 // Ends the stream with a `problem` event, for a permanent error.
 enum stream_step watch_fail(struct watch *watch, enum error error);
 // watch_with_view opens a view and calls `read_step` (may be NULL). Instead, it ends the stream if
-// the user has lost access, and resets it if the user's rights have changed. It returns a step for
+// the user has lost access, and resets it if the user's grants or a list have changed. It returns a step for
 // the stream's `fill`.
 typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
 enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
+// Sets *changed if a list has hidden or revealed a watched znode since the stream's position, or
+// may have done so. Errors: CORRUPT.
+enum error watch_check_lists(struct watch *watch, struct view *view, bool *changed);
+// Returns whether a change below a watched path is hidden, although the client's copy may need it.
+struct change;
+bool watch_misses(const struct watch *watch, const struct change *change, size_t top_length);
 // Returns whether the node's state is not older than the request, and was up to date just now.
 bool watch_is_current(const struct watch *watch);
 // Writes a bookmark at the current position.

@@ -182,9 +182,12 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
         return watch_fail(watch, error);
     struct view *view = live.view;
     error = access_renew(watch->request, view, &problem);
+    bool changed = changes != auth->changes;
+    if (error == ERROR_OK && watch->phase != WATCH_START && !changed)
+        error = watch_check_lists(watch, view, &changed);
     if (error != ERROR_OK)
         step = refuse(watch, error, &problem);
-    else if (watch->phase != WATCH_START && changes != auth->changes)
+    else if (watch->phase != WATCH_START && changed)
         step = watch_reset(watch, "access", view_position(view)->zxid);
     else if (read_step != NULL)
         step = read_step(watch, view);
@@ -200,16 +203,19 @@ struct reading {
     uint32_t index;  // of the change within its zxid
     uint32_t looked; // changes visited
     bool full;       // stopped before the end
+    bool missed;     // stopped at a change that a later access list hides
 };
 
 // Returns whether `path` is watched, visible to the user and, during a snapshot, already listed.
-static bool needs_event(const struct watch *watch, const char *path, size_t length)
+static bool needs_event(const struct watch *watch, const char *path, size_t length,
+                        size_t hidden_length)
 {
     const struct buffer *cursor = &watch->cursor;
     long root = filter_find(&watch->filter, path, length);
 
-    if (root == FILTER_NONE || visible_is_hidden(&watch->request->auth.principal,
-                                                 watch->filter.paths[root].length, path, length))
+    if (root == FILTER_NONE ||
+        !visible_change(&watch->request->auth.principal, watch->filter.paths[root].length, path,
+                        length, hidden_length))
         return false;
     if (watch->phase == WATCH_FOLLOW)
         return true;
@@ -265,10 +271,10 @@ static bool write_change(struct reading *reading, const struct change *change)
     struct watch *watch = reading->watch;
     size_t parent_length =
         change->path_length > 1 ? path_parent_length(change->path, change->path_length) : 0;
-    bool node = !change->hidden && needs_event(watch, change->path, change->path_length);
+    bool node = needs_event(watch, change->path, change->path_length, change->hidden_length);
     bool parent = !watch->filter.recursive && change->kind != CHANGE_CHANGED &&
                   !change->parent_hidden && parent_length > 0 &&
-                  needs_event(watch, change->path, parent_length);
+                  needs_event(watch, change->path, parent_length, 0);
 
     if ((node || parent) && is_full(watch))
         return false;
@@ -279,6 +285,14 @@ static bool write_change(struct reading *reading, const struct change *change)
     if (parent)
         write_children(watch, change, parent_length);
     return true;
+}
+
+static bool is_missed(const struct watch *watch, const struct change *change)
+{
+    if (change->hidden_length == 0 || !needs_event(watch, change->path, change->path_length, 0))
+        return false;
+    long root = filter_find(&watch->filter, change->path, change->path_length);
+    return watch_misses(watch, change, watch->filter.paths[root].length);
 }
 
 // The last event of a zxid gets an ID, so an event stays open until the last change of its zxid is
@@ -296,6 +310,9 @@ static bool visit(void *context, const struct change *change)
         return false;
     if (reading->index++ < watch->written && change->zxid == watch->position + 1)
         return true;
+    reading->missed = is_missed(watch, change);
+    if (reading->missed)
+        return false;
     if (!write_change(reading, change)) {
         event_close(&watch->writer, false);
         watch->position = change->zxid - 1;
@@ -312,7 +329,7 @@ static bool visit(void *context, const struct change *change)
 }
 
 // Writes the changes up to the view's zxid, but not beyond `watch->last`. Sets *full if it stopped
-// early.
+// early. Returns NO_AUTH if the client's copy needs a change that is hidden.
 static enum error read_changes(struct watch *watch, struct view *view, bool *full)
 {
     struct reading reading = {.watch = watch, .view = view};
@@ -322,6 +339,8 @@ static enum error read_changes(struct watch *watch, struct view *view, bool *ful
 
     enum error error = view_changes(view, watch->position, visit, &reading);
     *full = reading.full;
+    if (error == ERROR_OK && reading.missed)
+        return ERROR_NO_AUTH;
     if (error == ERROR_OK && !reading.full && end > watch->position)
         watch->position = end;
     return error;
@@ -396,6 +415,8 @@ static enum stream_step read_on(struct watch *watch, struct view *view)
     if (view_history_start(view) > watch->position)
         return watch_reset(watch, "history", view_position(view)->zxid);
     enum error error = read_changes(watch, view, &full);
+    if (error == ERROR_NO_AUTH)
+        return watch_reset(watch, "access", view_position(view)->zxid);
     if (error == ERROR_OK && !full && listing)
         error = list_page(watch, view, &full);
     if (error != ERROR_OK)

@@ -19,6 +19,7 @@
 #include "base/fifo.h"
 #include "base/memory.h"
 #include "storage/view/changes.h"
+#include "storage/view/lists.h"
 
 enum { RETRY_MS = 100 }; // after the state could not be read
 
@@ -38,6 +39,7 @@ struct hub {
     pthread_mutex_t lock; // protects the following members, and every wait in the hub
     uint64_t scanned;     // all rows up to this zxid have been matched
     uint64_t matched;     // zxid of the last row matched; the rest of its rows may still follow
+    uint64_t listed;      // the same for the changes of access lists
     struct hub_keys keys;
     size_t lasting_count;
     struct deadlines deadlines;
@@ -140,7 +142,7 @@ enum hub_added hub_add(struct hub *hub, struct hub_wait *wait, uint64_t looked)
         added = HUB_ENDED;
     else if (hub->draining)
         added = HUB_CLOSED;
-    else if (hub->scanned > looked || hub->matched > looked ||
+    else if (hub->scanned > looked || hub->matched > looked || hub->listed > looked ||
              (wait->key_count == 0 && atomic_load(&hub->live) != NULL))
         added = HUB_LATE;
     if (added == HUB_ADDED)
@@ -295,6 +297,30 @@ static bool visit(void *context, const struct change *change)
     return true; // continue even if no wait is left: a wait added during the scan relies on it
 }
 
+static void note_rest(void *context, struct hub_wait *wait)
+{
+    struct hub *hub = context;
+
+    note(hub, wait, hub->scanned + 1, UINT64_MAX);
+}
+
+// A changed access list matches like a changed value. It is not in the order of the changes, so its
+// range is everything that is new.
+static bool visit_list(void *context, const struct list_change *list)
+{
+    const struct change change = {
+        .kind = CHANGE_CHANGED, .path = list->path, .path_length = list->path_length};
+    struct hub *hub = context;
+
+    pthread_mutex_lock(&hub->lock);
+    hub->listed = list->zxid;
+    hub_keys_match(&hub->keys, &change, note_rest, hub);
+    expire(hub, clock_monotonic_ns());
+    pthread_mutex_unlock(&hub->lock);
+    busy_timer_begin(hub->timer);
+    return true;
+}
+
 static void match_session(void *context, uint64_t id)
 {
     struct hub *hub = context;
@@ -363,7 +389,8 @@ static bool scan(struct hub *hub)
         return false;
     uint64_t zxid = view_position(live.view)->zxid;
     view_read_all(live.view);
-    if (view_history_start(live.view) > before ||
+    if (view_history_start(live.view) > before || view_lists_from(live.view) > before ||
+        view_list_changes(live.view, before, visit_list, hub) != ERROR_OK ||
         view_changes(live.view, before, visit, hub) != ERROR_OK)
         note_all(hub, before + 1);
     live_release(state, &live);

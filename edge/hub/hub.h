@@ -18,7 +18,7 @@
 struct hub;
 struct hub_wait;
 
-// The changes that a key matches.
+// The changes that a key matches. A new access list counts as a change of its znode.
 enum hub_kind {
     HUB_NODE,         // the znode was created, changed or deleted
     HUB_PRESENCE,     // the znode was created or deleted

@@ -24,8 +24,9 @@ enum {
     // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (lock_entries.h).
     // - After member number 65535 come unused numbers, then those of former spares (members.h).
     FORMAT_19 = 19,
-    // A preview. It changes this rule:
+    // A preview. It changes these rules:
     // - A counter can have white space around its number, and keeps it (sum.h).
+    // - A log has the latest changes of access lists (former_lists.h).
     FORMAT_20 = 20,
 
     FORMAT_FIRST = FORMAT_18,

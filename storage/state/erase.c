@@ -2,6 +2,7 @@
 // history.c and past.c erase their own rows, because only they know the encodings.
 #include "storage/state/erase.h"
 
+#include "storage/state/former_lists.h"
 #include "storage/state/past.h"
 
 // The history of watchers comes last, so that earlier steps reset no watcher.
@@ -16,6 +17,10 @@ enum error erase_execute(struct tree *tree, const struct op *op, struct op_resul
         error = past_erase(tree, &erasure);
     if (error == ERROR_OK && !erasure.more)
         error = history_erase(tree->transaction, tree->position, &erasure);
+    if (error == ERROR_OK && !erasure.more && op->kind == ERASE_CHANGES)
+        error = list_log_erase(tree);
+    if (error == ERROR_OK)
+        error = former_lists_sweep(tree, erasure.rows);
     result->deleted = erasure.changes;
     if (erasure.more)
         result->flags |= RESULT_MORE;

@@ -46,13 +46,15 @@ struct change {
     size_t path_length;
     struct stat_fields stat;   // after the change; for DELETED, just before it
     struct stat_fields parent; // CREATED, DELETED: the parent's stat after the change
-    // The view's reader may not read the znode (`hidden`) or its parent (`parent_hidden`), by the
-    // access list at the time of the change or by the current one. The stat and data of a hidden
-    // znode are cleared. These two flags are not stored.
-    bool hidden;
-    bool parent_hidden;
-    struct acl acl;        // the znode's access list at the time of the change
-    struct acl parent_acl; // CREATED, DELETED: the parent's list at that time
+    // What access lists hide from the view's reader (storage/view/lists.h). This is not stored. The
+    // stat and data of a hidden znode are cleared.
+    bool hidden;               // the znode itself
+    bool parent_hidden;        // CREATED, DELETED: its parent
+    size_t hidden_length;      // the longest prefix of the path that a list hides; 0: none
+    size_t hidden_then_length; // the longest one that was already hidden at the time of the change
+    bool list_was_set;         // DELETED: the znode's list was set after its creation
+    struct acl acl;            // the znode's access list at the time of the change
+    struct acl parent_acl;     // CREATED, DELETED: the parent's list at that time
     bool null_data;
     // The data was longer than HISTORY_DATA_MAX, or was erased; only the znode may still have it.
     bool data_left_out;

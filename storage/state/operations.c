@@ -547,7 +547,7 @@ static enum error set_acl(struct step *step)
     if (error == ERROR_OK && op->version != -1 && op->version != spot.node.aversion)
         error = ERROR_BAD_VERSION;
     if (error == ERROR_OK)
-        error = tree_set_acl(step->tree, &spot, op->acl);
+        error = tree_set_acl(step->tree, &spot, op, step->stamp);
     if (error == ERROR_OK)
         set_stat(step, &spot.node);
     return error;

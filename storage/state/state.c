@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "storage/state/access_rows.h"
 #include "storage/state/acl_rows.h"
+#include "storage/state/former_lists.h"
 #include "storage/state/keys.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/past.h"
@@ -305,7 +306,7 @@ enum error state_load_begin(struct state *state)
     state->position.key_count = 0;
     state->loaded_bytes = 0;
     state->loaded_id = 0;
-    state->loaded_stems = false;
+    state->loaded_stems = state->loaded_set_lists = false;
     state->loaded_history = (struct history_load){0};
     state->loaded_ephemerals = state->loaded_owned = state->loaded_counted = 0;
     state->loaded_entries = state->loaded_listed = state->loaded_list_users = 0;
@@ -336,6 +337,7 @@ static enum error check_node(struct state *state, struct bytes key, struct bytes
         state->loaded_id = spot.node.blob;
     state->position.node_count++;
     state->loaded_ephemerals += spot.node.kind == ZNODE_EPHEMERAL;
+    state->loaded_set_lists |= list_was_set(spot.node.aversion);
     state->loaded_listed += spot.node.acl > ACL_READ;
     state->loaded_entries +=
         spot.node.kind != ZNODE_EPHEMERAL && (spot.node.flags & NODE_LOCK_ENTRY) != 0;
@@ -432,6 +434,8 @@ static enum error check_row(struct state *state, enum table table, struct bytes 
         plausible = member_row_plausible(key, value);
         break;
     case TABLE_ACCESS:
+        if (list_log_row_is(key))
+            return list_log_row_plausible(key, value) ? ERROR_OK : ERROR_CORRUPT;
         if (quota_row_is(key)) {
             plausible = quota_row_plausible(key, value);
             state->position.quota_count++;
@@ -469,6 +473,84 @@ enum error state_load_row(struct state *state, uint8_t table, const void *key, s
     return error != ERROR_OK ? error : table_append(&state->writer, table, k, v);
 }
 
+static enum error derive_from_change(struct state *state, const struct change *change, bool kept)
+{
+    state->loaded_set_lists |= list_was_set(change->stat.aversion);
+    return acl_plausible(change->acl) ? former_lists_note(&state->tree, change, kept)
+                                      : ERROR_CORRUPT;
+}
+
+// Reads from a copy of each first row, because notes invalidate pointers into the tables.
+static enum error derive_from_watched(struct state *state)
+{
+    struct buffer window = {0}, path = {0};
+    struct history_record record = {0};
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct change change;
+    struct row row;
+
+    enum error error = table_first(&state->writer, TABLE_HISTORY, &row);
+    while (error == ERROR_OK) {
+        buffer_clear(&state->row);
+        buffer_append(&state->row, row.value.data, row.value.length);
+        row.value.data = state->row.data;
+        buffer_clear(&path);
+        error = history_record_open(&record, &state->writer, &window, &row);
+        while (error == ERROR_OK &&
+               (error = history_record_next(&record, &path, &change)) == ERROR_OK)
+            error = derive_from_change(state, &change, false);
+        if (error == ERROR_MISSING && record.zxid < state->position.zxid)
+            error = table_seek(&state->writer, TABLE_HISTORY, history_key(key, record.zxid + 1, 0),
+                               &row);
+    }
+    buffer_deinit(&window);
+    buffer_deinit(&path);
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+static enum error derive_from_kept(struct state *state, uint64_t id)
+{
+    struct past_change stored = {.zxid = 1};
+    uint8_t key[PAST_KEY_BYTES];
+    struct bytes value;
+    struct row row;
+
+    enum error error = table_seek(&state->writer, TABLE_PAST, past_key(key, id, 1, 0, 0), &row);
+    while (error == ERROR_OK && past_row_is_of(&row, id)) {
+        error = past_gather(&state->writer, &state->row, row, false, &value);
+        if (error == ERROR_OK)
+            error = past_parse(row.key, value, false, &stored);
+        if (error != ERROR_OK || stored.index == UINT32_MAX)
+            return error != ERROR_OK ? error : ERROR_CORRUPT;
+        const struct change change = {.zxid = stored.zxid,
+                                      .kind = stored.kind,
+                                      .path = stored.path,
+                                      .path_length = stored.path_length,
+                                      .stat = stored.before.stat,
+                                      .acl = stored.before.acl};
+        error = derive_from_change(state, &change, true);
+        if (error == ERROR_OK)
+            error = table_seek(&state->writer, TABLE_PAST,
+                               past_key(key, id, stored.zxid, stored.index + 1, 0), &row);
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+// Derives the rows of former_lists.h, which no checkpoint has.
+static enum error derive_former_lists(struct state *state)
+{
+    struct past_lines *lines = &state->tree.past;
+
+    enum error error = past_read_lines(&state->writer, lines);
+    if (error == ERROR_OK && lines->all.id != 0)
+        error = derive_from_kept(state, lines->all.id);
+    for (size_t i = 0; i < lines->count && error == ERROR_OK; i++)
+        error = derive_from_kept(state, lines->line[i].id);
+    if (error == ERROR_OK)
+        error = derive_from_watched(state);
+    return error != ERROR_OK ? error : list_log_load(&state->tree, state->loaded_set_lists);
+}
+
 static bool same_counts(const struct state_position *a, const struct state_position *b)
 {
     return a->node_count == b->node_count && a->key_count == b->key_count &&
@@ -491,5 +573,6 @@ enum error state_load_end(struct state *state, const struct state_position *posi
         state->loaded_listed != state->loaded_list_users)
         return ERROR_CORRUPT;
     state->position = *position;
-    return state_commit(state);
+    enum error error = derive_former_lists(state);
+    return error != ERROR_OK ? error : state_commit(state);
 }

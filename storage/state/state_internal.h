@@ -32,6 +32,7 @@ struct state {
     uint64_t loaded_bytes;                  // since the last commit while loading
     uint64_t loaded_id;                     // greatest id among the loaded rows
     bool loaded_stems;                      // there are long names, which format 18 does not have
+    bool loaded_set_lists;                  // a znode or a change shows that a list was set
     struct history_load loaded_history;
     uint64_t loaded_ephemerals; // ephemeral znodes
     uint64_t loaded_counted;    // the sum of the sessions' counts; must equal `loaded_ephemerals`

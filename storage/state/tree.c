@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "storage/state/acl_rows.h"
 #include "storage/state/due.h"
+#include "storage/state/former_lists.h"
 #include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
 
@@ -436,7 +437,8 @@ static enum error note(struct tree *tree, enum change_kind kind, const char *pat
                        const struct node *node, const struct node *parent,
                        const struct content *content)
 {
-    struct change change = {.kind = (uint8_t)kind,
+    struct change change = {.zxid = tree->position->zxid + 1,
+                            .kind = (uint8_t)kind,
                             .path = path,
                             .path_length = length,
                             .stat = node_stat(node),
@@ -453,7 +455,8 @@ static enum error note(struct tree *tree, enum change_kind kind, const char *pat
     if (error != ERROR_OK)
         return error;
     changes_note(&tree->changes, &change);
-    return changes_spill(tree->transaction, &tree->changes);
+    error = former_lists_note(tree, &change, node->kind != ZNODE_EPHEMERAL);
+    return error != ERROR_OK ? error : changes_spill(tree->transaction, &tree->changes);
 }
 
 // Restarts the time to live, in log time. It runs from the last change of the data, or for a
@@ -586,11 +589,31 @@ enum error tree_set(struct tree *tree, struct spot *spot, const char *path, size
     return error;
 }
 
-enum error tree_set_acl(struct tree *tree, struct spot *spot, struct acl acl)
+static enum error log_list(struct tree *tree, const struct node *node, const struct op *op,
+                           const struct stamp *stamp)
+{
+    struct list_entry entry = {.zxid = stamp->zxid,
+                               .czxid = node->czxid,
+                               .path = op->path,
+                               .path_length = op->path_length,
+                               .after = op->acl};
+    enum error error = ERROR_OK;
+
+    if (!tree->past.known)
+        error = past_read_lines(tree->transaction, &tree->past);
+    if (error == ERROR_OK)
+        error = acl_read(tree->transaction, node->acl, &entry.before);
+    return error != ERROR_OK ? error : list_log_add(tree, &entry);
+}
+
+enum error tree_set_acl(struct tree *tree, struct spot *spot, const struct op *op,
+                        const struct stamp *stamp)
 {
     uint32_t before = spot->node.acl;
-    enum error error = acl_hold(tree, acl, &spot->node.acl);
+    enum error error = log_list(tree, &spot->node, op, stamp);
 
+    if (error == ERROR_OK)
+        error = acl_hold(tree, op->acl, &spot->node.acl);
     if (error == ERROR_OK)
         error = acl_release(tree, before);
     tree->work += node_work(0);
@@ -678,4 +701,6 @@ void tree_deinit(struct tree *tree)
     buffer_deinit(&tree->doomed);
     changes_deinit(&tree->changes);
     past_deinit(&tree->past);
+    buffer_deinit(&tree->former.row);
+    buffer_deinit(&tree->former.entry);
 }

@@ -101,6 +101,13 @@ struct quota_tallies {
     struct buffer list; // quota.c has the type of the elements
 };
 
+// Scratch for former_lists.h.
+struct former_work {
+    struct hash128 swept; // the sweep continues at this hash
+    struct buffer row;
+    struct buffer entry;
+};
+
 // The tree during a write transaction.
 struct tree {
     struct transaction *transaction;
@@ -111,6 +118,7 @@ struct tree {
     struct changes changes;          // for the history
     struct past_lines past;
     struct quota_tallies quotas;
+    struct former_work former;
     uint64_t work; // node_work of what the command has changed so far
 };
 
@@ -178,8 +186,9 @@ enum error tree_make_ancestors(struct tree *tree, struct spot *parent, const cha
                                size_t reached, size_t end, const struct stamp *stamp);
 enum error tree_set(struct tree *tree, struct spot *spot, const char *path, size_t length,
                     const struct content *content, const struct stamp *stamp);
-// Sets the znode's access list. The history does not record this.
-enum error tree_set_acl(struct tree *tree, struct spot *spot, struct acl acl);
+// Sets the znode's access list. No history records this, only the log of former_lists.h.
+enum error tree_set_acl(struct tree *tree, struct spot *spot, const struct op *op,
+                        const struct stamp *stamp);
 // Removes a znode without children. Updates *parent.
 enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot *spot,
                        const char *path, size_t length, const struct stamp *stamp);

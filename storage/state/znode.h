@@ -17,7 +17,14 @@ struct znode {
     bool null_data;        // the data is null, which differs from empty
     bool lock_entry;       // a lock entry or group member; its czxid is a token (lock_entries.h)
     bool denied;         // the reader may not read it: only `name`, `kind` and `lock_entry` are set
+    bool list_was_set;   // it is set even if the znode is `denied`
     struct acl acl;      // its access list
     bool administered;   // the reader may set `acl`, and so may see the digests in it
     const uint8_t *data; // stat.data_length bytes; NULL unless asked for
 };
+
+// Returns whether SET_ACL has changed a znode with this aversion. /zookeeper/config begins with -1.
+static inline bool list_was_set(int32_t aversion)
+{
+    return aversion != 0 && aversion != -1;
+}

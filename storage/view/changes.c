@@ -5,16 +5,29 @@
 #include "storage/state/changes.h"
 #include "storage/view/view_internal.h"
 
-// Hides what the reader may not read, either by the access list at the time of the change or by the
-// current one.
+// Applies the rule of lists.h.
 static enum error hide(struct view *view, struct change *change)
 {
     size_t length = change->path_length;
-    enum error error = view_hides(view, change->path, length, change->acl, &change->hidden);
+    struct hiding own, parent = {0};
+    enum error error = ERROR_OK;
 
-    if (error == ERROR_OK && change->kind != CHANGE_CHANGED)
-        error = view_hides(view, change->path, path_parent_length(change->path, length),
-                           change->parent_acl, &change->parent_hidden);
+    if (change->kind != CHANGE_CHANGED) {
+        size_t parent_length = path_parent_length(change->path, length);
+        error = view_hide(view, change->path, parent_length, change->parent_acl, change->zxid,
+                          change->stat.czxid, &parent);
+        change->parent_hidden = parent.length == parent_length;
+    }
+    if (error == ERROR_OK)
+        error = view_hide(view, change->path, length, change->acl, change->zxid, change->stat.czxid,
+                          &own);
+    if (error != ERROR_OK)
+        return error;
+    change->hidden = own.length == length;
+    change->hidden_length = own.length > parent.length ? own.length : parent.length;
+    change->hidden_then_length =
+        own.then_length > parent.then_length ? own.then_length : parent.then_length;
+    change->list_was_set = change->kind == CHANGE_DELETED && list_was_set(change->stat.aversion);
     if (change->hidden) {
         change->stat = (struct stat_fields){0};
         change->data = NULL;
@@ -23,7 +36,7 @@ static enum error hide(struct view *view, struct change *change)
     }
     if (change->parent_hidden)
         change->parent = (struct stat_fields){0};
-    return error;
+    return ERROR_OK;
 }
 
 // Sets *going to false if the visitor stops.

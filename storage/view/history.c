@@ -53,6 +53,7 @@ static bool visit_watched(void *context, const struct change *stored)
         .path_length = stored->path_length,
         .version = stat->version,
         .hidden = stored->hidden,
+        .hidden_length = stored->hidden_length,
         .node = {.stat = *stat,
                  .next_sequence = (int32_t)(((uint32_t)stat->cversion + stat->num_children) / 2),
                  .null_data = stored->null_data,
@@ -90,13 +91,16 @@ bool history_is_ephemeral(struct view *view, const struct history_change *change
 
 // ---- Kept histories ----------------------------------------------------------------------------
 
-// Hides what the reader may not read, either by the access list at the time of the change or by the
-// current one.
+// Applies the rule of lists.h.
 static enum error hide(struct view *view, struct history_change *change)
 {
     const struct acl acl = change->node.acl;
-    enum error error = view_hides(view, change->path, change->path_length, acl, &change->hidden);
+    struct hiding hiding;
 
+    enum error error = view_hide(view, change->path, change->path_length, acl, change->zxid,
+                                 change->node.stat.czxid, &hiding);
+    change->hidden_length = hiding.length;
+    change->hidden = hiding.length == change->path_length;
     if (change->hidden) {
         change->node = (struct znode){.denied = true, .kind = change->node.kind};
         change->has_value = false;

@@ -34,8 +34,9 @@ struct history_change {
     uint8_t kind; // enum change_kind
     const char *path;
     size_t path_length;
-    int32_t version; // after the change; for DELETED, just before it
-    bool hidden;     // as in struct change
+    int32_t version;      // after the change; for DELETED, just before it
+    bool hidden;          // as in struct change
+    size_t hidden_length; // the same
     // A kept history stores the znode before the change, or the new one for CREATED. The history of
     // watchers stores it after the change, or the old one for DELETED. That history does not know
     // the kind of a znode, and calls each one persistent.

@@ -6,6 +6,7 @@
 // which the listing continues.
 #include <string.h>
 
+#include "storage/state/acl_rows.h"
 #include "storage/view/view_internal.h"
 
 enum { LEVEL_BYTES = 12 };
@@ -59,6 +60,19 @@ static void set_child_path(struct view *view, const struct ancestor *level, cons
     buffer_append(&view->path, name, length);
 }
 
+// Descends into the znode at the view's path, unless its list hides the names of its children.
+static enum error descend(struct view *view, const struct spot *spot, bool *down)
+{
+    struct acl acl;
+    enum error error = acl_read(&view->transaction, spot->node.acl, &acl);
+
+    *down = error == ERROR_OK && view_permits(view, acl, (const char *)view->path.data,
+                                              view->path.length, PERMISSION_READ);
+    if (*down)
+        push_level(view, spot->node.id);
+    return error;
+}
+
 static enum error visit_node(struct listing *listing, const struct spot *spot)
 {
     struct view *view = listing->view;
@@ -91,9 +105,7 @@ static enum error take_child(struct listing *listing, const struct ancestor *lev
         return ERROR_CORRUPT;
     *down = level_count(view) < listing->depth && spot.node.num_children > 0;
     error = visit_node(listing, &spot);
-    if (*down)
-        push_level(view, spot.node.id);
-    return error;
+    return error == ERROR_OK && *down ? descend(view, &spot, down) : error;
 }
 
 static enum error walk(struct listing *listing)
@@ -136,7 +148,7 @@ static enum error resume(struct listing *listing, const char *after, size_t leng
     size_t start = name_offset(&level);
     struct spot spot;
 
-    while (start < length) {
+    for (bool down = true; down && start < length;) {
         const char *slash = memchr(after + start, '/', length - start);
         size_t end = slash != NULL ? (size_t)(slash - after) : length;
         level = top_level(view);
@@ -147,7 +159,9 @@ static enum error resume(struct listing *listing, const char *after, size_t leng
             return ERROR_OK;
         if (error != ERROR_OK || level_count(view) == listing->depth)
             return error;
-        push_level(view, spot.node.id);
+        error = descend(view, &spot, &down);
+        if (error != ERROR_OK)
+            return error;
         start = end + 1;
     }
     return ERROR_OK;
@@ -159,19 +173,14 @@ static enum error start(struct listing *listing, const struct spot *top, const c
     struct view *view = listing->view;
     size_t length = view->path.length;
     const char *path = (const char *)view->path.data;
+    bool resumes = after != NULL && path_is_within(after, after_length, path, length), down = false;
 
-    if (after != NULL && path_is_within(after, after_length, path, length)) {
-        if (listing->depth == 0)
-            return ERROR_OK;
-        push_level(view, top->node.id);
-        return resume(listing, after, after_length);
-    }
-    if (after != NULL && path_order(after, after_length, path, length) > 0)
+    if (!resumes && after != NULL && path_order(after, after_length, path, length) > 0)
         return ERROR_OK;
-    enum error error = visit_node(listing, top);
-    if (listing->depth > 0)
-        push_level(view, top->node.id);
-    return error;
+    enum error error = resumes ? ERROR_OK : visit_node(listing, top);
+    if (error == ERROR_OK && listing->depth > 0)
+        error = descend(view, top, &down);
+    return resumes && down ? resume(listing, after, after_length) : error;
 }
 
 enum error view_tree(struct view *view, const char *path, size_t length, const char *after,

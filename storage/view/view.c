@@ -49,6 +49,8 @@ static void view_free(struct view *view)
     buffer_deinit(&view->change_path);
     buffer_deinit(&view->near_path);
     buffer_deinit(&view->near_steps);
+    buffer_deinit(&view->prefix_path);
+    buffer_deinit(&view->prefixes);
     free(view);
 }
 
@@ -102,7 +104,7 @@ enum error view_open(struct state *state, struct view **view)
         view_free(opened);
         return error;
     }
-    opened->reader = NULL;
+    view_read_for(opened, NULL);
     opened->meter = NULL;
     opened->lists_known = false;
     buffer_clear(&opened->near_path);
@@ -121,6 +123,8 @@ void view_close(struct view *view)
     trim(&view->change_path);
     trim(&view->near_path);
     trim(&view->near_steps);
+    trim(&view->prefix_path);
+    trim(&view->prefixes);
     put_idle(view);
 }
 
@@ -157,11 +161,12 @@ static const struct principal node_itself = {.requester.kind = REQUESTER_ROOT};
 void view_read_for(struct view *view, const struct principal *reader)
 {
     view->reader = reader;
+    buffer_clear(&view->prefixes);
 }
 
 void view_read_all(struct view *view)
 {
-    view->reader = &node_itself;
+    view_read_for(view, &node_itself);
 }
 
 bool view_permits(const struct view *view, struct acl acl, const char *path, size_t length,
@@ -169,6 +174,11 @@ bool view_permits(const struct view *view, struct acl acl, const char *path, siz
 {
     return acl_permits(acl, view->reader != NULL ? view->reader : &unauthenticated, path, length,
                        permissions);
+}
+
+bool view_bypasses_lists(const struct view *view, const char *path, size_t length)
+{
+    return view->reader != NULL && principal_level(view->reader, path, length, NULL) == LEVEL_ADMIN;
 }
 
 // Like tree_find, but starts where the path diverges from the previous one. The znodes that one
@@ -207,29 +217,6 @@ static enum error find_near(struct view *view, const char *path, size_t length, 
     }
 }
 
-// Skips the lookup of the current list if the state has no access lists.
-enum error view_hides(struct view *view, const char *path, size_t length, struct acl then,
-                      bool *hidden)
-{
-    enum error error = ERROR_OK;
-    struct acl now = {0};
-    struct spot spot;
-
-    *hidden = !view_permits(view, then, path, length, PERMISSION_READ);
-    if (*hidden || view->reader == &node_itself)
-        return ERROR_OK;
-    if (!view->lists_known)
-        error = acl_any(&view->transaction, &view->has_lists);
-    view->lists_known = error == ERROR_OK;
-    if (error != ERROR_OK || !view->has_lists)
-        return error;
-    error = find_near(view, path, length, &spot);
-    if (error == ERROR_OK)
-        error = acl_read(&view->transaction, spot.node.acl, &now);
-    *hidden = !view_permits(view, now, path, length, PERMISSION_READ);
-    return error == ERROR_NO_NODE ? ERROR_OK : error;
-}
-
 // ---- One znode ---------------------------------------------------------------------------------
 
 enum error view_describe(struct view *view, const struct spot *spot, const char *path,
@@ -244,6 +231,7 @@ enum error view_describe(struct view *view, const struct spot *spot, const char 
         .kind = spot->node.kind,
         .lock_entry = (spot->node.flags & NODE_LOCK_ENTRY) != 0,
         .denied = !view_permits(view, acl, path, length, PERMISSION_READ),
+        .list_was_set = list_was_set(spot->node.aversion),
     };
     if (error != ERROR_OK || node->denied)
         return error;

@@ -60,8 +60,7 @@ enum error view_children(struct view *view, const char *path, size_t length, con
 
 // Visits the znode and its descendants down to `depth` levels (UINT32_MAX: all): parents first,
 // children in byte order. Starts after the full path `after`, which need not exist. node->name is
-// the full path. Access lists are not inherited, so the children of a `denied` znode are still
-// visited. Errors: NO_NODE, CORRUPT.
+// the full path. Nothing below a `denied` znode is visited. Errors: NO_NODE, CORRUPT.
 enum error view_tree(struct view *view, const char *path, size_t length, const char *after,
                      size_t after_length, uint32_t depth, bool with_data, znode_visit visit,
                      void *context, bool *more);

@@ -12,7 +12,7 @@ struct view {
     struct state_position position;
     const struct principal *reader; // NULL: an unauthenticated client
     struct view_meter *meter;       // usually NULL
-    bool lists_known;               // `has_lists` is valid: whether the state has any access lists
+    bool lists_known; // `has_lists` is valid: whether there are any lists, or former ones
     bool has_lists;
     struct buffer data;        // the data of a znode that is stored in chunks
     struct buffer path;        // the current path of a listing
@@ -21,6 +21,8 @@ struct view {
     struct buffer change_path; // the path of the change being visited
     struct buffer near_path;   // the path that was looked up last
     struct buffer near_steps;  // the ancestors of `near_path`: u64 id, u32 length of the path
+    struct buffer prefix_path; // the path whose lists were examined last
+    struct buffer prefixes;    // what lists.c has found for each of its prefixes
 };
 
 // Counts the reading of one row and `bytes` of data or path. Errors: OVERLOADED (see view_meter).
@@ -32,7 +34,15 @@ enum error view_describe(struct view *view, const struct spot *spot, const char 
 // permissions.
 bool view_permits(const struct view *view, struct acl acl, const char *path, size_t length,
                   uint32_t permissions);
-// Sets *hidden if the reader may not read the znode, either by its former access list `then` or, if
-// it still exists, by its current one.
-enum error view_hides(struct view *view, const char *path, size_t length, struct acl then,
-                      bool *hidden);
+// Returns whether the view's reader has `admin` at the path.
+bool view_bypasses_lists(const struct view *view, const char *path, size_t length);
+
+// As `hidden_length` and `hidden_then_length` in struct change.
+struct hiding {
+    size_t length;
+    size_t then_length;
+};
+// Applies the rule of lists.h to a change at `zxid`. The znode was created at `czxid`, and had the
+// list `then`. Errors: CORRUPT.
+enum error view_hide(struct view *view, const char *path, size_t length, struct acl then,
+                     uint64_t zxid, uint64_t czxid, struct hiding *hiding);

@@ -138,18 +138,14 @@ def test_streams_leave_out_a_hidden_znode(closed, web, other, hidden):
     port = closed.server.port
     with Stream(port, top, recursive=True, initial=True, data=True, headers={'Authorization': other.authorization}) as stream, \
             Stream(port, hidden, initial=True, data=True, headers={'Authorization': other.authorization}) as one:
-        told = [stream.next() for _ in range(3)]
-        assert [event.path for event in told if event.kind == 'snapshot'] == [top, hidden + '/child']
+        assert [event.path for event in stream.until_bookmark()] == [top, None]
         assert one.next().kind == 'bookmark'
         expect(web.put(hidden, SECRET), 200)
         expect(web.put(hidden + '/later', 'x'), 201)
         expect(web.delete(hidden, recursive=True), 204)
         expect(web.put(hidden, 'open'), 201)
-        assert [(event.kind, event.path) for event in stream.changes(4)] == [
-            ('created', hidden + '/later'), ('deleted', hidden + '/child'), ('deleted', hidden + '/later'),
-            ('created', hidden)]
-        event = one.change()
-        assert (event.kind, event.data['data']) == ('created', 'open')
+        for event in (stream.change(), one.change()):
+            assert (event.kind, event.path, event.data['data']) == ('created', hidden, 'open')
 
 
 def test_stream_skips_many_hidden_znodes_in_several_steps(closed, web, other):
@@ -262,8 +258,8 @@ def test_lists_live_through_the_end_of_the_process(module_path):
     server.stop()
 
 
-def test_each_change_is_hidden_by_the_list_of_its_own_znode(web, other):
-    """The lists of its siblings, ancestors and descendants in the history make no difference."""
+def test_each_change_is_hidden_by_the_list_of_its_znode_or_an_ancestor(web, other):
+    """The lists of its siblings and descendants in the history make no difference."""
     paths = ['/near' + rest for rest in ('', '/a', '/a/b', '/a/b/c', '/a/b/c/d', '/ab', '/ab/c', '/b')]
     closed_ones = {'/near/a/b', '/near/ab/c'}
     for path in paths:
@@ -273,5 +269,5 @@ def test_each_change_is_hidden_by_the_list_of_its_own_znode(web, other):
     for path in reversed(paths):
         expect(web.put(path, 'x'), 200)
     page = expect(other.request('GET', '/v1/history/near'), 200).json
-    told = [path for path in paths if path not in closed_ones]
+    told = [path for path in paths if not path.startswith(tuple(closed_ones))]
     assert [change['path'] for change in page['changes']] == told + told[::-1]

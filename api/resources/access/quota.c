@@ -9,6 +9,7 @@
 #include "api/resources/list_page.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "api/visible.h"
 #include "storage/command/path.h"
 #include "storage/view/quota.h"
 
@@ -92,11 +93,21 @@ void quota_get(struct request *request)
 
 // ---- The list -----------------------------------------------------------------------------------
 
+struct listing {
+    struct list_page *page;
+    struct view *view;
+};
+
+// Operators manage all quotas, even on an open node, where access lists apply to them.
 static bool write_item(void *context, const struct quota *quota)
 {
-    struct list_page *page = context;
+    const struct listing *listing = context;
+    struct list_page *page = listing->page;
+    const struct principal *principal = &page->request->auth.principal;
 
-    if (access_level(page->request, quota->path, quota->path_length) < LEVEL_READ)
+    if (principal_operates(principal)
+            ? access_level(page->request, quota->path, quota->path_length) < LEVEL_READ
+            : !visible_anywhere(principal, listing->view, quota->path, quota->path_length))
         return true;
     if (!list_page_takes(page, quota->path, quota->path_length))
         return false;
@@ -108,8 +119,8 @@ static void reply_quotas(struct request *request, struct view *view)
 {
     struct list_page *page = list_page_open(request, "quotas");
 
-    enum error error =
-        view_quotas(view, (const char *)page->after.data, page->after.length, write_item, page);
+    enum error error = view_quotas(view, (const char *)page->after.data, page->after.length,
+                                   write_item, &(struct listing){page, view});
     list_page_close(page, error);
 }
 

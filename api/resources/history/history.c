@@ -45,10 +45,12 @@ static bool is_before(const struct history_position *position, uint64_t zxid, ui
     return zxid < position->zxid || (zxid == position->zxid && index < position->index);
 }
 
-bool history_is_shown(const struct request *request, const char *path, size_t length)
+bool history_is_shown(const struct request *request, const struct history_change *change)
 {
-    return path_is_within(path, length, request_path(request), request->path_length) &&
-           !visible_is_hidden(&request->auth.principal, request->path_length, path, length);
+    return path_is_within(change->path, change->path_length, request_path(request),
+                          request->path_length) &&
+           visible_change(&request->auth.principal, request->path_length, change->path,
+                          change->path_length, change->hidden_length);
 }
 
 static bool is_full(const struct history_page *page)
@@ -101,8 +103,7 @@ static bool visit(void *context, const struct history_change *change)
     if (!is_before(&window->page->before, change->zxid, change->index))
         return false;
     window->scanned++;
-    if (change->hidden ||
-        !history_is_shown(window->page->request, change->path, change->path_length))
+    if (!history_is_shown(window->page->request, change))
         return true;
     if (window->items == NULL)
         buffer_u32(&window->lengths, (uint32_t)change->path_length);
@@ -217,7 +218,7 @@ static enum error take_kept(struct history_page *page, struct view *view, uint64
 
     while ((error = history_previous(view, page->first, &change)) == ERROR_OK &&
            change.time_ms >= page->since_ms) {
-        if (change.hidden || !history_is_shown(page->request, change.path, change.path_length))
+        if (!history_is_shown(page->request, &change))
             continue;
         page->list.more = is_full(page);
         if (page->list.more)

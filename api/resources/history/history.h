@@ -13,8 +13,8 @@ enum error history_check_at(const struct request *request, struct view *view, ui
 // Reports in `problem` that the old value of a znode is not available. Returns HISTORY_GONE.
 enum error history_explain_gone(const char *path, size_t length, struct problem *problem);
 
-// Returns whether `path` is in the requested subtree and no grant hides it.
-bool history_is_shown(const struct request *request, const char *path, size_t length);
+// Returns whether the change is in the requested subtree, and no grant or access list hides it.
+bool history_is_shown(const struct request *request, const struct history_change *change);
 // Opens a JSON object and writes the members that every listed change has.
 void history_open_item(struct json_writer *json, const struct history_change *change);
 

@@ -126,7 +126,6 @@ static void add_taken(struct fold *fold, const struct history_change *change, bo
                                 .version = change->version,
                                 .kind = change->kind,
                                 .life = (uint8_t)(watched ? LIFE_UNKNOWN : life_of(node)),
-                                .hidden = change->hidden,
                                 .index = change->index,
                                 .czxid = node->stat.czxid,
                                 .history = change->history};
@@ -150,7 +149,7 @@ static bool take(void *context, const struct history_change *found)
     struct history_change change = *found;
     bool created = change.kind == CHANGE_CREATED;
 
-    if (!history_is_shown(fold->request, change.path, change.path_length))
+    if (!history_is_shown(fold->request, &change))
         return true;
     if (!has_room(scan, change.path, change.path_length))
         return false;
@@ -242,7 +241,7 @@ static int compare_newest_first(const void *a, const void *b)
 
 static bool is_next(const struct fold_change *older, const struct fold_change *newer)
 {
-    return !newer->hidden && newer->kind != CHANGE_CREATED && newer->czxid == older->czxid &&
+    return newer->kind != CHANGE_CREATED && newer->czxid == older->czxid &&
            newer->version == (newer->kind == CHANGE_DELETED ? older->version
                                                             : history_next_version(older->version));
 }
@@ -268,7 +267,7 @@ static enum error link_changes(struct fold *fold)
     for (size_t i = 0; i < fold->count && error == ERROR_OK; i++) {
         struct fold_change *change = &fold->changes[i], *newer = change->znode->oldest;
         change->znode->oldest = change;
-        if (change->hidden || change->kind == CHANGE_DELETED)
+        if (change->kind == CHANGE_DELETED)
             continue;
         change->is_latest = newer == NULL;
         if (change->is_latest && change->life == LIFE_UNKNOWN)
@@ -476,7 +475,7 @@ bool fold_matters(const struct fold *fold, const struct fold_change *change)
 {
     const struct fold_change *before = holder_before(change);
 
-    if (change->hidden || change->zxid <= fold->allowed || change->life == LIFE_EXPIRING)
+    if (change->zxid <= fold->allowed || change->life == LIFE_EXPIRING)
         return false;
     if (change->for_lock)
         return !wrote(fold, change, &(struct fold_value){0});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merges all histories of a subtree into one list. Each change occurs once, with access to the
-// values before and after it. The list omits paths that grants hide. It can contain other changes
-// that the client may not see, so check each one with fold_matters.
+// values before and after it. The list omits what grants and access lists hide. It can contain
+// changes from before the client's grants, so check each one with fold_matters.
 //
 // The histories are read newest first, until they end, the period begins, or the list reaches a
 // limit: one of those below, or the memory of a long read.
@@ -35,7 +35,6 @@ struct fold_change {
 
     // The rest is private.
     uint8_t life;   // enum life
-    bool hidden;    // by an access list
     bool for_lock;  // it created an ancestor of a lock entry or container
     bool is_lock;   // it created the parent of a lock entry
     bool is_latest; // the znode's newest change in the list; the tree may have its value
@@ -44,7 +43,7 @@ struct fold_change {
     uint32_t user;  // offset into fold.bytes: u8 length, name
     uint64_t czxid;
     uint64_t history; // its id
-    // Adjacent changes of the znode, while it exists and is not hidden.
+    // Adjacent changes of the znode, while it exists.
     struct fold_change *older, *newer;
     // The watch history stores the value that a change wrote. A kept history stores the value that
     // it replaced.

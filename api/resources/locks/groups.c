@@ -8,6 +8,7 @@
 #include "api/handlers.h"
 #include "api/resources/locks/queue.h"
 #include "api/resources/locks/session.h"
+#include "api/visible.h"
 
 enum { SCANNED_MAX = 10000, PATH_BYTES_PER_STEP = 16 };
 
@@ -92,7 +93,7 @@ static bool write_group(void *context, const struct lock_entry_info *entry)
     size_t length = path_parent_length(entry->path, entry->path_length);
 
     if (!is_member_entry(entry->path + length + 1, entry->path_length - length - 1) ||
-        access_level(listing->request, entry->path, length) < LEVEL_READ)
+        !visible_anywhere(&listing->request->auth.principal, listing->view, entry->path, length))
         return true;
     if (listing->steps >= QUEUE_ENTRIES_MAX)
         return false;

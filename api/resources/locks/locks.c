@@ -8,6 +8,7 @@
 #include "api/handlers.h"
 #include "api/resources/locks/queue.h"
 #include "api/resources/locks/session.h"
+#include "api/visible.h"
 #include "base/hash.h"
 
 enum { SCANNED_MAX = 10000, QUEUES_REMEMBERED = 64 };
@@ -95,7 +96,8 @@ static bool write_held(void *context, const struct lock_entry_info *entry)
     if (!lock_entry_name_read(entry->path + length + 1, entry->path_length - length - 1, &own) ||
         own.sort == LOCK_ENTRY_MEMBER)
         return true;
-    if (entry->node.denied || access_level(listing->request, entry->path, length) < LEVEL_READ ||
+    if (entry->node.denied ||
+        !visible_anywhere(&listing->request->auth.principal, listing->view, entry->path, length) ||
         access_level(listing->request, entry->path, entry->path_length) < LEVEL_READ)
         return true;
     if (listing->scanned >= QUEUE_ENTRIES_MAX)

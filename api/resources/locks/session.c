@@ -15,6 +15,7 @@
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "api/visible.h"
 #include "base/utf8.h"
 #include "storage/view/sessions.h"
 
@@ -283,10 +284,17 @@ static void write_session(struct json_writer *json, const struct session_info *i
     json_member_number(json, "ephemeral_count", info->ephemeral_count);
 }
 
-// A page is also limited in bytes, because paths can be long.
+struct owned_listing {
+    struct id_page *page;
+    struct view *view;
+};
+
+// A page is also limited in bytes, because paths can be long. The holder of a session has created
+// its znodes, so no access list hides their names from it.
 static bool write_owned(void *context, uint64_t node, const char *path, size_t length)
 {
-    struct id_page *page = context;
+    const struct owned_listing *listing = context;
+    struct id_page *page = listing->page;
     struct list_page *list = &page->list;
     bool full = list->count == list->most ||
                 list->request->reply.body.length >= list->request->service->limits.page_bytes;
@@ -295,7 +303,9 @@ static bool write_owned(void *context, uint64_t node, const char *path, size_t l
     if (list->more)
         return false;
     page->last = node;
-    if (access_level(list->request, path, length) < LEVEL_READ)
+    if (list->request->session.id != 0
+            ? access_level(list->request, path, length) < LEVEL_READ
+            : !visible_anywhere(&list->request->auth.principal, listing->view, path, length))
         return true;
     json_text(&list->json, path, length);
     list->count++;
@@ -326,7 +336,8 @@ static void describe(struct request *request, struct view *view)
     json_open(&json, '[');
     page->list.request = request;
     page->list.json = json;
-    id_page_close(page, view_session_nodes(view, info.id, page->last, write_owned, page));
+    struct owned_listing listing = {page, view};
+    id_page_close(page, view_session_nodes(view, info.id, page->last, write_owned, &listing));
 }
 
 void session_get(struct request *request)

@@ -456,8 +456,7 @@ static void assert_history(struct fixture *fixture, uint64_t after, const char *
     view_close(view);
 }
 
-// A change is hidden if the list hid the znode at the time of the change, or hides it at present.
-static void the_history_hides_what_a_list_hid_then_or_hides_now(void **context)
+static void the_history_hides_what_any_list_has_hidden_since(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -468,13 +467,14 @@ static void the_history_hides_what_a_list_hid_then_or_hides_now(void **context)
     run_as(fixture, root, op_set("/a", "secret", -1));
     assert_history(fixture, start, "/a! /a! ");
     protect(fixture, "/a", "world:anyone:cdrwa");
-    assert_history(fixture, start, "/a /a! ");
+    run(fixture, op_set("/a", "open again", -1));
+    assert_history(fixture, start, "/a! /a! /a ");
     protect(fixture, "/a", "sasl:web:r");
     run_as(fixture, root, op_delete("/a", -1));
-    assert_history(fixture, start, "/a /a! /a! ");
+    assert_history(fixture, start, "/a! /a! /a! /a! ");
 }
 
-static void a_change_in_a_multi_keeps_the_list_of_its_operation(void **context)
+static void a_list_in_a_multi_hides_all_its_changes(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -487,7 +487,7 @@ static void a_change_in_a_multi_keeps_the_list_of_its_operation(void **context)
                      ERROR_OK);
     assert_history(fixture, start, "/a! /a! ");
     protect(fixture, "/a", "world:anyone:cdrwa");
-    assert_history(fixture, start, "/a /a! ");
+    assert_history(fixture, start, "/a! /a! ");
 }
 
 // ---- Random lists ------------------------------------------------------------------------------
@@ -653,8 +653,8 @@ int main(void)
         WITH_STATE(later_operations_of_a_multi_obey_the_new_list),
         WITH_STATE(a_failed_multi_restores_lists_and_their_counts),
         WITH_STATE(view_reads_as_an_unauthenticated_client_by_default),
-        WITH_STATE(the_history_hides_what_a_list_hid_then_or_hides_now),
-        WITH_STATE(a_change_in_a_multi_keeps_the_list_of_its_operation),
+        WITH_STATE(the_history_hides_what_any_list_has_hidden_since),
+        WITH_STATE(a_list_in_a_multi_hides_all_its_changes),
         WITH_STATE(random_lists_answer_as_the_naive_evaluator),
     };
 
