@@ -90,8 +90,8 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 // Ends the stream with a `problem` event, for a permanent error.
 enum stream_step watch_fail(struct watch *watch, enum error error);
 // watch_with_view opens a view and calls `read_step` (may be NULL). Instead, it ends the stream if
-// the user has lost access, and resets it if the user's grants or a list have changed. It returns a step for
-// the stream's `fill`.
+// the user has lost access, and resets it if the user's grants or a list have changed. It returns a
+// step for the stream's `fill`.
 typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
 enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
 // Sets *changed if a list has hidden or revealed a watched znode since the stream's position, or
