@@ -17,11 +17,13 @@ curlew_SOURCES = \
 	cli/client/token_source.c cli/client/token_source.h \
 	cli/copy/acl.c cli/copy/acl.h \
 	cli/copy/copy.c cli/copy/copy.h \
+	cli/copy/copy_facts.c cli/copy/copy_facts.h \
 	cli/copy/copy_files.h cli/copy/copy_names.c cli/copy/copy_read.c cli/copy/copy_write.c \
 	cli/copy/copy_lines.h cli/copy/copy_lines.c cli/copy/copy_foreign.c \
 	cli/copy/ensemble.c cli/copy/ensemble.h \
 	cli/copy/ensemble_copy.c \
 	cli/copy/merge.c cli/copy/merge.h cli/copy/merge_cluster.c cli/copy/merge_ensemble.c \
+	cli/copy/openings.c cli/copy/openings.h \
 	cli/copy/plan.c cli/copy/plan.h \
 	cli/jobs/agent.c cli/jobs/agent.h \
 	cli/jobs/descendants.c cli/jobs/descendants.h \

@@ -138,21 +138,41 @@ bool acl_same(struct json_object *a, struct json_object *b)
     return same;
 }
 
-static bool lets_read(struct json_object *acl, const struct rule *reader)
+static bool is_masked(const struct rule *entry)
 {
-    bool lets = json_length(acl) == 0;
+    const size_t hidden = strlen(HIDDEN);
 
-    for (size_t i = 0; i < json_length(acl) && !lets; i++) {
-        const struct rule entry = entry_at(acl, i);
-        lets = (entry.permissions & PERMISSION_READ) != 0 &&
-               (same_identity(&entry, &anyone) || same_identity(&entry, reader));
-    }
-    return lets;
+    return strncmp(entry->scheme, DIGEST, strlen(DIGEST)) == 0 && entry->id_length >= hidden &&
+           memcmp(entry->id + entry->id_length - hidden, HIDDEN, hidden) == 0;
 }
 
-// Returns whether `acl` allows every reader that the list `readers` allows. Compares ids only as
-// text.
-static bool lets_all_read(struct json_object *acl, struct json_object *readers)
+// Returns whether `masked` is a masked digest with the same user name as `other`.
+static bool may_be(const struct rule *masked, const struct rule *other)
+{
+    return is_masked(masked) && strncmp(other->scheme, DIGEST, strlen(DIGEST)) == 0 &&
+           strncmp(masked->id, other->id, masked->id_length - strlen(HIDDEN) + 1) == 0;
+}
+
+// Returns the permissions that the list gives to the identity of `client`.
+static uint32_t granted(struct json_object *acl, const struct rule *client)
+{
+    uint32_t permissions = json_length(acl) == 0 ? PERMISSIONS_ALL : 0;
+
+    for (size_t i = 0; i < json_length(acl); i++) {
+        const struct rule entry = entry_at(acl, i);
+        if (same_identity(&entry, &anyone) || same_identity(&entry, client) ||
+            may_be(&entry, client) || may_be(client, &entry))
+            permissions |= entry.permissions;
+    }
+    return permissions;
+}
+
+static bool lets_read(struct json_object *acl, const struct rule *reader)
+{
+    return (granted(acl, reader) & PERMISSION_READ) != 0;
+}
+
+bool acl_lets_all_read(struct json_object *acl, struct json_object *readers)
 {
     bool lets = json_length(readers) > 0 || lets_read(acl, &anyone);
 
@@ -165,7 +185,32 @@ static bool lets_all_read(struct json_object *acl, struct json_object *readers)
 
 bool acl_hides(struct json_object *acl, struct json_object *before)
 {
-    return lets_all_read(before, acl) && !lets_all_read(acl, before);
+    return acl_lets_all_read(before, acl) && !acl_lets_all_read(acl, before);
+}
+
+bool acl_is_open(struct json_object *acl)
+{
+    return granted(acl, &anyone) == PERMISSIONS_ALL;
+}
+
+bool acl_widens(struct json_object *acl, struct json_object *before, struct buffer *gains)
+{
+    bool widens = json_length(acl) == 0 && !acl_is_open(before);
+
+    for (size_t i = 0; i < json_length(acl); i++) {
+        const struct rule entry = entry_at(acl, i);
+        if ((entry.permissions & ~granted(before, &entry)) == 0)
+            continue;
+        const char *text = text_at(acl, i);
+        bool is_digest = strncmp(text, DIGEST, strlen(DIGEST)) == 0;
+        int shown = (int)(is_digest ? strcspn(entry.id, ":") : entry.id_length);
+        if (gains != NULL)
+            buffer_printf(gains, "%s%.*s:%.*s%s%s", widens ? ", " : "", (int)entry.scheme_length,
+                          entry.scheme, shown, entry.id, is_digest ? HIDDEN : "",
+                          entry.id + entry.id_length);
+        widens = true;
+    }
+    return widens;
 }
 
 bool acl_fits(struct json_object *acl)
@@ -190,12 +235,9 @@ bool acl_is_substitute(struct json_object *acl)
 
 bool acl_is_whole(struct json_object *acl)
 {
-    const size_t hidden = strlen(HIDDEN);
-
     for (size_t i = 0; i < json_length(acl); i++) {
         const struct rule entry = entry_at(acl, i);
-        if (strncmp(text_at(acl, i), DIGEST, strlen(DIGEST)) == 0 && entry.id_length >= hidden &&
-            memcmp(entry.id + entry.id_length - hidden, HIDDEN, hidden) == 0)
+        if (is_masked(&entry))
             return false;
     }
     return true;

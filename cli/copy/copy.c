@@ -72,6 +72,7 @@ void copy_keep_only(struct copy *copy, bool (*keeps)(const struct item *item))
 void copy_deinit(struct copy *copy)
 {
     copy_keep_only(copy, NULL);
+    copy_drop_lists(copy);
     free(copy->items);
     free(copy->lack);
     *copy = (struct copy){0};
@@ -165,12 +166,35 @@ void copy_drop_lists(struct copy *copy)
         json_object_put(copy->items[i].acl);
         copy->items[i].acl = NULL;
     }
+    for (size_t i = 0; i < copy->stray_count; i++) {
+        free(copy->strays[i].file);
+        free(copy->strays[i].own);
+        free(copy->strays[i].path);
+    }
+    free(copy->strays);
+    copy->strays = NULL;
+    copy->stray_count = 0;
     copy->has_lists = copy->all_lists = false;
+}
+
+void copy_add_stray(struct copy *copy, const char *file, const char *own, const char *path)
+{
+    size_t count = copy->stray_count++;
+
+    if ((count & (count - 1)) == 0) // the array doubles at each power of two
+        copy->strays = memory_realloc(copy->strays, (2 * count + 1) * sizeof *copy->strays);
+    copy->strays[count] = (struct stray){memory_string(file), memory_string(own),
+                                         path != NULL ? memory_string(path) : NULL};
 }
 
 bool copy_is_named(const struct item *item)
 {
     return item != NULL && item->left_out == NULL && !item->implied;
+}
+
+bool copy_is_denied(const struct item *item)
+{
+    return item != NULL && item->left_out != NULL && !item->live;
 }
 
 size_t copy_count_named(const struct copy *copy, size_t from)
@@ -182,16 +206,35 @@ size_t copy_count_named(const struct copy *copy, size_t from)
     return count;
 }
 
+size_t copy_count_lists(const struct copy *copy)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < copy->count; i++)
+        count += copy->items[i].acl != NULL && !copy->items[i].live;
+    return count;
+}
+
 void copy_report_left_out(const struct copy *copy, const char *top)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < copy->count; i++) {
         const struct item *item = &copy->items[i];
-        if (item->left_out != NULL && !item->live && count++ < COPY_SHOWN_MAX)
+        if (copy_is_denied(item) && count++ < COPY_SHOWN_MAX)
             notify("left out %s%s: %s", brief(item->file != NULL ? item->file : top).text,
                    brief(item->file != NULL ? "" : item->path).text, item->left_out);
     }
     if (count > COPY_SHOWN_MAX)
         notify("left out %zu more", count - COPY_SHOWN_MAX);
+}
+
+void copy_report_strays(const struct copy *copy)
+{
+    for (size_t i = 0; i < copy->stray_count && i < COPY_SHOWN_MAX; i++)
+        notify(
+            "%s: the access list for \"%s\" matches no file. Correct its path, or remove the line",
+            brief(copy->strays[i].file).text, brief(copy->strays[i].own).text);
+    if (copy->stray_count > COPY_SHOWN_MAX)
+        notify("%zu more access lists match no file", copy->stray_count - COPY_SHOWN_MAX);
 }

@@ -30,15 +30,24 @@ struct item {
     bool typed;   // the source gives the znode's type: ttl_ms and container
 };
 
+// A line of an export's access lists that matches no file. The strings are owned.
+struct stray {
+    char *file; // the file that has the line
+    char *own;  // the path in the line
+    char *path; // the path that its item would have; NULL: it is outside the copy
+};
+
 // Items are sorted so that the descendants of an item follow it directly. A zeroed copy is empty.
 struct copy {
     struct item *items; // owned
     size_t count;
     size_t capacity;
-    bool has_lists;   // the source has access lists
-    bool all_lists;   // an item without a list is open to all; if false, its list is unknown
-    char *lack;       // why the copy is incomplete; NULL: nothing is known to be missing. Owned
-    const char *last; // path after which the input may be truncated unnoticed; NULL: none
+    bool has_lists;       // the source has access lists
+    bool all_lists;       // an item without a list is open to all; if false, its list is unknown
+    char *lack;           // why the copy is incomplete; NULL: nothing is known to be missing. Owned
+    const char *last;     // path after which the input may be truncated unnoticed; NULL: none
+    struct stray *strays; // owned
+    size_t stray_count;
 };
 
 void copy_deinit(struct copy *copy);
@@ -50,14 +59,19 @@ void copy_sort(struct copy *copy);
 void copy_add_parents(struct copy *copy);
 void copy_keep_only(struct copy *copy, bool (*keeps)(const struct item *item));
 void copy_drop_lists(struct copy *copy);
+void copy_add_stray(struct copy *copy, const char *file, const char *own, const char *path);
 // Both return NULL if there is none.
 struct item *copy_find(const struct copy *copy, const char *path);
 struct item *copy_parent(const struct copy *copy, const char *path);
 // Returns whether the item is in the source itself: not NULL, not left out and not implied.
 bool copy_is_named(const struct item *item);
+// Returns whether the item is left out, but not `live`. The item may be NULL.
+bool copy_is_denied(const struct item *item);
 size_t copy_count_named(const struct copy *copy, size_t from);
+size_t copy_count_lists(const struct copy *copy);
 // Lists the items that are left out on standard error, except `live` ones.
 void copy_report_left_out(const struct copy *copy, const char *top);
+void copy_report_strays(const struct copy *copy);
 
 int copy_compare(const char *a, const char *b);
 // Returns whether `path` is `top` or below it.

@@ -12,6 +12,7 @@
 #include "cli/text/source.h"
 #include "cli/client/target.h"
 
+#define DENIED     "access to it was denied"
 #define UNREADABLE "has a value that cannot be read"
 #define NO_ZNODE                                                                                   \
     "is not a znode. Expected a line like {\"path\":\"/app/name\",\"data\":\"text\"}, or an "      \
@@ -43,17 +44,22 @@ struct json_object *copy_line_of(const struct item *item, const char *path)
     return line;
 }
 
-// A line without `data`, as `curlew tree -j` prints them, says nothing about the value.
+// A line without `data`, as `curlew tree -j` prints them, says nothing about the value. A line
+// without `acl` keeps the list of an earlier line for the same znode.
 const char *copy_take_line(struct item *item, struct json_object *line)
 {
-    struct json_object *stat = json_member(line, "stat");
+    struct json_object *stat = json_member(line, "stat"), *acl = json_member(line, "acl");
     const char *ttl = json_text(line, "ttl_ms");
 
     item->live = json_flag(line, "ephemeral") || !json_is_null(stat, "ephemeralOwner");
     if (item->live || json_flag(line, "denied"))
-        item->left_out = item->live ? "it is ephemeral" : "access to it was denied";
-    json_object_put(item->acl);
-    item->acl = json_object_get(json_member(line, "acl"));
+        item->left_out = item->live ? "it is ephemeral" : DENIED;
+    if (acl != NULL && !json_object_is_type(acl, json_type_array))
+        return "has an invalid acl. Expected an array like [\"sasl:web:r\"]";
+    if (acl != NULL) {
+        json_object_put(item->acl);
+        item->acl = json_object_get(acl);
+    }
     item->stamp = json_number(stat, "mzxid");
     item->aversion = json_number(stat, "aversion");
     item->announced = json_number(stat, "numChildren");
@@ -196,7 +202,7 @@ static enum status take_export(const struct buffer *text, const char *top, struc
     return STATUS_DONE;
 }
 
-enum status copy_load(struct call *call, const char *top, struct copy *copy)
+static enum status load(struct call *call, const char *top, bool may_be_denied, struct copy *copy)
 {
     struct buffer target = {0}, text = {0};
     struct reply reply = {0};
@@ -219,10 +225,36 @@ enum status copy_load(struct call *call, const char *top, struct copy *copy)
     }
     if (done)
         status = take_export(&text, top, copy);
+    else if (may_be_denied && reply.status == 403)
+        copy_put(copy, "")->left_out = DENIED;
     else if (strcmp(problem_slug(&reply).text, "no-node") != 0)
         status = call_fail(call, &request, &reply);
     reply_deinit(&reply);
     buffer_deinit(&text);
     buffer_deinit(&target);
+    return status;
+}
+
+enum status copy_load(struct call *call, const char *top, struct copy *copy)
+{
+    return load(call, top, false, copy);
+}
+
+enum status copy_load_below(struct call *call, const char *top, const char *path, struct copy *copy)
+{
+    char *whole = memory_format("%s%s", top, path);
+    struct copy part = {0};
+    enum status status = load(call, whole, true, &part);
+
+    for (size_t i = 0; i < part.count && status == STATUS_DONE; i++) {
+        char *own = memory_format("%s%s", path, part.items[i].path);
+        struct item *item = copy_put(copy, own), replaced = *item;
+        *item = part.items[i];
+        part.items[i] = replaced;
+        free(item->path);
+        item->path = own;
+    }
+    copy_deinit(&part);
+    free(whole);
     return status;
 }

@@ -7,6 +7,10 @@
 // Reads a consistent copy of the subtree. Znodes that are `live` or unreadable are marked as left
 // out. The copy is empty if `top` does not exist.
 enum status copy_load(struct call *call, const char *top, struct copy *copy);
+// Adds the subtree at the item path `path` to a copy of `top`. If the subtree may not be read, it
+// adds one item that is left out.
+enum status copy_load_below(struct call *call, const char *top, const char *path,
+                            struct copy *copy);
 // Reads standard input: JSON lines, of which the first is the top, or an export of Consul or etcd.
 enum status copy_read_input(const char *target, struct copy *copy);
 void copy_print(struct copy *copy, const char *top);

@@ -2,17 +2,14 @@
 // Reads a directory into a copy. A skipped file stays in the copy, marked as left out, so that
 // --delete does not delete its znode.
 #include <errno.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/memory.h"
+#include "cli/copy/copy_facts.h"
 #include "cli/copy/copy_files.h"
-#include "cli/copy/copy_lines.h"
 #include "cli/text/source.h"
-
-#define NO_LINE "is not a valid line of an export"
 
 struct folder {
     struct copy *copy;
@@ -21,9 +18,7 @@ struct folder {
     const char *path; // the path of its item
     char *real;       // the result of realpath
     bool all;
-    bool exported;    // it or a folder above has FILE_RECORD
-    bool complete;    // its FILE_RECORD says that the export was finished
-    const char *part; // its path below the folder that has FILE_RECORD; NULL: it has the file
+    bool exported; // it or a directory above has FILE_RECORD
 };
 
 static enum status read_folder(struct folder *folder);
@@ -66,6 +61,27 @@ static enum status read_value(const char *file, struct item *item)
     return source_read_file(file, &item->value) ? STATUS_DONE : STATUS_OUTPUT;
 }
 
+static bool is_link(const char *file)
+{
+    struct stat status;
+
+    return lstat(file, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
+// A link to a file of an export brings that file's facts with it.
+static enum status read_leaf(const struct folder *folder, const struct entry *entry,
+                             struct item *item)
+{
+    enum status status = read_value(entry->file, item);
+
+    if (status != STATUS_DONE || folder->exported || !is_link(entry->file))
+        return status;
+    struct facts above = facts_above(entry->file, false);
+    status = facts_apply(&above, folder->copy, entry->path);
+    facts_deinit(&above);
+    return status;
+}
+
 // A znode named .git is exported as %2Egit, so a real .git beside it maps to the same item.
 static enum status read_entry(void *context, const struct entry *entry)
 {
@@ -98,99 +114,35 @@ static enum status read_entry(void *context, const struct entry *entry)
         notify("%s is read as the znode \"%s\"", brief(file).text, brief(name).text);
     struct folder below = {
         folder->copy, folder, file, entry->path, .all = folder->all, .exported = folder->exported};
-    return kind == S_IFREG ? read_value(file, item) : read_folder(&below);
-}
-
-// ---- FILE_RECORD and FILE_LISTS -----------------------------------------------------------------
-
-// Applies a line of FILE_RECORD. Ignores lines for files that were removed after the export.
-static const char *take_record(void *context, struct json_object *line)
-{
-    struct folder *folder = context;
-    const char *own = json_text(line, "path");
-
-    folder->complete = json_flag(line, "complete");
-    if (json_is_null(line, "path") || !copy_is_safe_path(own))
-        return json_is_null(line, "complete") ? NO_LINE : NULL;
-    const char *part = folder->part != NULL ? folder->part : "", *rest = own;
-    char *name = name_encode(own);
-    bool inside = copy_is_below(name, part);
-    free(name);
-    if (!inside)
-        return NULL;
-    for (const char *slash = strchr(part, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
-        rest += 1 + strcspn(rest + 1, "/");
-    char *path = memory_format("%s%s", folder->path, rest);
-    bool adds = json_flag(line, "denied") || json_flag(line, "ephemeral") ||
-                (!name_fits(own) && copy_parent(folder->copy, path) != NULL);
-    struct item *item = adds ? copy_put(folder->copy, path) : copy_find(folder->copy, path);
-    free(path);
-    return item != NULL ? copy_take_line(item, line) : NULL;
-}
-
-static const char *take_list(void *context, struct json_object *line)
-{
-    struct folder *folder = context;
-    char *path = memory_format("%s%s", folder->path, json_text(line, "path"));
-    struct item *item = copy_find(folder->copy, path);
-
-    free(path);
-    if (!json_object_is_type(json_member(line, "acl"), json_type_array))
-        return NO_LINE;
-    if (item != NULL && item->acl == NULL)
-        item->acl = json_object_get(json_member(line, "acl"));
-    return NULL;
-}
-
-// Returns the path of the regular file `entry` in the directory named by the first `length` bytes
-// of `directory`, or NULL. The caller frees it. A file in an ancestor must have the same owner as
-// `directory`, because every user can write to /tmp.
-static char *find_file(const char *directory, size_t length, const char *entry)
-{
-    char *file = memory_format("%.*s/%s", (int)length, directory, entry);
-    struct stat status, own;
-
-    if (stat(file, &status) == 0 && S_ISREG(status.st_mode) &&
-        (directory[length] == '\0' ||
-         (lstat(file, &status) == 0 && stat(directory, &own) == 0 && own.st_uid == status.st_uid)))
-        return file;
-    free(file);
-    return NULL;
+    return kind == S_IFREG ? read_leaf(folder, entry, item) : read_folder(&below);
 }
 
 // ---- Folders ------------------------------------------------------------------------------------
 
-// The top may be a subdirectory of an export. Then it uses that export's FILE_RECORD, because
-// znodes that the export left out are missing here too.
+// The top, or the target of a link, may be a subdirectory of an export. It is then read in the same
+// way as with the whole export.
 static enum status read_folder(struct folder *folder)
 {
-    char *real = folder->real = realpath(folder->name, NULL);
+    bool is_top = folder->above == NULL;
 
-    if (real == NULL)
+    folder->real = realpath(folder->name, NULL);
+    if (folder->real == NULL)
         return complain_of_file(folder->name);
-    char *record = find_file(real, strlen(real), FILE_RECORD);
-    char *lists = find_file(real, strlen(real), FILE_LISTS);
+    struct facts own = facts_in(folder->name), above = {0};
+    if (own.record == NULL && !folder->exported && (is_top || is_link(folder->name)))
+        above = facts_above(folder->name, is_top);
     struct item *item = copy_put(folder->copy, folder->path);
-    folder->exported |= record != NULL;
-    folder->copy->has_lists |= lists != NULL;
+    folder->exported |= own.record != NULL || above.record != NULL;
     item->valued = item->exact = item->typed = folder->exported;
-    for (size_t at = strlen(real); folder->above == NULL && record == NULL && at-- > 0;) {
-        folder->part = real + at;
-        record = real[at] == '/' ? find_file(real, at, FILE_RECORD) : NULL;
-    }
     enum status status =
         name_each(folder->name, folder->path, folder->exported, read_entry, folder);
-    if (status == STATUS_DONE && record != NULL &&
-        (!json_read_file(record, NO_LINE, take_record, folder) || !folder->complete))
-        status = complain(STATUS_OUTPUT,
-                          "%s is an unfinished export; export it again. Nothing was changed",
-                          folder->part != NULL ? dirname(record) : folder->name);
-    if (status == STATUS_DONE && lists != NULL &&
-        !json_read_file(lists, NO_LINE, take_list, folder))
-        status = STATUS_OUTPUT;
-    free(lists);
-    free(record);
-    free(real);
+    if (status == STATUS_DONE)
+        status = facts_apply(&own, folder->copy, folder->path);
+    if (status == STATUS_DONE)
+        status = facts_apply(&above, folder->copy, folder->path);
+    facts_deinit(&above);
+    facts_deinit(&own);
+    free(folder->real);
     return status;
 }
 

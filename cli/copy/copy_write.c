@@ -129,16 +129,31 @@ struct side_file {
     struct buffer lines;
 };
 
+static bool is_below_denied(const struct copy *copy, const char *path)
+{
+    char *above = memory_string(path);
+    bool denied = false;
+
+    for (char *slash; !denied && (slash = strrchr(above, '/')) != NULL;) {
+        *slash = '\0';
+        denied = copy_is_denied(copy_find(copy, above));
+    }
+    free(above);
+    return denied;
+}
+
 // Keeps the lines for files that remain from an earlier copy. Otherwise an import would create
-// those znodes without their access lists, or create a lock that never ends.
+// those znodes without their access lists, or create a lock that never ends. A znode whose name is
+// too long for a file has only its lines; they stay if this copy cannot see the znode.
 static const char *keep_earlier(void *context, struct json_object *line)
 {
     struct side_file *side = context;
-    const struct item *item = copy_find(side->copy, json_text(line, "path"));
-    char *name = name_encode(json_text(line, "path"));
-    char *file = memory_format("%s%s", side->directory, name);
+    const char *path = json_text(line, "path");
+    const struct item *item = copy_find(side->copy, path);
+    char *name = name_encode(path), *file = memory_format("%s%s", side->directory, name);
+    bool remains = name_fits(path) ? access(file, F_OK) == 0 : is_below_denied(side->copy, path);
 
-    if ((item == NULL || (!item->valued && !json_is_null(line, "acl"))) && access(file, F_OK) == 0)
+    if ((item == NULL || (!item->valued && !json_is_null(line, "acl"))) && remains)
         json_append(&side->lines, json_object_get(line), "\n");
     free(file);
     free(name);

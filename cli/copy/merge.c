@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "cli/copy/acl.h"
+#include "cli/copy/openings.h"
 #include "storage/command/command.h"
 #include "storage/command/path.h"
 
@@ -309,16 +310,19 @@ static enum status compare(struct merge *merge)
                               : "Importing the partial copy");
     if (wanted->lack != NULL && merge->deletes)
         return STATUS_OUTPUT;
-    if (merge->drops_lists)
+    if (merge->drops_lists) {
+        merge->dropped = copy_count_lists(wanted);
         copy_drop_lists(wanted);
+    }
+    copy_report_strays(wanted);
     if (merge->call->common.yes)
         wanted->last = NULL;
     status = check_items(merge);
+    copy_add_parents(wanted);
     if (status == STATUS_DONE)
         status = merge->target->load(merge, &merge->there);
     if (status != STATUS_DONE)
         return status;
-    copy_add_parents(wanted);
     if (merge->ensemble != NULL)
         keep_unsupported(merge);
     merge->plan = plan_make(wanted, &merge->there, merge->deletes);
@@ -350,7 +354,7 @@ static enum status check_plan(struct merge *merge)
                             "the sequence counter of %s is too high to reproduce in ZooKeeper",
                             brief(merge_path(merge, plan->steps[i].path)).text);
     }
-    return STATUS_DONE;
+    return openings_check(merge);
 }
 
 // Prints at most `most` differences: values, then deletions, then access lists. Returns their total
@@ -400,17 +404,17 @@ static enum status carry_out(struct merge *merge)
             "the input has no child counts and may be truncated. %zu znodes after %s "
             "are not deleted; --yes deletes them too",
             plan->withheld, brief(merge_path(merge, merge->wanted.last)).text);
+    size_t opened = openings_report(merge);
     if (merge->call->common.dry_run) {
         print_plan(merge, stdout, SIZE_MAX);
         return STATUS_DONE;
     }
     char opening[64] = "";
-    if (plan->opened > 0)
-        snprintf(opening, sizeof opening, " and opening %zu to all clients", plan->opened);
-    if (!call_permits(merge->call, plan->deletions + plan->opened > 0,
-                      "import into %s, deleting %zu znodes%s",
-                      merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions,
-                      opening))
+    if (opened > 0)
+        snprintf(opening, sizeof opening, " and opening %zu to all clients", opened);
+    if (!call_permits(
+            merge->call, plan->deletions + opened > 0, "import into %s, deleting %zu znodes%s",
+            merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions, opening))
         return STATUS_NO;
     enum status status = try_plan(merge);
     if (status == STATUS_DONE)

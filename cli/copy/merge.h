@@ -38,6 +38,7 @@ struct merge {
     struct buffer ops;                  // the pending steps, encoded
     const struct item *tried;           // the item that the pending steps test; NULL: not a trial
     size_t unequal; // znodes on both sides for which ZooKeeper keeps its own value or list
+    size_t dropped; // access lists of the source that `drops_lists` has removed
     bool rechecks;  // the final comparison is running
     size_t done;    // number of changes made
     int64_t first_zxid, last_zxid; // of the transactions sent to a cluster; 0: none

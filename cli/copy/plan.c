@@ -175,7 +175,6 @@ static void add_changes(struct plan *plan, struct pair *pair, bool all_lists)
         return;
     }
     pair->other_list = (wanted->acl != NULL || all_lists) && !acl_same(wanted->acl, there->acl);
-    plan->opened += pair->other_list && wanted->acl == NULL;
     if (!is_hidden(pair) && has_other_value(pair))
         add_write(plan, STEP_SET, '~', pair);
     else if (!is_hidden(pair) && uncounted_of(pair) > 0)

@@ -33,7 +33,6 @@ struct plan {
     size_t count;
     size_t deletions; // number of deletions at the start of `steps`
     size_t lists;     // index of the first STEP_LIST
-    size_t opened;    // znodes that lose their access list
     size_t withheld;  // deletions after wanted->last, which are not in the plan
     size_t kept;      // other znodes that only `there` has, and that the plan must not delete
     const struct item *obstacle; // a znode that cannot be set, because it is left out of `there`

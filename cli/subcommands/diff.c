@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "cli/copy/acl.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
 #include "cli/copy/ensemble.h"
@@ -72,6 +73,25 @@ static bool lay_out(struct copy *copy, const char *directory, char side, bool li
     return written;
 }
 
+// Reports the access lists that may differ although diff(1) shows no difference.
+static void report_uncompared(const struct call *call, const struct copy *sides)
+{
+    size_t masked = 0;
+
+    for (int i = 0; i < 2; i++) {
+        size_t count = copy_count_lists(&sides[i]);
+        if (count > 0 && !sides[1 - i].has_lists)
+            notify("access lists are not compared, because %s has no " FILE_LISTS "; %s has %zu",
+                   call->operands.at[1 - i], call->operands.at[i], count);
+    }
+    for (size_t i = 0; i < sides[0].count; i++) {
+        const struct item *item = &sides[0].items[i], *other = copy_find(&sides[1], item->path);
+        masked += other != NULL && !acl_is_whole(item->acl) && acl_same(item->acl, other->acl);
+    }
+    if (masked > 0)
+        notify("access lists with hidden digests, whose passwords are not compared: %zu", masked);
+}
+
 // A helper shell removes the temporary files when its input ends, even if this process is killed.
 static enum status compare(struct copy *sides)
 {
@@ -106,9 +126,12 @@ enum status subcommand_diff(struct call *call)
             notify("there is no znode %s", source);
         sides[i].has_lists |= sides[i].count == 0;
         copy_report_left_out(&sides[i], source);
+        copy_report_strays(&sides[i]);
     }
-    if (status == STATUS_DONE && missing < 2)
+    if (status == STATUS_DONE && missing < 2) {
+        report_uncompared(call, sides);
         status = compare(sides);
+    }
     copy_deinit(&sides[0]);
     copy_deinit(&sides[1]);
     return status == STATUS_DONE && missing > 0 ? STATUS_NO : status;

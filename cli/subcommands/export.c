@@ -27,7 +27,7 @@ static enum status load(const struct merge *merge, struct copy *copy)
         return complain(STATUS_NO, "%s does not exist%s", brief(merge->source).text,
                         swapped ? "; the znode comes first" : "");
     for (size_t i = 0; i < copy->count && merge->url[0] != '\0'; i++) {
-        if (copy->items[i].left_out != NULL && !copy->items[i].live)
+        if (copy_is_denied(&copy->items[i]))
             return complain(STATUS_DENIED,
                             "you may not read %s%s. Nothing was changed; set CURLEW_TOKEN_FILE "
                             "to a token that may",
