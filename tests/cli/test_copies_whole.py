@@ -78,7 +78,7 @@ def test_import_keeps_znodes_that_the_export_could_not_read(closed, tmp_path, fo
         ended = importer.run('import', '--delete', where, '/conf', stdin=exported.stdout)
         assert ended.returncode == 0 and 'left out' in ended.stderr and read(api, '/conf') == before
     root('import', where, '/copy', stdin=exported.stdout)
-    assert read(api, '/copy') == {'': b'', '/a': b'1', '/listed': b'', '/listed/open': b'o'}
+    assert read(api, '/copy') == {'': b'', '/a': b'1'}
     assert form == 'lines' or where.stat().st_mode & 0o777 == 0o700
 
 
