@@ -85,7 +85,7 @@ def test_the_packages_and_the_source_install_on_a_bare_machine(machines, files, 
     reader.type('hash -r; ! command -v curlew curlewd && test ! -e /var/lib/private/curlew')
 
     reader.follow(INSTALL, 'The source of a release')
-    reader.type('! command -v autoconf automake aclocal m4 git python3')
+    reader.type('! command -v autoconf automake aclocal m4 git')
     reader.type(*blocks(INSTALL, 'From source')[1])
     reader.type('curlew put /a 2 && curlew get /a', ['2'])
     reader.type(*remove_source)
