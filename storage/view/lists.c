@@ -91,7 +91,7 @@ static enum error push_prefix(struct view *view, const char *path, size_t length
     return ERROR_OK;
 }
 
-// Makes the view's prefixes those of this path, which must be valid.
+// Makes the view's prefixes those of this path, which must begin with '/'.
 static enum error follow(struct view *view, const char *path, size_t length)
 {
     struct buffer *last = &view->prefix_path;
@@ -155,6 +155,8 @@ enum error view_hide(struct view *view, const char *path, size_t length, struct 
     bool any;
 
     *hiding = (struct hiding){0};
+    if (length == 0 || path[0] != '/')
+        return ERROR_CORRUPT;
     if (!view_permits(view, then, path, length, PERMISSION_READ)) {
         *hiding = (struct hiding){length, length};
         return ERROR_OK;

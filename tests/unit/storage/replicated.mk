@@ -55,6 +55,10 @@ check_PROGRAMS += tests/unit/storage/view/test_timeline
 tests_unit_storage_view_test_timeline_SOURCES = tests/unit/storage/view/test_timeline.c $(STATE_FIXTURE)
 tests_unit_storage_view_test_timeline_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/view/test_lists
+tests_unit_storage_view_test_lists_SOURCES = tests/unit/storage/view/test_lists.c $(STATE_FIXTURE)
+tests_unit_storage_view_test_lists_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/storage/view/test_view
 tests_unit_storage_view_test_view_SOURCES = tests/unit/storage/view/test_view.c $(STATE_FIXTURE)
 tests_unit_storage_view_test_view_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
