@@ -42,6 +42,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/erase.c storage/state/erase.h \
 	storage/state/former_lists.c storage/state/former_lists.h \
 	storage/state/execute.c \
+	storage/state/gaps.c storage/state/gaps.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
 	storage/state/lock_entries.c storage/state/lock_entries.h \

@@ -13,6 +13,7 @@
 #include "storage/state/member_rows.h"
 #include "storage/state/operations.h"
 #include "storage/state/origins.h"
+#include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
 #include "storage/state/sessions.h"
 
@@ -214,6 +215,8 @@ static enum error run(struct state *state, const struct command *command, struct
         if (result->zxid == stamp.zxid)
             note_session(state, *command, result);
         error = tree_settle(&state->tree);
+        if (error == ERROR_OK)
+            error = past_settle(&state->tree);
         return error != ERROR_OK ? error
                                  : history_keep(&state->writer, &state->position,
                                                 &state->tree.changes, result->zxid, stamp.time_ms);

@@ -9,9 +9,11 @@
 #include <string.h>
 
 #include "storage/state/acl_rows.h"
+#include "storage/state/gaps.h"
 
 enum {
     LINE_KEY_BYTES = 8,
+    GAPS_KEY_BYTES = 9,
     LINE_RECORD_BYTES = 20,
     PART_BYTES = 1980,
     LENGTH_BYTES = 4,
@@ -32,6 +34,13 @@ static struct bytes line_key(uint8_t key[LINE_KEY_BYTES], uint64_t id)
     return (struct bytes){.data = key, .length = LINE_KEY_BYTES};
 }
 
+static struct bytes gaps_key(uint8_t key[GAPS_KEY_BYTES], uint64_t id)
+{
+    bytes_put_u64_be(key, id);
+    key[LINE_KEY_BYTES] = 0;
+    return (struct bytes){.data = key, .length = GAPS_KEY_BYTES};
+}
+
 struct bytes past_key(uint8_t key[PAST_KEY_BYTES], uint64_t id, uint64_t zxid, uint32_t index,
                       uint32_t part)
 {
@@ -47,7 +56,16 @@ bool past_row_plausible(struct bytes key, struct bytes value)
     if (key.length == LINE_KEY_BYTES)
         return value.length > LINE_RECORD_BYTES &&
                value.length <= LINE_RECORD_BYTES + ZNODE_PATH_MAX;
+    if (key.length == GAPS_KEY_BYTES)
+        return ((const uint8_t *)key.data)[LINE_KEY_BYTES] == 0 &&
+               gaps_plausible(value.data, value.length);
     return key.length == PAST_KEY_BYTES && value.length >= 1 && value.length <= PART_BYTES;
+}
+
+static void clear_share(struct past_share *share)
+{
+    *share = (struct past_share){.top = share->top};
+    buffer_clear(&share->top);
 }
 
 static enum error read_line(const struct row *row, struct past_line *line)
@@ -63,6 +81,7 @@ static enum error read_line(const struct row *row, struct past_line *line)
     line->changes = reader_u32(&reader);
     line->zxid = 0; // a command that was rolled back may have set these
     line->index = 0;
+    clear_share(&line->share);
     buffer_clear(&line->path);
     buffer_append(&line->path, reader.at, reader_left(&reader));
     return ERROR_OK;
@@ -82,7 +101,36 @@ static enum error write_line(struct tree *tree, const struct past_line *line)
                      (struct bytes){row->data, row->length});
 }
 
-// Each record comes directly before that history's changes.
+// Requires that the cursor is at the history's record.
+static enum error read_gaps(struct transaction *transaction, struct past_line *line)
+{
+    struct row row;
+
+    buffer_clear(&line->gaps);
+    enum error error = table_next(transaction, TABLE_PAST, &row);
+    if (error == ERROR_OK && row.key.length == GAPS_KEY_BYTES && past_row_is_of(&row, line->id))
+        buffer_append(&line->gaps, row.value.data, row.value.length);
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+// Removes the row if no gap is left.
+static enum error write_gaps(struct tree *tree, const struct past_line *line)
+{
+    uint8_t key[GAPS_KEY_BYTES];
+
+    if (line->gaps.length > 0)
+        return table_put(tree->transaction, TABLE_PAST, gaps_key(key, line->id),
+                         (struct bytes){line->gaps.data, line->gaps.length});
+    enum error error = table_remove(tree->transaction, TABLE_PAST, gaps_key(key, line->id));
+    return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+}
+
+static enum error drop_gaps(struct tree *tree, struct past_line *line, uint64_t until)
+{
+    return gaps_drop(&line->gaps, until) ? write_gaps(tree, line) : ERROR_OK;
+}
+
+// Each record comes directly before that history's gaps and changes.
 enum error past_read_lines(struct transaction *transaction, struct past_lines *lines)
 {
     uint8_t key[LINE_KEY_BYTES];
@@ -98,6 +146,8 @@ enum error past_read_lines(struct transaction *transaction, struct past_lines *l
         struct past_line *line = chosen ? &lines->line[lines->count++] : &lines->all;
         error = read_line(&row, line);
         if (error == ERROR_OK)
+            error = read_gaps(transaction, line);
+        if (error == ERROR_OK)
             error = table_seek(transaction, TABLE_PAST, line_key(key, line->id + 1), &row);
     }
     lines->known = error == ERROR_OK || error == ERROR_MISSING;
@@ -109,11 +159,18 @@ void past_forget(struct past_lines *lines)
     lines->known = false;
 }
 
+static void line_deinit(struct past_line *line)
+{
+    buffer_deinit(&line->path);
+    buffer_deinit(&line->gaps);
+    buffer_deinit(&line->share.top);
+}
+
 void past_deinit(struct past_lines *lines)
 {
     for (size_t i = 0; i < PASTS_MAX; i++)
-        buffer_deinit(&lines->line[i].path);
-    buffer_deinit(&lines->all.path);
+        line_deinit(&lines->line[i]);
+    line_deinit(&lines->all);
     buffer_deinit(&lines->row);
     buffer_deinit(&lines->data);
 }
@@ -141,8 +198,9 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
     return ERROR_OK;
 }
 
-// Returns MISSING if the history has no changes.
-static enum error drop_oldest(struct tree *tree, struct past_line *line)
+// Removes the first change at or after *zxid, and sets *zxid to its zxid. Returns MISSING if there
+// is none.
+static enum error drop_change(struct tree *tree, struct past_line *line, uint64_t *zxid)
 {
     uint8_t key[PAST_KEY_BYTES];
     struct row row;
@@ -150,34 +208,56 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
     uint32_t parts;
 
     enum error error =
-        table_seek(tree->transaction, TABLE_PAST, past_key(key, line->id, 0, 0, 0), &row);
+        table_seek(tree->transaction, TABLE_PAST, past_key(key, line->id, *zxid, 0, 0), &row);
     if (error == ERROR_OK && memcmp(row.key.data, key, LINE_KEY_BYTES) != 0)
         error = ERROR_MISSING;
     if (error == ERROR_OK)
         error = count_parts(&row, &bytes, &parts);
     if (error != ERROR_OK)
         return error;
-    uint64_t zxid = bytes_get_u64_be((const uint8_t *)row.key.data + 8);
+    *zxid = past_row_zxid(&row);
     uint32_t index = __builtin_bswap32(bytes_get_u32((const uint8_t *)row.key.data + 16));
     for (uint32_t part = 0; part + TABLE_AHEAD_ROWS / 2 < parts; part += TABLE_AHEAD_ROWS)
-        table_read_ahead(tree->transaction, TABLE_PAST, past_key(key, line->id, zxid, index, part));
+        table_read_ahead(tree->transaction, TABLE_PAST,
+                         past_key(key, line->id, *zxid, index, part));
     for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
-        error =
-            table_remove(tree->transaction, TABLE_PAST, past_key(key, line->id, zxid, index, part));
+        error = table_remove(tree->transaction, TABLE_PAST,
+                             past_key(key, line->id, *zxid, index, part));
     if (error == ERROR_MISSING || line->changes == 0 || line->bytes < bytes)
         return ERROR_CORRUPT;
     line->changes--;
     line->bytes -= bytes;
-    line->from = zxid;
     return error;
+}
+
+static void raise_from(struct past_line *line, uint64_t zxid)
+{
+    if (zxid > line->from)
+        line->from = zxid;
+}
+
+// Returns MISSING if the history has no changes.
+static enum error drop_oldest(struct tree *tree, struct past_line *line)
+{
+    uint64_t zxid = 0;
+    enum error error = drop_change(tree, line, &zxid);
+
+    raise_from(line, zxid);
+    return error;
+}
+
+static bool exceeds_limits(const struct past_line *line, uint32_t changes, uint64_t bytes)
+{
+    uint32_t most = PAST_CHANGES_MAX * (line->id == DEFAULT_ID ? PAST_DEFAULT_FACTOR : 1u);
+
+    return changes > most || bytes > PAST_BYTES_MAX;
 }
 
 static enum error trim(struct tree *tree, struct past_line *line)
 {
-    uint32_t most = PAST_CHANGES_MAX * (line->id == DEFAULT_ID ? PAST_DEFAULT_FACTOR : 1u);
     enum error error = ERROR_OK;
 
-    while (error == ERROR_OK && (line->changes > most || line->bytes > PAST_BYTES_MAX))
+    while (error == ERROR_OK && exceeds_limits(line, line->changes, line->bytes))
         error = drop_oldest(tree, line);
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
@@ -270,27 +350,67 @@ static void number_change(struct past_line *line, uint64_t zxid)
     line->zxid = zxid;
 }
 
+// Whether the histories are trimmed at the end of a command, and not after each change.
+static bool leaves_gaps(const struct tree *tree)
+{
+    return tree->position->format >= FORMAT_20;
+}
+
+// Includes the path in the command's share of the history. Returns NULL if `line` is NULL, or if
+// the command is known to be too large for it.
+static struct past_line *widen_share(struct tree *tree, struct past_line *line, const char *path,
+                                     size_t length)
+{
+    if (line == NULL)
+        return NULL;
+    struct buffer *top = &line->share.top;
+    if (top->length == 0)
+        buffer_append(top, path, length);
+    else
+        top->length = gaps_common_length((const char *)top->data, top->length, path, length);
+    line->share.too_large |= tree->past.following > PAST_BYTES_MAX;
+    return line->share.too_large ? NULL : line;
+}
+
+// Counts a change in the command's share. Returns false if it does not fit.
+static bool grow_share(struct past_line *line, size_t bytes)
+{
+    struct past_share *share = &line->share;
+
+    share->too_large = exceeds_limits(line, share->changes + 1, share->bytes + bytes);
+    if (share->too_large)
+        return false;
+    share->changes++;
+    share->bytes += bytes;
+    return true;
+}
+
 // Adds the change in tree->past.row.
 static enum error add_change(struct tree *tree, struct past_line *line, uint64_t zxid)
 {
+    if (leaves_gaps(tree) && !grow_share(line, tree->past.row.length))
+        return ERROR_OK;
     number_change(line, zxid);
     line->changes++;
     line->bytes += tree->past.row.length;
     enum error error = write_parts(tree, line->id, zxid, line->index);
-    return error != ERROR_OK ? error : trim(tree, line);
+    return error != ERROR_OK || leaves_gaps(tree) ? error : trim(tree, line);
 }
 
 static void begin_line(struct past_line *line, uint64_t id, uint64_t from, const char *path,
                        size_t length)
 {
-    *line = (struct past_line){.id = id, .from = from, .path = line->path};
+    *line = (struct past_line){
+        .id = id, .from = from, .path = line->path, .gaps = line->gaps, .share = line->share};
+    clear_share(&line->share);
+    buffer_clear(&line->gaps);
     buffer_clear(&line->path);
     buffer_append(&line->path, path, length);
 }
 
 // Returns the default history, which begins with the first change under format 19. Returns NULL
-// before that format, and once the current command has pushed out one of its own changes: its
-// record is then incomplete, so the rest of it is not worth copying.
+// before that format. In format 19 it also does once the current command has pushed out one of its
+// own changes: its record is then incomplete, so the rest of it is not worth copying.
 static struct past_line *default_line(struct tree *tree, uint64_t zxid)
 {
     struct past_line *all = &tree->past.all;
@@ -312,9 +432,12 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
         (spot->node.flags & NODE_LOCK_ENTRY) != 0)
         return error;
     struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
-    // The descendants that follow overfill the history. They would push this change out with all
-    // older ones, so the rows end up the same without it.
-    if (kept != NULL && lines->following > PAST_BYTES_MAX) {
+    if (leaves_gaps(tree)) {
+        kept = widen_share(tree, kept, path, length);
+        all = widen_share(tree, all, path, length);
+    } else if (kept != NULL && lines->following > PAST_BYTES_MAX) {
+        // The descendants that follow overfill the history. They would push this change out with
+        // all older ones, so the rows end up the same without it.
         number_change(kept, stamp->zxid);
         kept = NULL;
     }
@@ -325,10 +448,50 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
         error = add_change(tree, kept, stamp->zxid);
     if (error == ERROR_OK && all != NULL)
         error = add_change(tree, all, stamp->zxid);
+    if (leaves_gaps(tree))
+        return error;
     // Write the records last, because write_line overwrites the buffer that holds the change.
     if (error == ERROR_OK && kept != NULL)
         error = write_line(tree, kept);
     return error != ERROR_OK || all == NULL ? error : write_line(tree, all);
+}
+
+// Replaces the changes that the command has stored by a gap.
+static enum error leave_gap(struct tree *tree, struct past_line *line, uint64_t zxid)
+{
+    const struct past_share *share = &line->share;
+    enum error error = ERROR_OK;
+
+    for (uint32_t i = 0; i < share->changes && error == ERROR_OK; i++)
+        error = drop_change(tree, line, &zxid);
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+    raise_from(line, gaps_add(&line->gaps, zxid, (const char *)share->top.data, share->top.length));
+    return write_gaps(tree, line);
+}
+
+static enum error settle_line(struct tree *tree, struct past_line *line)
+{
+    if (line->id == 0 || line->share.top.length == 0)
+        return ERROR_OK;
+    enum error error =
+        line->share.too_large ? leave_gap(tree, line, tree->position->zxid) : trim(tree, line);
+    clear_share(&line->share);
+    if (error == ERROR_OK)
+        error = drop_gaps(tree, line, line->from);
+    return error != ERROR_OK ? error : write_line(tree, line);
+}
+
+enum error past_settle(struct tree *tree)
+{
+    struct past_lines *lines = &tree->past;
+
+    if (!lines->known)
+        return ERROR_OK;
+    enum error error = settle_line(tree, &lines->all);
+    for (size_t i = 0; i < lines->count && error == ERROR_OK; i++)
+        error = settle_line(tree, &lines->line[i]);
+    return error;
 }
 
 // ---- Operations --------------------------------------------------------------------------------
@@ -371,6 +534,8 @@ static enum error forget(struct tree *tree, struct past_line *line)
     while ((error = drop_oldest(tree, line)) == ERROR_OK)
         continue;
     if (error == ERROR_MISSING)
+        error = drop_gaps(tree, line, UINT64_MAX);
+    if (error == ERROR_OK)
         error = table_remove(tree->transaction, TABLE_PAST, line_key(key, line->id));
     past_forget(&tree->past);
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
@@ -545,7 +710,11 @@ static enum error erase_changes(struct tree *tree, struct past_line *line, struc
         error = drop_oldest(tree, line);
         erasure->rows += 1 + (before - line->bytes) / PART_BYTES;
     }
-    return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+    if (line->changes == 0)
+        raise_from(line, gaps_overlapping(&line->gaps, "/", 1));
+    return drop_gaps(tree, line, line->from);
 }
 
 enum error past_erase(struct tree *tree, struct erasure *erasure)

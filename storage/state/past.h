@@ -5,6 +5,9 @@
 // TABLE_PAST: history id (8 bytes, big-endian) -> the history's record; history id, zxid (8), index
 // (4), part (4) -> what a change replaced, in parts as in changes.h. A full history drops its
 // oldest changes.
+//
+// Since format 20, a command that alone exceeds a limit drops nothing, and leaves a gap instead:
+// history id, a zero byte -> the history's gaps (gaps.h). That row comes before all its changes.
 #pragma once
 
 #include "storage/state/history.h"
@@ -20,6 +23,9 @@ enum error past_erase(struct tree *tree, struct erasure *erasure);
 // lock entries. Invalidates all pointers into the tables.
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,
                      const struct spot *spot, const struct stamp *stamp);
+// Ends a command that has succeeded, and whose zxid is that of the position. Since format 20, this
+// trims the histories or adds their gaps, and writes their records.
+enum error past_settle(struct tree *tree);
 // Drops the cached records of the histories, for example because their rows were rolled back.
 void past_forget(struct past_lines *lines);
 void past_deinit(struct past_lines *lines);

@@ -73,6 +73,13 @@ struct stamp {
     const struct principal *principal;
 };
 
+// Since format 20: what the current command adds to one kept history.
+struct past_share {
+    uint64_t bytes;    // of the changes that were stored
+    uint32_t changes;  // their number
+    bool too_large;    // further changes are not stored, and the command will leave a gap
+    struct buffer top; // the common ancestor of all its changes; empty if there are none
+};
 // A subtree whose replaced values are recorded (past.h).
 struct past_line {
     uint64_t id;      // the zxid that started a chosen history; a constant for the default one
@@ -82,6 +89,8 @@ struct past_line {
     uint32_t index;   // of the last change, within its zxid
     uint64_t zxid;    // of the last change in this transaction
     struct buffer path;
+    struct buffer gaps; // see gaps.h
+    struct past_share share;
 };
 struct past_lines {
     bool known; // the records were read in this transaction

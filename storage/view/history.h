@@ -17,10 +17,14 @@ enum { WATCHED_ID = 0 };
 
 struct history_info {
     uint64_t id;    // WATCHED_ID, or that of a kept history
-    uint64_t from;  // the history is complete after this zxid
+    uint64_t from;  // the history has all changes of the timeline's subtree after this zxid
     uint64_t bytes; // the size of its changes
     enum history_kind kind;
     struct buffer top; // of a kept history: the root of its subtree
+    // Private to timeline.c. A gap in the subtree raises `from` above `start`. Between the two, the
+    // history has only the changes outside its gaps (storage/state/gaps.h).
+    uint64_t start;
+    struct buffer gaps;
 };
 
 // One change. The pointers are valid during the visit, or until the next call with the same view.
@@ -50,7 +54,8 @@ typedef bool (*history_visit)(void *context, const struct history_change *change
 
 struct history_info history_watched(const struct view *view);
 // Visits the changes of the whole history after the zxid `after`, in order. Some may be missing if
-// `after` is below its `from`. Errors: CORRUPT.
+// `after` is below its `from`, and clients must not see those that a gap covers: use timeline_read
+// for that range. Errors: CORRUPT.
 enum error history_read(struct view *view, uint64_t id, uint64_t after, history_visit visit,
                         void *context);
 // Replaces a change of a kept history with the previous one. Only `history`, `zxid` and `index`

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "storage/state/gaps.h"
 #include "storage/state/past.h"
 #include "storage/view/changes.h"
 #include "storage/view/view_internal.h"
@@ -11,13 +12,26 @@
 // ---- The list ----------------------------------------------------------------------------------
 
 static void add_kept(struct timeline *timeline, const struct past_line *line,
-                     enum history_kind kind)
+                     enum history_kind kind, const char *path, size_t length)
+{
+    struct history_info *history = &timeline->histories[timeline->count++];
+    uint64_t gap = gaps_overlapping(&line->gaps, path, length);
+
+    *history = (struct history_info){.id = line->id,
+                                     .from = gap > line->from ? gap : line->from,
+                                     .bytes = line->bytes,
+                                     .kind = kind,
+                                     .start = line->from};
+    buffer_append(&history->top, line->path.data, line->path.length);
+    buffer_append(&history->gaps, line->gaps.data, line->gaps.length);
+}
+
+static void add_watched(struct timeline *timeline)
 {
     struct history_info *history = &timeline->histories[timeline->count++];
 
-    *history = (struct history_info){
-        .id = line->id, .from = line->from, .bytes = line->bytes, .kind = kind};
-    buffer_append(&history->top, line->path.data, line->path.length);
+    *history = history_watched(timeline->view);
+    history->start = history->from;
 }
 
 // Returns 0 if the chosen history has nothing of the subtree.
@@ -39,12 +53,12 @@ enum error timeline_open(struct timeline *timeline, struct view *view, const cha
     enum error error = past_read_lines(&view->transaction, &lines);
     for (; error == ERROR_OK && *order != 0; order++) {
         if (*order == HISTORY_WATCHED)
-            timeline->histories[timeline->count++] = history_watched(view);
+            add_watched(timeline);
         if (*order == HISTORY_DEFAULT && lines.all.id != 0)
-            add_kept(timeline, &lines.all, HISTORY_DEFAULT);
+            add_kept(timeline, &lines.all, HISTORY_DEFAULT, path, length);
         for (size_t i = 0; i < lines.count; i++) {
             if (kind_of(&lines.line[i], path, length) == *order)
-                add_kept(timeline, &lines.line[i], *order);
+                add_kept(timeline, &lines.line[i], *order, path, length);
         }
     }
     past_deinit(&lines);
@@ -53,8 +67,10 @@ enum error timeline_open(struct timeline *timeline, struct view *view, const cha
 
 void timeline_deinit(struct timeline *timeline)
 {
-    for (size_t i = 0; i < timeline->count; i++)
+    for (size_t i = 0; i < timeline->count; i++) {
         buffer_deinit(&timeline->histories[i].top);
+        buffer_deinit(&timeline->histories[i].gaps);
+    }
     timeline->count = 0;
 }
 
@@ -99,7 +115,13 @@ enum error timeline_since(const struct timeline *timeline, uint64_t time_ms, uin
 
 // ---- Reading a range ---------------------------------------------------------------------------
 
+static bool is_in_gap(const struct history_info *history, const struct history_change *change)
+{
+    return change->zxid <= gaps_covering(&history->gaps, change->path, change->path_length);
+}
+
 struct range {
+    const struct history_info *history;
     history_visit visit;
     void *context;
     uint64_t until;
@@ -112,6 +134,8 @@ static bool visit_in_range(void *context, const struct history_change *change)
 
     if (change->zxid > range->until)
         return false;
+    if (is_in_gap(range->history, change))
+        return true;
     range->stopped = !range->visit(range->context, change);
     return !range->stopped;
 }
@@ -124,7 +148,8 @@ enum error timeline_read(const struct timeline *timeline, uint64_t after, uint64
 
     for (size_t i = 0; i < timeline->count && error == ERROR_OK && !range.stopped; i++) {
         const struct history_info *history = &timeline->histories[i];
-        uint64_t start = after > history->from ? after : history->from;
+        uint64_t start = after > history->start ? after : history->start;
+        range.history = history;
         range.until = until;
         // Skip an empty range: scanning it would read the next transaction, which can be large.
         if (history->kind == HISTORY_WATCHED && start < until)
@@ -141,7 +166,7 @@ bool timeline_repeats(const struct timeline *timeline, const struct history_chan
 {
     for (size_t i = 0; i < timeline->count && timeline->histories[i].id != change->history; i++) {
         const struct history_info *history = &timeline->histories[i];
-        if (change->zxid > history->from &&
+        if (change->zxid > history->start && !is_in_gap(history, change) &&
             (history->kind == HISTORY_WATCHED ||
              path_is_within(change->path, change->path_length, (const char *)history->top.data,
                             history->top.length)))

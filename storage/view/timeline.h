@@ -24,8 +24,9 @@ uint64_t timeline_from(const struct timeline *timeline);
 // Like history_since, with the histories that go back that far. Sets *position to 0 if none does.
 enum error timeline_since(const struct timeline *timeline, uint64_t time_ms, uint64_t *position);
 // Visits the changes after the zxid `after` and up to `until`, one history after the other. They
-// include those of other subtrees. After the default history, it reads only the zxids that this one
-// lacks. Other changes can occur twice: see timeline_repeats. Errors: CORRUPT.
+// include those of other subtrees, and those before a gap that it does not cover. After the default
+// history, it reads only up to that one's `from`. Changes can still occur twice: see
+// timeline_repeats. Errors: CORRUPT.
 enum error timeline_read(const struct timeline *timeline, uint64_t after, uint64_t until,
                          history_visit visit, void *context);
 // Returns whether an earlier history of the timeline covers the zxid and path of this change.

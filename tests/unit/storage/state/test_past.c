@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "storage/state/gaps.h"
 #include "storage/view/timeline.h"
+#include "storage/view/view_internal.h"
 
 enum { TEXT_BYTES = 4096 };
 
@@ -375,13 +377,12 @@ static uint64_t used_bytes(struct fixture *fixture)
 }
 
 // A nearly full database still serves deletes, so they must fit into its reserve of 64 MiB.
-static void large_deletions_in_a_row_need_room_for_one_history(void **context)
+static void check_room_of_large_deletions(struct fixture *fixture, uint32_t format)
 {
     enum { LARGE = 1 << 20, ZNODES = PAST_BYTES_MAX >> 20 };
-    struct fixture *fixture = *context;
     char *value = memset(memory_zalloc(LARGE + 1), 'x', LARGE), path[16];
 
-    fixture->format = FORMAT_19;
+    fixture->format = format;
     run(fixture, op_create("/a", ""));
     run(fixture, op_create("/b", ""));
     for (int i = 0; i < 2 * ZNODES; i++) {
@@ -393,6 +394,204 @@ static void large_deletions_in_a_row_need_room_for_one_history(void **context)
     assert_int_equal(run(fixture, op_tree("/b", 10000, 0)), ERROR_OK);
     assert_in_range(used_bytes(fixture) - before, 0, 40 << 20);
     free(value);
+}
+
+static void large_deletions_in_a_row_need_room_for_one_history(void **context)
+{
+    check_room_of_large_deletions(*context, FORMAT_19);
+}
+
+static void gaps_in_a_row_need_room_for_one_history(void **context)
+{
+    check_room_of_large_deletions(*context, FORMAT_20);
+}
+
+// ---- Gaps ---------------------------------------------------------------------------------------
+
+// Creates children of `path` whose values exceed the limit in bytes. Then executes a multi that
+// deletes them, and ends with `last`.
+static enum error overfill(struct fixture *fixture, const char *path, struct op last)
+{
+    enum { LARGE = 1 << 20, SETS = PAST_BYTES_MAX / LARGE + 1 };
+    char *value = memset(memory_zalloc(LARGE + 1), 'x', LARGE);
+    struct op ops[SETS + 1];
+    char *paths[SETS];
+
+    run(fixture, op_create(path, ""));
+    for (int i = 0; i < SETS; i++) {
+        paths[i] = memory_format("%s/%d", path, i);
+        assert_int_equal(run(fixture, op_put(paths[i], value)), ERROR_OK);
+        ops[i] = op_delete(paths[i], -1);
+    }
+    ops[SETS] = last;
+    enum error error = run_multi(fixture, ops, SETS + 1);
+    for (int i = 0; i < SETS; i++)
+        free(paths[i]);
+    free(value);
+    return error;
+}
+
+// Creates `top` and so many levels below it that their paths exceed the limit in bytes. Returns the
+// zxid.
+static uint64_t create_deep(struct fixture *fixture, const char *top)
+{
+    struct buffer path = {0};
+
+    buffer_text(&path, top);
+    for (int i = 0; i < 1500; i++)
+        buffer_printf(&path, "/%039d", i);
+    buffer_u8(&path, 0);
+    assert_int_equal(run(fixture, op_flagged(op_create((char *)path.data, ""), OP_PARENTS)),
+                     ERROR_OK);
+    buffer_deinit(&path);
+    return position_of(fixture).zxid;
+}
+
+static uint64_t default_from(struct fixture *fixture, const char *path)
+{
+    return find_history(fixture, path, HISTORY_DEFAULT).from;
+}
+
+// Begins format 20 with a change at zxid 2, which large commands must not push out.
+static struct fixture *with_old_change(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_20;
+    run(fixture, op_create("/cfg", "old"));
+    run(fixture, op_set("/cfg", "new", -1));
+    return fixture;
+}
+
+static void a_gap_affects_only_its_own_subtree(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+
+    run(fixture, op_create("/app", ""));
+    keep(fixture, "/app");
+    run(fixture, op_create("/app/bigger", "kept"));
+    run(fixture, op_delete("/app/bigger", -1));
+    assert_int_equal(overfill(fixture, "/app/big", op_check("/cfg", -1)), ERROR_OK);
+    uint64_t zxid = position_of(fixture).zxid;
+    check_changes(fixture, "/app", zxid - 1, "");
+    struct fixture *loaded = fixture_load(fixture);
+    check_then(loaded, "/cfg", 1, "old");
+    check_then(loaded, "/app/bigger", 5, "kept");
+    assert_int_equal(history_of(loaded, "/app/bigger").from, 4);
+    assert_in_range(history_of(loaded, "/app").bytes, 1, 10000);
+    assert_int_equal(history_of(loaded, "/app").from, zxid);
+    assert_int_equal(default_from(loaded, "/"), zxid);
+    assert_int_equal(error_then(loaded, "/app/big/0", zxid - 1), ERROR_HISTORY_GONE);
+    run(loaded, op_create("/app/big/0", "again"));
+    check_then(loaded, "/app/big/0", zxid, NULL);
+    fixture_teardown((void **)&loaded);
+}
+
+static void a_gap_includes_the_changes_after_the_limit(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+
+    run(fixture, op_create("/app", ""));
+    assert_int_equal(overfill(fixture, "/app/big", op_create("/app/bi", "")), ERROR_OK);
+    assert_int_equal(default_from(fixture, "/app/other"), position_of(fixture).zxid);
+    assert_int_equal(default_from(fixture, "/apple"), 0);
+}
+
+static void a_failed_command_leaves_no_gap(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+
+    assert_int_equal(overfill(fixture, "/big", op_check("/cfg", 99)), ERROR_BAD_VERSION);
+    assert_int_equal(RUN_MULTI(fixture, op_set("/big", "", -1), op_check("/cfg", 99)),
+                     ERROR_BAD_VERSION);
+    run(fixture, op_set("/cfg", "newer", -1));
+    assert_int_equal(default_from(fixture, "/"), 0);
+    assert_int_equal(RUN_MULTI(fixture, op_set("/big", "", -1), op_check("/cfg", 99)),
+                     ERROR_BAD_VERSION);
+    create_deep(fixture, "/deep");
+    assert_int_equal(default_from(fixture, "/big"), 0);
+}
+
+static void too_many_changes_leave_a_gap_only_in_the_chosen_history(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+    struct op *ops = memory_zalloc(PAST_CHANGES_MAX * sizeof *ops);
+
+    keep(fixture, "/cfg");
+    for (size_t i = 0; i < PAST_CHANGES_MAX; i++)
+        ops[i] = op_sequential("/cfg/q/");
+    run(fixture, op_create("/cfg/q", ""));
+    assert_int_equal(run_multi(fixture, ops, PAST_CHANGES_MAX), ERROR_OK);
+    assert_int_equal(history_of(fixture, "/cfg").from, 4); // it fits, and pushes out the rest
+    run(fixture, op_create("/cfg/other", ""));
+    assert_int_equal(run(fixture, op_tree("/cfg/q", 2 * PAST_CHANGES_MAX, 0)), ERROR_OK);
+    assert_int_equal(history_of(fixture, "/cfg/q").from, 7);
+    assert_int_equal(history_of(fixture, "/cfg/other").from, 5);
+    assert_int_equal(default_from(fixture, "/"), 0);
+    free(ops);
+}
+
+static void a_history_has_a_limited_number_of_gaps(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+    char path[] = "/0";
+
+    for (; path[1] < '0' + GAPS_MAX; path[1]++)
+        create_deep(fixture, path);
+    assert_int_equal(run(fixture, op_tree("/1", 10000, 0)), ERROR_OK); // replaces the gap of /1
+    assert_int_equal(default_from(fixture, "/cfg"), 0);
+    create_deep(fixture, path);
+    assert_int_equal(default_from(fixture, "/cfg"), 3);
+    assert_int_equal(default_from(fixture, "/2"), 5);
+    struct op erase = op_make(OP_HISTORY_ERASE, "/");
+    erase.kind = ERASE_CHANGES;
+    run(fixture, erase); // drops only the change at zxid 1
+    assert_int_equal(default_from(fixture, "/cfg"), 3);
+}
+
+static uint64_t past_rows(struct fixture *fixture)
+{
+    struct view *view;
+    uint64_t count;
+
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    assert_int_equal(table_count(&view->transaction, TABLE_PAST, &count), ERROR_OK);
+    view_close(view);
+    return count;
+}
+
+static void forgetting_and_erasing_remove_the_gaps(void **context)
+{
+    struct fixture *fixture = with_old_change(context);
+    struct op erase = op_make(OP_HISTORY_ERASE, "/");
+
+    keep(fixture, "/deep");
+    uint64_t zxid = create_deep(fixture, "/deep");
+    assert_int_equal(past_rows(fixture), 6); // two records, two lists of gaps, two changes
+    run(fixture, op_make(OP_HISTORY_FORGET, "/deep"));
+    assert_int_equal(past_rows(fixture), 4);
+    erase.kind = ERASE_CHANGES;
+    erase.limit = 1000;
+    assert_int_equal(run(fixture, erase), ERROR_OK);
+    assert_int_equal(past_rows(fixture), 1);
+    assert_int_equal(default_from(fixture, "/deep"), zxid);
+}
+
+static void a_list_of_gaps_is_bounded_and_validated(void **context)
+{
+    char path[2 * GAP_PATH_MAX];
+    struct buffer gaps = {0};
+
+    (void)context;
+    memcpy(memset(path, 'x', sizeof path), "/a/", 3);
+    gaps_add(&gaps, 5, path, sizeof path);
+    assert_int_equal(gaps_covering(&gaps, "/a", 2), 5);
+    assert_true(gaps_plausible(gaps.data, gaps.length));
+    for (size_t length = 0; length < gaps.length; length++)
+        assert_false(gaps_plausible(gaps.data, length));
+    gaps_add(&gaps, 5, "/b", 2);
+    assert_false(gaps_plausible(gaps.data, gaps.length));
+    buffer_deinit(&gaps);
 }
 
 int main(void)
@@ -412,6 +611,14 @@ int main(void)
         TEST(the_default_history_has_a_bound_in_changes),
         TEST(a_deletion_above_the_bound_in_bytes_leaves_a_gap),
         TEST(large_deletions_in_a_row_need_room_for_one_history),
+        TEST(gaps_in_a_row_need_room_for_one_history),
+        TEST(a_gap_affects_only_its_own_subtree),
+        TEST(a_gap_includes_the_changes_after_the_limit),
+        TEST(a_failed_command_leaves_no_gap),
+        TEST(too_many_changes_leave_a_gap_only_in_the_chosen_history),
+        TEST(a_history_has_a_limited_number_of_gaps),
+        TEST(forgetting_and_erasing_remove_the_gaps),
+        TEST(a_list_of_gaps_is_bounded_and_validated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

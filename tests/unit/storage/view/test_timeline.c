@@ -329,6 +329,48 @@ static void a_visitor_stops_all_histories(void **context)
     end(&reading, "D8 D9 B4 ");
 }
 
+// ---- Gaps --------------------------------------------------------------------------------------
+
+static bool note_first(void *context, const struct history_change *change)
+{
+    struct reading *reading = context;
+
+    if (change->zxid >= 8 && change->path_length <= 4 &&
+        !timeline_repeats(&reading->timeline, change))
+        SAY(reading, "%" PRIu64 "%c%.*s ", change->zxid, change->history == WATCHED_ID ? 'W' : 'K',
+            (int)change->path_length, change->path);
+    return true;
+}
+
+static void check_around_gap(struct fixture *fixture, const enum history_kind *order,
+                             const char *expected)
+{
+    struct reading reading;
+
+    begin(&reading, fixture, "/", order);
+    assert_int_equal(timeline_read(&reading.timeline, 0, UINT64_MAX, note_first, &reading),
+                     ERROR_OK);
+    end(&reading, expected);
+}
+
+static void a_kept_history_omits_the_older_changes_below_a_gap(void **context)
+{
+    struct fixture *fixture = *context;
+    struct buffer deep = {0};
+
+    fixture->format = FORMAT_20;
+    buffer_text(&deep, "/b/c");
+    for (int i = 0; i < 1500; i++)
+        buffer_printf(&deep, "/%039d", i);
+    buffer_u8(&deep, 0);
+    write_at(fixture, 10100, op_flagged(op_create((char *)deep.data, ""), OP_PARENTS));
+    write_at(fixture, 10110, op_set("/b/c", "11", -1));
+    buffer_deinit(&deep);
+    check_around_gap(fixture, TIMELINE_ORDER(HISTORY_DEFAULT), "8K/a 11K/b/c ");
+    check_around_gap(fixture, TIMELINE_ORDER(HISTORY_BELOW), "8K/a 11K/b/c ");
+    check_around_gap(fixture, ALL_KINDS, "8K/a 11K/b/c 9W/b/c 10W/b/c ");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
@@ -345,6 +387,7 @@ int main(void)
         TEST(finds_a_time_only_in_histories_that_go_back_to_it),
         TEST(reads_each_change_once_apart_from_the_marked_repeats),
         TEST(a_visitor_stops_all_histories),
+        TEST(a_kept_history_omits_the_older_changes_below_a_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
