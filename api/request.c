@@ -57,6 +57,7 @@ static void reset_reply(struct reply *reply)
     reply->error = ERROR_OK;
     reply->content_type = NULL;
     reply->policy = NULL;
+    reply->not_kept = NULL;
     reply->fixed = NULL;
     reply->has_zxid = false;
     reply->etag[0] = '\0';

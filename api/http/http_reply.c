@@ -144,7 +144,7 @@ static void add_cors(struct MHD_Response *response, const struct request *reques
         add(response, "Access-Control-Allow-Credentials", "true");
     add(response, "Access-Control-Expose-Headers",
         "ETag, X-Zxid, X-Node, X-Request-Id, X-Staleness-Ms, Location, Retry-After, Curlew-Stat, "
-        "Idempotency-Replayed, Server-Timing");
+        "Idempotency-Replayed, Server-Timing, Curlew-Not-Kept");
     if (request->method != METHOD_OPTIONS ||
         request->headers.value[HEADER_REQUEST_METHOD] == NULL || request->reply.allow == 0)
         return;
@@ -204,6 +204,8 @@ static void add_rare(struct MHD_Response *response, const struct request *reques
         add(response, MHD_HTTP_HEADER_CONTENT_ENCODING, "gzip");
     if (reply->replayed)
         add(response, "Idempotency-Replayed", "true");
+    if (reply->not_kept != NULL)
+        add(response, "Curlew-Not-Kept", reply->not_kept);
     if (is_draining(request))
         add(response, MHD_HTTP_HEADER_CONNECTION, "close");
 }
@@ -218,7 +220,8 @@ static bool can_be_kept(const struct reply_shape *shape, const struct request *r
            reply->status != MHD_HTTP_UNAUTHORIZED && reply->set_cookie.length == 0 &&
            request->cookie.length == 0 && reply->location.length == 0 &&
            reply->retry_after_s == 0 && reply->allow == 0 && !reply->replayed && !reply->no_store &&
-           !is_private(request) && origin_of(request) == ORIGIN_UNNAMED && !is_draining(request) &&
+           reply->not_kept == NULL && !is_private(request) &&
+           origin_of(request) == ORIGIN_UNNAMED && !is_draining(request) &&
            atomic_load(&request->service->node) != 0;
 }
 

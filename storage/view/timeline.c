@@ -175,6 +175,48 @@ bool timeline_repeats(const struct timeline *timeline, const struct history_chan
     return false;
 }
 
+// ---- Commands that are too large ---------------------------------------------------------------
+
+// Returns the common ancestor of the paths that a command changes, or NULL if it has only checks.
+static const char *top_of(struct command command, size_t *length)
+{
+    const char *top = NULL;
+    struct op op;
+
+    for (uint32_t i = 0; i < command.op_count; i++) {
+        command_next_op(&command, &op);
+        if (op.type == OP_CHECK)
+            continue;
+        if ((op.flags & OP_SEQUENTIAL) != 0)
+            op.path_length = path_parent_length(op.path, op.path_length);
+        *length = top == NULL ? op.path_length
+                              : gaps_common_length(top, *length, op.path, op.path_length);
+        top = op.path;
+    }
+    return top;
+}
+
+enum error view_find_loss(struct view *view, struct command command, uint64_t zxid,
+                          enum history_loss *loss)
+{
+    struct timeline timeline;
+    size_t length = 0;
+    const char *top = top_of(command, &length);
+
+    *loss = LOSS_NONE;
+    if (top == NULL)
+        return ERROR_OK;
+    enum error error = timeline_open(&timeline, view, top, length,
+                                     TIMELINE_ORDER(HISTORY_DEFAULT, HISTORY_CHOSEN));
+    if (error == ERROR_OK && timeline.count > 0 && timeline_reaching(&timeline, zxid) == NULL) {
+        const struct history_info *first = &timeline.histories[0];
+        bool all = first->start >= zxid || gaps_covering(&first->gaps, "/", 1) >= zxid;
+        *loss = first->kind == HISTORY_DEFAULT && all ? LOSS_ALL : LOSS_SUBTREE;
+    }
+    timeline_deinit(&timeline);
+    return error;
+}
+
 // ---- A znode as it was -------------------------------------------------------------------------
 
 struct search {

@@ -32,6 +32,16 @@ enum error timeline_read(const struct timeline *timeline, uint64_t after, uint64
 // Returns whether an earlier history of the timeline covers the zxid and path of this change.
 bool timeline_repeats(const struct timeline *timeline, const struct history_change *change);
 
+enum history_loss {
+    LOSS_NONE,    // a kept history has the whole command, or there is no such history
+    LOSS_SUBTREE, // none has it, nor the older changes of its subtree
+    LOSS_ALL,     // the default history has also lost the older changes of all other subtrees
+};
+// Finds out whether one kept history has all changes of a command on znodes, which has succeeded at
+// `zxid`. Errors: CORRUPT.
+enum error view_find_loss(struct view *view, struct command command, uint64_t zxid,
+                          enum history_loss *loss);
+
 // Reads a znode and its value as they were just after `zxid`. Errors: NO_NODE, NO_AUTH,
 // HISTORY_GONE (not recorded, too long ago, or erased), CORRUPT.
 enum error view_get_at(struct view *view, const char *path, size_t length, uint64_t zxid,

@@ -99,10 +99,12 @@ static void finish_multi(struct request *request)
 
     if (!result_open(request, &result))
         return;
-    if (result.error == ERROR_OK)
-        reply_results(request, &result);
-    else
+    if (result.error != ERROR_OK) {
         reply_failure(request, &result);
+        return;
+    }
+    reply_check_kept(request, result.op_count);
+    reply_results(request, &result);
 }
 
 // Refuses the multi for lack of rights without submitting it. The reply has the same form as for a

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Changes whose old values exceed the 32 MiB of a kept history."""
+import pytest
+
+from harness.client import Client, expect
+from harness.node import IN_FORMAT
+
+pytestmark = pytest.mark.optimised
+
+BIG = [f'/app/big/{i}' for i in range(34)]
+
+
+def prepare(start, number):
+    """Starts a node in this format, changes /cfg, and fills /app/big."""
+    api = Client(start(*(IN_FORMAT[18] if number == 18 else ('--way-back', '1ms'))).port)
+    if number == 20:
+        expect(api.request('PUT', '/v1/cluster/format', b'{"format":20}'), 200)
+    api.put('/cfg', b'good')
+    api.put('/cfg', b'bad')
+    for path in BIG:
+        expect(api.put(path, b'x' * 1000000, parents=True), 201)
+    return api
+
+
+def summary(api, path):
+    return expect(api.request('GET', f'/v1/history{path}?summary'), 200).json
+
+
+@pytest.mark.parametrize('number, recorded, header', [(18, False, None), (18, True, 'subtree'), (19, False, 'all')])
+def test_the_reply_to_a_deletion_says_that_it_is_not_kept(start, number, recorded, header):
+    api = prepare(start, number)
+    if recorded:
+        expect(api.request('PUT', '/v1/history/app'), 201)
+    assert expect(api.delete('/app/big', recursive=True), 204).headers.get('Curlew-Not-Kept') == header
+    checks = [{'op': 'check', 'path': '/cfg', 'version': 1}] * 100
+    assert 'Curlew-Not-Kept' not in expect(api.multi(*checks, {'op': 'check', 'path': '/app', 'version': 0}), 200).headers
+
+
+def test_a_multi_is_kept_up_to_the_limit(start):
+    api = prepare(start, 20)
+    deletes = [{'op': 'delete', 'path': path} for path in BIG]
+    assert 'Curlew-Not-Kept' not in expect(api.multi(*deletes[1:]), 200).headers
+    for path in BIG[1:]:
+        api.put(path, b'x' * 1000000)
+    reply = expect(api.multi(*deletes, {'op': 'delete', 'path': '/cfg'}), 200)
+    assert reply.headers['Curlew-Not-Kept'] == 'all'  # their common ancestor is /
+
+
+def test_a_large_deletion_leaves_the_history_of_other_subtrees(start):
+    api = prepare(start, 20)
+    api.put('/app/big/small', b'first')
+    before = api.put('/app/big/small', b'second').zxid
+    deleted = expect(api.delete('/app/big', recursive=True), 204)
+    assert deleted.headers['Curlew-Not-Kept'] == 'subtree'
+    for path in ('/app/big/small', '/app/big', '/app'):
+        expect(api.get(path, at=before), 410, 'history-gone')
+        expect(api.request('POST', f'/v1/history{path}?at={before}'), 410, 'history-gone')
+        expect(api.request('POST', f'/v1/history{path}?last'), 410, 'history-gone')
+
+    whole = summary(api, '/')
+    assert whole['complete']
+    listed = [(change['event'], change['path']) for change in whole['changes']]
+    assert listed[0] == ('deleted', '/app/big') and len(set(listed)) == len(listed)
+    change = whole['changes'][listed.index(('changed', '/cfg'))]
+    assert (change['before']['data'], change['after']['data']) == ('good', 'bad')
+
+    expect(api.request('POST', '/v1/history/cfg?last'), 200)
+    assert api.data('/cfg') == b'good'
