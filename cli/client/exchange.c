@@ -113,6 +113,7 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
         transfer->silence_ns = transfer->request->silence_ms * 1000000ull;
     take_value(line, size * count, "etag:", reply->etag, sizeof reply->etag);
     take_value(line, size * count, "x-zxid:", reply->zxid, sizeof reply->zxid);
+    take_value(line, size * count, "curlew-not-kept:", reply->not_kept, sizeof reply->not_kept);
     return size * count;
 }
 

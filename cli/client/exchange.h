@@ -36,6 +36,7 @@ struct reply {
     struct buffer body; // empty if a sink took it; followed by a NUL
     char etag[ETAG_MAX];
     char zxid[ZXID_MAX];    // the header X-Zxid; "": none
+    char not_kept[16];      // the header Curlew-Not-Kept; "": none
     unsigned retry_after_s; // the header Retry-After; 0: none
     bool arrived;           // the node may have received the request
     bool resent;        // libcurl sent it again, because a reused connection ended without a reply

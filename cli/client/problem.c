@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/errors.h"
+#include "cli/client/target.h"
 #include "cli/text/json.h"
 
 struct problem_slug problem_slug(const struct reply *reply)
@@ -64,6 +65,47 @@ void problem_suggest_undo(int64_t first_zxid, const char *path)
     if (isatty(STDERR_FILENO) == 1)
         notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
                first_zxid - 1, path[0] != '\0' ? brief(path).text : "/");
+}
+
+// Sends the dry run of `curlew undo --to`. It does not retry, because the change may just have
+// failed for lack of a cluster.
+static bool try_undo(struct client *client, int64_t at, const char *path, struct reply *reply)
+{
+    struct buffer target = {0};
+
+    target_path(&target, "/v1/history", path);
+    buffer_printf(&target, "?at=%" PRId64 "&dry&inexact&limit=1000", at);
+    const struct request request = {.method = "POST", .target = target_text(&target)};
+    bool possible = client_send_to(client, client->at, &request, reply);
+    buffer_deinit(&target);
+    return possible;
+}
+
+void problem_report_undo(struct client *client, int64_t first_zxid, const char *path)
+{
+    const char *top = path[0] != '\0' ? path : "/";
+    struct reply reply = {0};
+
+    bool possible = try_undo(client, first_zxid - 1, top, &reply);
+    if (strcmp(problem_slug(&reply).text, "history-gone") == 0)
+        notify(
+            "this took several transactions and cannot be undone, because the history does not "
+            "have all old values; older changes of other subtrees may be gone from it too");
+    else if (isatty(STDERR_FILENO) == 1)
+        notify("this took several transactions; %s --to %" PRId64 " %s",
+               possible ? "to undo all: curlew undo"
+                        : "to see if it can be undone: curlew undo --dry-run",
+               first_zxid - 1, brief(top).text);
+    reply_deinit(&reply);
+}
+
+void problem_report_not_kept(const struct reply *reply)
+{
+    if (reply->not_kept[0] != '\0')
+        notify("this change is too large for the history and cannot be undone%s",
+               strcmp(reply->not_kept, "all") == 0
+                   ? "; the older history of other subtrees is gone too, unless it is recorded"
+                   : "");
 }
 
 // Prints why the request has failed, followed by `end`.

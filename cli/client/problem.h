@@ -9,6 +9,11 @@
 
 // At a terminal, prints how to undo a change of several transactions that began at `first_zxid`.
 void problem_suggest_undo(int64_t first_zxid, const char *path);
+// Asks the cluster whether a change of several transactions that began at `first_zxid` can be
+// undone. If not, prints a warning, also in scripts. Otherwise prints the command, at a terminal.
+void problem_report_undo(struct client *client, int64_t first_zxid, const char *path);
+// Prints a warning if the reply says that its change was too large for the history.
+void problem_report_not_kept(const struct reply *reply);
 
 // The slug of a problem reply; "" for any other reply.
 struct problem_slug {

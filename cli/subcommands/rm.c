@@ -11,15 +11,34 @@
 
 enum { ANY_VERSION = -1, COUNTED_MAX = 10000, PIECE = 1000 };
 
+// The limits of the default history, and the default of --max-transaction-nodes.
+enum { KEPT_BYTES = 32 << 20, KEPT_CHANGES = 100000, CHANGE_BYTES = 100 };
+enum { TRANSACTION_WORK = 10000, WORK_BYTES = 16 << 10 };
+
+// The totals of the znodes that were listed.
+struct extent {
+    int64_t count;
+    int64_t children; // includes those that were not listed
+    int64_t bytes;    // that a history needs for their deletion
+    int64_t work;     // as --max-transaction-nodes counts it
+};
+
 static void count_item(void *context, struct json_object *item)
 {
-    (void)item;
-    ++*(int64_t *)context;
+    struct extent *extent = context;
+    struct json_object *stat = json_member(item, "stat");
+    int64_t length = json_number(stat, "dataLength");
+
+    extent->count++;
+    extent->children += json_number(stat, "numChildren");
+    extent->work += 1 + length / WORK_BYTES;
+    if (json_member(stat, "ephemeralOwner") == NULL)
+        extent->bytes += CHANGE_BYTES + (int64_t)strlen(json_text(item, "path")) + length;
 }
 
 // Counts the znodes of the subtree, including its top. Stops at about COUNTED_MAX, which is enough
 // for a prompt.
-static enum status count_znodes(struct call *call, const char *path, int64_t *count)
+static enum status count_znodes(struct call *call, const char *path, struct extent *extent)
 {
     struct buffer target = {0};
 
@@ -28,22 +47,52 @@ static enum status count_znodes(struct call *call, const char *path, int64_t *co
     struct pages pages = {.target = target_text(&target),
                           .member = "nodes",
                           .item = count_item,
-                          .context = count,
+                          .context = extent,
                           .most = COUNTED_MAX};
     enum status status = pages_read(call, &pages);
     buffer_deinit(&target);
     return status;
 }
 
+// Returns the cluster's format, or 0 if the request fails.
+static int64_t format_of(struct call *call)
+{
+    const struct request request = {.method = "GET", .target = "/v1/cluster/format"};
+    struct reply reply = {0};
+
+    client_send(&call->client, &request, &reply);
+    struct json_object *found = json_read(reply.body.data, reply.body.length);
+    int64_t format = json_number(found, "format");
+    json_object_put(found);
+    reply_deinit(&reply);
+    return format;
+}
+
+// Format 18 has no default history. Since format 20, one large transaction leaves the changes of
+// other subtrees in it, but several smaller ones still push them out.
+static void warn_if_too_large(struct call *call, const char *path, const struct extent *extent)
+{
+    if (extent->bytes <= KEPT_BYTES && extent->children < KEPT_CHANGES)
+        return;
+    int64_t format = format_of(call);
+    bool pushes_out = format == 19 || (format > 19 && extent->work > TRANSACTION_WORK);
+    notify("%s is too large for the history, so its deletion cannot be undone%s", brief(path).text,
+           pushes_out
+               ? "; the older history of other subtrees will be gone too, unless it is recorded"
+               : "");
+}
+
 // Describes the deletion in a prompt or a dry run. Returns STATUS_DONE if it is confirmed.
 static enum status permit(struct call *call, const char *path)
 {
-    int64_t count = 0;
+    struct extent extent = {0};
     bool permitted;
 
-    enum status status = count_znodes(call, path, &count);
+    enum status status = count_znodes(call, path, &extent);
     if (status != STATUS_DONE)
         return status;
+    warn_if_too_large(call, path, &extent);
+    int64_t count = extent.count;
     if (count == 1)
         permitted = call_permits(call, false, "delete %s", path);
     else
@@ -58,7 +107,7 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     struct buffer target = {0};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
-    int64_t count = 0, first = 0;
+    int64_t count = 0, first = 0, pieces = 0;
     bool more = true;
 
     target_path(&target, "/v1/znodes", path);
@@ -71,13 +120,16 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
         struct json_object *deleted = json_read(reply.body.data, reply.body.length);
         more = json_flag(deleted, "more");
         count += json_number(deleted, "deleted");
+        pieces += status == STATUS_DONE;
         first = first != 0 ? first : strtoll(reply.zxid, NULL, 10);
         json_object_put(deleted);
     }
     if (status != STATUS_DONE && count > 0)
         notify("%" PRId64 " znodes below %s were already deleted", count, brief(path).text);
-    if (count > PIECE)
-        problem_suggest_undo(first, path);
+    if (pieces > 1)
+        problem_report_undo(&call->client, first, path);
+    else
+        problem_report_not_kept(&reply);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
@@ -128,7 +180,9 @@ static enum status delete_znode(struct call *call, int64_t version, bool recursi
     if (version != ANY_VERSION)
         buffer_printf(&target, "%cversion=%" PRId64, recursive ? '&' : '?', version);
     struct request request = {.method = "DELETE", .target = target_text(&target)};
-    if (!client_send(&call->client, &request, &reply))
+    if (client_send(&call->client, &request, &reply))
+        problem_report_not_kept(&reply);
+    else
         status = explain(call, &request, path, version, &reply);
     reply_deinit(&reply);
     buffer_deinit(&target);

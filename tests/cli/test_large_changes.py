@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What `curlew` says about changes that are too large for the history."""
+import pytest
+
+from harness.client import Client, expect
+from harness.command import Curlew
+
+pytestmark = pytest.mark.optimised
+
+OTHERS = 'history of other subtrees'
+
+
+def prepare(node, tmp_path):
+    api = Client(node.port)
+    for i in range(34):
+        expect(api.put(f'/big/{i}', b'x' * 1000000, parents=True), 201)
+    return Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
+
+
+@pytest.mark.parametrize('number', [19, 20])
+def test_rm_warns_before_and_after_a_deletion_that_is_too_large(start, tmp_path, number):
+    node = start('--way-back', '1ms')
+    expect(Client(node.port).request('PUT', '/v1/cluster/format', b'{"format":%d}' % number), 200)
+    curlew = prepare(node, tmp_path)
+    assert curlew.run('rm', '-r', '--dry-run', '/big/0').stderr == ''
+    for words in (['--dry-run'], []):
+        ended = curlew.run('rm', '-r', *words, '/big')
+        assert ended.returncode == 0 and 'cannot be undone' in ended.stderr
+        assert (OTHERS in ended.stderr) == (number == 19)
+
+
+def test_rm_in_several_transactions_warns_only_if_there_is_no_way_back(start, tmp_path):
+    node = start('--max-transaction-nodes', 1000)
+    curlew = prepare(node, tmp_path)
+    ended = curlew.run('rm', '-r', '/big')
+    assert ended.returncode == 0 and 'several transactions and cannot be undone' in ended.stderr
+    prepare(node, tmp_path)
+    for i in range(10):
+        curlew('rm', f'/big/{i}')
+    ended = curlew.run('rm', '-r', '/big')
+    assert (ended.returncode, ended.stderr) == (0, '')
