@@ -60,13 +60,6 @@ enum status problem_status(const struct client *client, const struct request *re
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-void problem_suggest_undo(int64_t first_zxid, const char *path)
-{
-    if (isatty(STDERR_FILENO) == 1)
-        notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
-               first_zxid - 1, path[0] != '\0' ? brief(path).text : "/");
-}
-
 // Sends the dry run of `curlew undo --to`. It does not retry, because the change may just have
 // failed for lack of a cluster.
 static bool try_undo(struct client *client, int64_t at, const char *path, struct reply *reply)

@@ -7,8 +7,6 @@
 #include "cli/client/client.h"
 #include "cli/text/notify.h"
 
-// At a terminal, prints how to undo a change of several transactions that began at `first_zxid`.
-void problem_suggest_undo(int64_t first_zxid, const char *path);
 // Asks the cluster whether a change of several transactions that began at `first_zxid` can be
 // undone. If not, prints a warning, also in scripts. Otherwise prints the command, at a terminal.
 void problem_report_undo(struct client *client, int64_t first_zxid, const char *path);

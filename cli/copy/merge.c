@@ -109,7 +109,7 @@ static enum status send_plan(struct merge *merge)
         fprintf(stderr, "%zu changes made%s\n", merge->done,
                 status != STATUS_DONE ? "; run the command again to make the rest" : "");
     if (merge->last_zxid != merge->first_zxid)
-        problem_suggest_undo(merge->first_zxid, merge->top);
+        problem_report_undo(&merge->call->client, merge->first_zxid, merge->top);
     return status;
 }
 

@@ -39,3 +39,12 @@ def test_rm_in_several_transactions_warns_only_if_there_is_no_way_back(start, tm
         curlew('rm', f'/big/{i}')
     ended = curlew.run('rm', '-r', '/big')
     assert (ended.returncode, ended.stderr) == (0, '')
+
+
+def test_an_import_in_several_transactions_warns_if_there_is_no_way_back(start, tmp_path):
+    curlew = prepare(start(), tmp_path)
+    (tmp_path / 'in').mkdir()
+    for i in range(34):
+        (tmp_path / f'in/{i}').write_text('y' * 100000)
+    ended = curlew.run('import', tmp_path / 'in', '/big')
+    assert ended.returncode == 0 and 'several transactions and cannot be undone' in ended.stderr
