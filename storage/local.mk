@@ -4,6 +4,7 @@ storage_libstorage_a_SOURCES = \
 	storage/command/acl.c storage/command/acl.h \
 	storage/command/batch.c \
 	storage/command/command.c storage/command/command.h \
+	storage/command/container.h \
 	storage/command/format.c storage/command/format.h \
 	storage/command/grants.c storage/command/grants.h \
 	storage/command/op_table.h \

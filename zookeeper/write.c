@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "storage/command/acl.h"
+#include "storage/command/container.h"
 #include "storage/command/path.h"
 
 static const struct jute_bytes root = {.data = (const uint8_t *)"/", .length = 1};
@@ -83,7 +84,7 @@ static bool take_mode(const struct zk_call *call, const struct zk_writer *writer
         op->flags |= OP_SEQUENTIAL;
     if (call->mode == ZK_CONTAINER) {
         op->kind = ZNODE_CONTAINER;
-        op->ttl_ms = writer->container_ms;
+        op->ttl_ms = container_client_retention(writer->container_ms);
     }
     if (has_ttl) {
         op->kind = ZNODE_TTL;

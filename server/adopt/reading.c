@@ -12,6 +12,7 @@
 #include "config.h"
 #include "server/adopt/replay.h"
 #include "server/adopt/snapshot.h"
+#include "storage/command/container.h"
 
 enum {
     SNAPSHOTS_TRIED = 3, // at most, to find one that gives the right digest
@@ -293,7 +294,7 @@ enum error reading_run(const struct server_files *files, struct state *state, bo
 {
     struct reading reading = {.files = files,
                               .state = state,
-                              .draft.container_ms = container_ms,
+                              .draft.container_ms = container_client_retention(container_ms),
                               .progress = progress,
                               .failure = failure};
     enum error error = prepared ? read_rest(&reading) : ERROR_MISSING;

@@ -40,6 +40,7 @@ struct reaper {
     struct live *live;
     uint64_t log_time_us; // of the last entry seen
     uint64_t seen_ns;     // when that entry was first seen
+    struct due_bookmark bookmark;
     atomic_size_t under_way;
     atomic_bool many;                // the last burst was full, and none of it has failed so far
     atomic_uint_fast64_t kept_bytes; // see reaper_drop_old; UINT64_MAX: drop nothing
@@ -145,7 +146,7 @@ static void find_work(struct reaper *reaper)
     uint64_t now_us = log_time_now_us(reaper, view.view);
     enum error error = view_expired_tokens(view.view, now_us, found_token, reaper);
     if (error == ERROR_OK && reaper->found_count < BURST)
-        error = view_due(view.view, now_us, found_znode, reaper);
+        error = view_reapable(view.view, now_us, &reaper->bookmark, found_znode, reaper);
     if (error == ERROR_OK && reaper->found_count < BURST)
         error = view_quotas(view.view, "", 0, found_quota, reaper);
     live_release(reaper->live, &view);

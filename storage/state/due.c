@@ -3,6 +3,8 @@
 // them.
 #include "storage/state/due.h"
 
+#include "storage/command/container.h"
+
 struct bytes node_due_key(uint8_t key[DUE_ID_KEY_BYTES], uint8_t kind, uint64_t deadline_us,
                           uint64_t id)
 {
@@ -16,6 +18,20 @@ bool due_is_waiting(const struct node *node)
 {
     return node->num_children == 0 &&
            (node->kind == ZNODE_TTL || (node->kind == ZNODE_CONTAINER && node->creates > 0));
+}
+
+bool due_is_claimed(const struct node *node)
+{
+    return container_is_claimed(node->kind, node->ttl_ms, node->version, node->aversion);
+}
+
+// The leader proposes nothing for a claimed container. But an access list can arrive between its
+// check and its proposal, and does not change the mzxid that the proposal names.
+bool due_has_expired(const struct node *node, uint64_t log_time_us, uint32_t format)
+{
+    if (format >= FORMAT_20 && due_is_claimed(node))
+        return false;
+    return due_is_waiting(node) && node->due_us <= log_time_us;
 }
 
 enum error due_add(struct transaction *transaction, const struct node *node, const char *path,

@@ -21,6 +21,11 @@ struct bytes node_due_key(uint8_t key[DUE_ID_KEY_BYTES], uint8_t kind, uint64_t 
 // Returns whether a znode has a row in the table: it is a container or TTL znode without children.
 // A container must also have had a child, so that its creator has time to use it.
 bool due_is_waiting(const struct node *node);
+// Returns whether a user has claimed the container of a lock or group (container.h). It keeps its
+// row in the table.
+bool due_is_claimed(const struct node *node);
+// Returns whether OP_REAP may delete a znode. Before format 20 it also deletes a claimed container.
+bool due_has_expired(const struct node *node, uint64_t log_time_us, uint32_t format);
 // These add or remove the znode's row, keyed by node->due_us. They do nothing unless due_is_waiting
 // is true.
 enum error due_add(struct transaction *transaction, const struct node *node, const char *path,

@@ -694,7 +694,7 @@ static enum error delete_tree(struct step *step)
 static bool still_due(const struct step *step, const struct node *node)
 {
     return node->kind == step->op->kind && mzxid_matches(step->op, node->mzxid) &&
-           due_is_waiting(node) && node->due_us <= step->stamp->log_time_us;
+           due_has_expired(node, step->stamp->log_time_us, step->tree->position->format);
 }
 
 static enum error reap(struct step *step)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "storage/command/acl.h"
+#include "storage/command/container.h"
 #include "storage/state/changes.h"
 #include "storage/state/lock_entries.h"
 #include "storage/state/past.h"
@@ -120,6 +121,18 @@ static int32_t version_after(const struct history_change *change)
     return change->kind == CHANGE_CREATED ? 0 : history_next_version(version);
 }
 
+// Shows a claimed container as persistent (container.h), also in the change that claims it.
+static void show_claim(struct history_change *change)
+{
+    struct znode *node = &change->node;
+
+    if (container_is_claimed(node->kind, node->ttl_ms, node->stat.version, node->stat.aversion) ||
+        (change->kind == CHANGE_CHANGED && container_is_queue(node->kind, node->ttl_ms))) {
+        node->kind = ZNODE_PERSISTENT;
+        node->ttl_ms = 0;
+    }
+}
+
 // Reads the change whose first row is at the cursor.
 static enum error read_kept(struct view *view, struct row row, bool with_data,
                             struct history_change *change)
@@ -145,6 +158,7 @@ static enum error read_kept(struct view *view, struct row row, bool with_data,
                                       .path_length = stored.path_length,
                                       .node = stored.before,
                                       .has_value = stored.kind != CHANGE_CREATED && !stored.erased};
+    show_claim(change);
     error = hide(view, change);
     change->version = version_after(change);
     return error;

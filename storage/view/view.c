@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "storage/state/acl_rows.h"
+#include "storage/state/due.h"
 #include "storage/state/keys.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/origins.h"
@@ -228,7 +229,7 @@ enum error view_describe(struct view *view, const struct spot *spot, const char 
     if (error == ERROR_OK)
         error = acl_read(&view->transaction, spot->node.acl, &acl);
     *node = (struct znode){
-        .kind = spot->node.kind,
+        .kind = due_is_claimed(&spot->node) ? ZNODE_PERSISTENT : spot->node.kind,
         .lock_entry = (spot->node.flags & NODE_LOCK_ENTRY) != 0,
         .denied = !view_permits(view, acl, path, length, PERMISSION_READ),
         .list_was_set = list_was_set(spot->node.aversion),

@@ -33,6 +33,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_durable_journal.c \
 	$(MUTATED)/storage_state_access.c \
 	$(MUTATED)/storage_state_access_rows.c \
+	$(MUTATED)/storage_state_due.c \
 	$(MUTATED)/storage_state_execute.c \
 	$(MUTATED)/storage_state_operations.c \
 	$(MUTATED)/storage_state_session.c \

@@ -223,7 +223,7 @@ MUTANTS = [
      'may(step, &spot.node, op->path_length, PERMISSION_ADMIN)', 'ERROR_OK'),
     ('partial_delete_ignores_access_lists', 'storage/state/operations.c', E,
      'error = may_empty(step, &spot->node)', 'error = ERROR_OK'),
-    ('reaped_before_its_time', 'storage/state/operations.c', E, 'node->due_us <= step->stamp->log_time_us', 'true'),
+    ('reaped_before_its_time', 'storage/state/due.c', E, 'node->due_us <= log_time_us', 'true'),
     ('long_name_before_the_switch', 'storage/state/operations.c', S,
      'return path_validate(result->path, result->path_length, step->tree->position->format, NULL);',
      'return path_validate(result->path, result->path_length, FORMAT_19, NULL);'),

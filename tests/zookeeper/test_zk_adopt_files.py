@@ -222,11 +222,13 @@ def test_adopted_containers_and_ttl_znodes_still_expire(server, target):
         server.create(f'{place}/full/child')
         server.create(f'{place}/emptied/child')
         server.delete(f'{place}/emptied/child')
+        server.set(f'{place}/full', b'value')
         server.create(f'{place}/over', owner=zk_files.ttl(60_000))  # the model's clock is an hour behind
         server.create(f'{place}/young', owner=zk_files.ttl(10**9))
         if place == '/snapshot':
             server.snapshot()
-    assert adopt(server.directory, '--data-dir', target, '--container-retention', '100ms').status == 0
+    # An odd retention must not mark them as the containers of locks, which stay once they have a value.
+    assert adopt(server.directory, '--data-dir', target, '--container-retention', '101ms').status == 0
     with running(target) as node, contextlib.closing(Client(node.port)) as api:
         for place in ('/snapshot', '/log'):
             wait_until(lambda: set(api.children(place)) - {'unused'} == {'full', 'young'})

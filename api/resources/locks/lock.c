@@ -22,6 +22,7 @@
 #include "api/submit.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "storage/command/container.h"
 #include "storage/state/lock_entries.h"
 #include "storage/view/sessions.h"
 
@@ -136,7 +137,8 @@ static void fill_entry(const struct request *request, struct op *op)
                                                             : LOCK_ENTRY_WRITER;
     op->lock_entry.slots = (uint16_t)query->value[QUERY_SLOTS];
     op->lock_entry.at_once = ttl || !waits;
-    op->lock_entry.retention_ms = request->service->limits.container_retention_ms;
+    op->lock_entry.retention_ms =
+        container_queue_retention(request->service->limits.container_retention_ms);
     op->kind = ttl ? ZNODE_TTL : ZNODE_EPHEMERAL;
     op->ttl_ms = (uint64_t)query->value[QUERY_TTL];
     op->session.timeout_ms = asked_timeout_ms(request);

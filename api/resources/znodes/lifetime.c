@@ -2,6 +2,8 @@
 // The same check serves a query and an operation of a multi.
 #include "api/resources/znodes/lifetime.h"
 
+#include "storage/command/container.h"
+
 enum error lifetime_apply(const struct lifetime *lifetime, enum error refusal, const char *where,
                           struct op *op, struct problem *problem)
 {
@@ -19,7 +21,7 @@ enum error lifetime_apply(const struct lifetime *lifetime, enum error refusal, c
         op->kind = ZNODE_EPHEMERAL;
     if (lifetime->container) {
         op->kind = ZNODE_CONTAINER;
-        op->ttl_ms = lifetime->retention_ms;
+        op->ttl_ms = container_client_retention(lifetime->retention_ms);
     }
     if (lifetime->has_ttl) {
         op->kind = ZNODE_TTL;

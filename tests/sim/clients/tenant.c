@@ -206,11 +206,11 @@ static bool take_due(void *context, const struct due_item *item)
     due->op->kind = item->kind;
     due->op->match_count = 1;
     due->op->match[0] = item->mzxid;
-    return false;
+    return item->claimed; // it stays in the list, and must not hide the other znodes
 }
 
 // Reaps a znode that has expired on a random node, or soon will. It may have changed by the time
-// the command is executed.
+// the command is executed. It may be a claimed container, which a leader of 0.3.0 also proposes.
 static struct op make_reap(struct world *world, struct text *text)
 {
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];

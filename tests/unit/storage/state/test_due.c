@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "storage/command/container.h"
 #include "storage/state/history.h"
 #include "storage/view/sessions.h"
 
@@ -245,6 +246,125 @@ static void container_of_ephemerals_is_due_when_their_session_ends(void **contex
     check_due(fixture, UINT64_MAX, "5000:C/c@2 ");
 }
 
+// ---- Claimed containers ------------------------------------------------------------------------
+
+// Takes a lock and releases it at the log time 1000. Its container expires at 2000.
+static void use_lock(struct fixture *fixture, const char *path)
+{
+    struct op enter = op_kind(op_make(OP_ENTER, path), ZNODE_TTL);
+    char entry[TEXT_BYTES];
+
+    enter.ttl_ms = 1000;
+    enter.lock_entry.sort = LOCK_ENTRY_WRITER;
+    enter.lock_entry.at_once = true;
+    enter.lock_entry.retention_ms = container_queue_retention(0);
+    assert_int_equal(run_at(fixture, 1000, enter), ERROR_OK);
+    const struct op_result *result = &fixture->last.ops[0];
+    snprintf(entry, sizeof entry, "%.*s", (int)result->path_length, result->path);
+    assert_int_equal(run_at(fixture, 1000, op_delete(entry, -1)), ERROR_OK);
+}
+
+static void add_claimed(struct fixture *fixture, unsigned count)
+{
+    char path[TEXT_BYTES];
+
+    for (unsigned i = 0; i < count; i++) {
+        snprintf(path, sizeof path, "/claimed-%u", i);
+        use_lock(fixture, path);
+        assert_int_equal(run_at(fixture, 1000, op_set(path, "value", -1)), ERROR_OK);
+    }
+}
+
+static bool append_path(void *context, const struct due_item *item)
+{
+    char *text = context;
+    size_t at = strlen(text);
+
+    snprintf(text + at, TEXT_BYTES - at, "%.*s ", (int)item->path_length, item->path);
+    return true;
+}
+
+static void check_reapable(struct fixture *fixture, uint64_t log_time_us,
+                           struct due_bookmark *bookmark, const char *expected)
+{
+    char text[TEXT_BYTES] = "";
+    struct view *view;
+
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    assert_int_equal(view_reapable(view, log_time_us, bookmark, append_path, text), ERROR_OK);
+    view_close(view);
+    assert_string_equal(text, expected);
+}
+
+// The leader has proposed the reap before the access list arrived.
+static void reap_spares_a_claimed_container_since_format_20(void **context)
+{
+    struct fixture *fixture = *context;
+    const char *const paths[] = {"/18", "/19", "/20"};
+
+    for (unsigned i = 0; i < 3; i++)
+        use_lock(fixture, paths[i]);
+    fixture->log_time_us = 2000;
+    for (unsigned i = 0; i < 3; i++) {
+        const struct op reap = op_reap(paths[i], ZNODE_CONTAINER, stat_of(fixture, paths[i]).mzxid);
+        fixture->format = FORMAT_18 + i;
+        assert_int_equal(run(fixture, op_make(OP_SET_ACL, paths[i])), ERROR_OK);
+        run(fixture, reap);
+        assert_int_equal(reaped(fixture), fixture->format < FORMAT_20);
+    }
+}
+
+static void reap_deletes_other_containers_in_format_20(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_20;
+    use_lock(fixture, "/l");
+    run(fixture, op_container("/c"));
+    run(fixture, op_create("/c/a", ""));
+    run(fixture, op_delete("/c/a", -1));
+    run(fixture, op_set("/c", "value", -1));
+    fixture->log_time_us = 2000;
+    run(fixture, op_reap("/l", ZNODE_CONTAINER, stat_of(fixture, "/l").mzxid));
+    assert_true(reaped(fixture));
+    run(fixture, op_reap("/c", ZNODE_CONTAINER, stat_of(fixture, "/c").mzxid));
+    assert_true(reaped(fixture));
+}
+
+// All of these have the same deadline.
+static void claimed_containers_are_passed_once_and_hide_no_other_znode(void **context)
+{
+    struct fixture *fixture = *context;
+    struct due_bookmark bookmark = {0};
+
+    use_lock(fixture, "/first");
+    add_claimed(fixture, DUE_CLAIMED_MAX + 1);
+    use_lock(fixture, "/last");
+    run_at(fixture, 1000, op_ttl("/t", 1));
+    check_reapable(fixture, 2000, &bookmark, "/first /t ");
+    check_reapable(fixture, 2000, &bookmark, "/first /t "); // its reap has failed
+    run(fixture, op_delete("/first", -1));
+    check_reapable(fixture, 2000, &bookmark, "/t ");
+    // The bookmark does not return to the start before it has passed them all.
+    for (unsigned i = 0; i < 3; i++)
+        check_reapable(fixture, 2000 + DUE_RESTART_US, &bookmark, "/last /t ");
+}
+
+static void deadline_before_the_bookmark_is_found_later(void **context)
+{
+    struct fixture *fixture = *context;
+    struct op numbered = op_flagged(op_set("/c", "", -1), OP_NUMBERED);
+    struct due_bookmark bookmark = {0};
+
+    run_at(fixture, 1000, op_container("/c"));
+    add_claimed(fixture, 1);
+    check_reapable(fixture, 2000, &bookmark, "");
+    numbered.next_sequence = 5;
+    run(fixture, numbered);
+    check_reapable(fixture, 1999 + DUE_RESTART_US, &bookmark, "");
+    check_reapable(fixture, 2000 + DUE_RESTART_US, &bookmark, "/c ");
+}
+
 // ---- TTL ---------------------------------------------------------------------------------------
 
 // A set restarts the TTL, but creating or deleting a child does not.
@@ -364,6 +484,10 @@ int main(void)
         TEST(container_is_reaped_with_a_zxid_of_its_own),
         TEST(reap_checks_everything_again),
         TEST(container_of_ephemerals_is_due_when_their_session_ends),
+        TEST(reap_spares_a_claimed_container_since_format_20),
+        TEST(reap_deletes_other_containers_in_format_20),
+        TEST(claimed_containers_are_passed_once_and_hide_no_other_znode),
+        TEST(deadline_before_the_bookmark_is_found_later),
         TEST(ttl_counts_from_the_last_set),
         TEST(set_while_there_are_children_counts),
         TEST(wall_clock_does_not_matter),
