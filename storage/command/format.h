@@ -27,6 +27,8 @@ enum {
     // A preview. It changes these rules:
     // - A counter can have white space around its number, and keeps it (sum.h).
     // - A log has the latest changes of access lists (former_lists.h).
+    // - A command that is too large for a kept history leaves a gap, and drops nothing (gaps.h).
+    // - REAP spares the container of a lock or group once it has been written (container.h).
     FORMAT_20 = 20,
 
     FORMAT_FIRST = FORMAT_18,
