@@ -59,7 +59,10 @@ api_libapi_a_SOURCES = \
 	api/resources/history/history_erase.c \
 	api/resources/history/history_fold.c api/resources/history/history_fold.h \
 	api/resources/history/history_kept.c \
+	api/resources/history/history_plan.c api/resources/history/history_plan.h \
+	api/resources/history/history_plan_reply.c \
 	api/resources/history/history_revert.c \
+	api/resources/history/history_step.c \
 	api/resources/history/history_summary.c \
 	api/resources/history/history_trail.c api/resources/history/history_trail.h \
 	api/resources/locks/entry_stream.c api/resources/locks/entry_stream.h \

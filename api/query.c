@@ -92,6 +92,8 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_SUMMARY] = {.name = "summary", .kind = FLAG},
     [QUERY_PASSIVE] = {.name = "passive", .kind = FLAG},
     [QUERY_LAST_EVENT_ID] = {.name = "lastEventId", .kind = TEXT},
+    [QUERY_OPS] = {.name = "ops", .kind = FLAG},
+    [QUERY_LEASES] = {.name = "leases", .kind = FLAG},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,

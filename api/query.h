@@ -56,6 +56,8 @@ enum query_name {
     QUERY_SUMMARY,
     QUERY_PASSIVE,
     QUERY_LAST_EVENT_ID,
+    QUERY_OPS,
+    QUERY_LEASES,
     QUERY_COUNT
 };
 

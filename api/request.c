@@ -203,12 +203,18 @@ enum error request_hold_reply(struct request *request, struct problem *problem)
     return error;
 }
 
-uint32_t request_body_max(const struct request *request)
+uint32_t request_multi_body_max(const struct request *request)
 {
     uint32_t value = request->service->limits.body_bytes;
+
+    return value + value / 3 + MULTI_SPARE_BYTES;
+}
+
+uint32_t request_body_max(const struct request *request)
+{
     bool multi = request->route != NULL && strcmp(request->route->pattern, "/v1/multi") == 0;
 
-    return multi ? value + value / 3 + MULTI_SPARE_BYTES : value;
+    return multi ? request_multi_body_max(request) : request->service->limits.body_bytes;
 }
 
 enum error request_append_body(struct request *request, const void *data, size_t length,

@@ -2063,6 +2063,21 @@ paths:
           in: query
           description: Reports what would change, without changing anything.
           schema: {type: boolean}
+        - name: ops
+          in: query
+          description: |
+            Replies with a page of the plan, as operations for `POST /v1/multi`. It needs `dry`, `at` and `seen`. Read
+            all pages, then send each as one multi, in order. Such a revert cannot push its own old values out of the
+            history. `limit` is the most operations on a page, but the operations for one path stay together.
+          schema: {type: boolean}
+        - name: cursor
+          in: query
+          description: With `ops`, the `next` of the previous page. If the plan has changed since, the reply is `412`.
+          schema: {type: string}
+        - name: leases
+          in: query
+          description: Also reverts all znodes with a TTL and all containers, even if other clients hold them.
+          schema: {type: boolean}
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
@@ -2072,7 +2087,7 @@ paths:
           headers: *write_headers
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/WentBack'}
+              schema: {$ref: '#/components/schemas/RevertReply'}
               example: {zxid: 940, created: 1, changed: 2, deleted: 0}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -4939,6 +4954,34 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         from: {$ref: '#/components/schemas/Zxid', description: The earliest zxid that you can revert to.}
+    RevertReply:
+      oneOf:
+        - $ref: '#/components/schemas/WentBack'
+        - $ref: '#/components/schemas/RevertPage'
+    RevertPage:
+      type: object
+      description: The reply to `ops`.
+      required: [zxid, at, ops]
+      properties:
+        zxid: {$ref: '#/components/schemas/Zxid'}
+        at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to.}
+        ops:
+          type: array
+          description: The next operations of the plan. They fit into one multi on this node. Empty if nothing has to change.
+          items:
+            oneOf:
+              - $ref: '#/components/schemas/CreateOp'
+              - $ref: '#/components/schemas/SetOp'
+              - $ref: '#/components/schemas/DeleteOp'
+              - $ref: '#/components/schemas/SetAclOp'
+            discriminator:
+              propertyName: op
+              mapping:
+                create: '#/components/schemas/CreateOp'
+                set: '#/components/schemas/SetOp'
+                delete: '#/components/schemas/DeleteOp'
+                set_acl: '#/components/schemas/SetAclOp'
+        next: {type: string, description: The `cursor` of the next page. Missing on the last page.}
     WentBack:
       type: object
       required: [zxid, created, changed, deleted]

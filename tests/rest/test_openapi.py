@@ -254,7 +254,7 @@ ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&vie
 ACCEPTED_BY_PATCH = {'raw': '&add=1'}
 ACCEPTED_BY_WATCH = {'since': '0'}
 ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5&at=0', 'dry': '&at=0', 'time': '0&dry', 'last': '&dry', 'seen': '0&at=0&dry',
-                       'inexact': '&at=0&dry'}
+                       'inexact': '&at=0&dry', 'ops': '&at=0&seen=0&dry', 'leases': '&at=0&dry'}
 ACCEPTED_BY_HISTORY_GET = {**ACCEPTED_BY_HISTORY, 'time': '0&summary&since=24h'}
 ACCEPTED_BY_DELETE = {'limit': '5&recursive'}
 ACCEPTED_BY_PLAIN_LISTS = {'limit': '5'}
@@ -281,6 +281,10 @@ def test_every_documented_parameter_is_known(api, top, template, method, name):
         for each in 'ab':
             api.request('POST', f'{template}{top}/{each}?ttl=1h', b'')
         value = api.request('GET', f'{template}?limit=1').json['next']
+    elif name == 'cursor' and 'history' in template and method == 'POST':
+        at = api.put(top, 'x').zxid
+        query = f'dry&ops&limit=1&at={at}&seen={api.put(top + "/a/b", parents=True).zxid}'
+        value = api.request('POST', f'{url}?{query}').json['next'] + '&' + query
     elif name == 'cursor' and 'history' in template:
         api.put(top, 'x')
         value = api.request('GET', f'{url}?limit=1').json['next']

@@ -435,9 +435,11 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
 
 // Returns whether the trail's history still has everything that the trail refers to. A trail from
 // the watch history has copies of the values, so any transaction but the previous part could have
-// erased them.
+// erased them. Format 18 cannot erase.
 static bool is_current(const struct trail *trail)
 {
+    const struct state_position *position = view_position(trail->view);
+    const uint64_t own = trail->request->query.value[QUERY_DRY] ? 0 : 1;
     struct timeline timeline;
     bool reaches = false;
 
@@ -448,7 +450,7 @@ static bool is_current(const struct trail *trail)
     }
     timeline_deinit(&timeline);
     return reaches && (trail->history != WATCHED_ID || !trail->restores ||
-                       view_position(trail->view)->zxid == trail->zxid + 1);
+                       position->format < FORMAT_19 || position->zxid == trail->zxid + own);
 }
 
 enum error trail_resume(struct trail *trail, const struct request *request, struct view *view,

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// The plan of an undo: what happens to each znode of the trail (history_trail.h).
+//
+// A plan passes over the steps twice. It deletes leaves first, then restores parents first, so
+// every prefix of it is valid. A *turn* is a position in this order. A *part* is a range of turns
+// whose operations fit into one multi.
+#pragma once
+
+#include "api/long_read.h"
+#include "api/resources/history/history_trail.h"
+
+// What the plan does to the znode of one step. The operations run in the order of the fields.
+struct action {
+    uint32_t deleted_children;
+    bool deletes, creates, sets;
+};
+
+struct part {
+    size_t begin, end; // turns; `end` is the first one with operations that the part lacks
+    uint32_t steps;    // those with operations
+    uint32_t op_count;
+    uint64_t work;       // what execution counts against --max-transaction-nodes
+    uint64_t body_bytes; // ?ops: an upper bound for the size in a client's JSON
+    uint64_t list_bytes; // of its access lists
+    // The operations, encoded for a command. With ?ops they are JSON, each followed by a comma.
+    struct buffer ops;
+};
+
+struct plan {
+    struct long_read_memo memo;
+    struct buffer asked; // identifies the request and its user
+    struct request *request;
+    struct view *view;
+    struct trail trail;
+    struct action *actions;             // one for each step
+    uint32_t created, changed, deleted; // operations of the whole plan
+    uint64_t digest;                    // of all operations
+    struct part part;                   // for this request
+};
+
+// The position of a page of ?ops.
+struct plan_cursor {
+    uint64_t digest; // of the plan
+    uint64_t steps;  // those with operations on earlier pages; 0: this is the first page
+};
+
+// The operations of one step. Their pointers are valid until the next read from the view.
+struct step_ops {
+    struct op op[2];
+    uint32_t count;
+    uint32_t old_bytes; // of the value that they replace or delete
+};
+
+static inline struct action *plan_action(const struct plan *plan, const struct trail_step *step)
+{
+    return &plan->actions[step - plan->trail.steps];
+}
+
+static inline bool action_writes(const struct action *action)
+{
+    return action->deletes || action->creates || action->sets;
+}
+
+static inline bool plan_has_more(const struct plan *plan)
+{
+    return plan->part.end < 2 * plan->trail.count;
+}
+
+// Returns how many bytes of a step's path an error shows.
+static inline int step_shown(const struct trail_step *step)
+{
+    return step->path_length < 300 ? step->path_length : 300;
+}
+
+// ---- history_plan.c -----------------------------------------------------------------------------
+
+// Makes a plan and the part for this request. If `may_continue` is set, it may take over the plan
+// of an earlier request instead. Call this as the `work` of a long read, and free or leave
+// (*made)->memo even if it fails.
+enum error plan_make(struct plan **made, struct request *request, struct view *view,
+                     const struct plan_cursor *cursor, bool may_continue, struct problem *problem);
+
+// ---- history_step.c -----------------------------------------------------------------------------
+
+// Sets the action of a step. Requires that the actions of its descendants are set.
+enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem);
+// Reads what the step's action needs, and builds its operations.
+enum error step_build(const struct plan *plan, const struct trail_step *step, struct step_ops *ops);
+
+// ---- history_plan_reply.c -----------------------------------------------------------------------
+
+// Appends an operation of POST /v1/multi and a comma to the part.
+// Errors: NO_AUTH, INVALID_ACL, BODY_TOO_LARGE (the client cannot get it, or cannot send it).
+enum error plan_write_op(const struct request *request, const struct op *op, struct part *part,
+                         struct problem *problem);
+// Reads ?cursor, if it is given. Errors: BAD_QUERY.
+enum error plan_read_cursor(const struct request *request, struct plan_cursor *cursor,
+                            struct problem *problem);
+// Replies with the plan's part as the page at `cursor`.
+void plan_reply_page(const struct plan *plan, const struct plan_cursor *cursor);
+// Replies with the paths of the whole plan.
+void plan_reply_paths(const struct plan *plan);
+// Replies with the counts of a part that was executed.
+void plan_reply_done(struct request *request, struct result *result);

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+// The rules of an undo for one znode: whether it is deleted, restored or left alone, and with which
+// operations.
+#include "api/resources/history/history.h"
+#include "api/resources/history/history_plan.h"
+#include "storage/command/path.h"
+
+// Returns the action for the parent of the step's znode, or NULL if the parent has not changed.
+static struct action *parent_of(const struct plan *plan, const struct trail_step *step)
+{
+    const char *path = trail_path(&plan->trail, step);
+    const struct trail_step *parent =
+        trail_find(&plan->trail, path, path_parent_length(path, step->path_length));
+
+    return parent != NULL ? plan_action(plan, parent) : NULL;
+}
+
+static enum error get_now(const struct plan *plan, const struct trail_step *step, bool with_data,
+                          struct znode *now)
+{
+    return view_get(plan->view, trail_path(&plan->trail, step), step->path_length, with_data, now);
+}
+
+// ---- Deciding -----------------------------------------------------------------------------------
+
+static bool is_held(const struct znode *node)
+{
+    return node->kind == ZNODE_EPHEMERAL || node->lock_entry;
+}
+
+static bool keeps_children(const struct action *action, const struct znode *now)
+{
+    return now->stat.num_children > action->deleted_children;
+}
+
+static bool same_lifetime(const struct znode *now, const struct znode *then)
+{
+    return now->kind == then->kind && (now->kind != ZNODE_TTL || now->ttl_ms == then->ttl_ms);
+}
+
+// Never deletes ephemeral znodes, lock entries or their ancestors.
+static enum error decide_delete(struct plan *plan, const struct trail_step *step)
+{
+    struct action *action = plan_action(plan, step);
+    struct znode now;
+
+    enum error error = get_now(plan, step, false, &now);
+    if (error != ERROR_OK || is_held(&now) || keeps_children(action, &now))
+        return error == ERROR_NO_NODE ? ERROR_OK : error;
+    action->deletes = true;
+    struct action *parent = parent_of(plan, step);
+    if (parent != NULL)
+        parent->deleted_children++;
+    return ERROR_OK;
+}
+
+// Restores a changed or deleted znode. No operation changes a znode's kind or TTL, so a leaf where
+// these differ is deleted and created again.
+static enum error decide_restore(struct plan *plan, const struct trail_step *step,
+                                 struct problem *problem)
+{
+    const char *path = trail_path(&plan->trail, step);
+    struct action *action = plan_action(plan, step);
+    struct znode then, now;
+
+    enum error error = trail_before(&plan->trail, step, &then);
+    if (error == ERROR_HISTORY_GONE)
+        return history_explain_gone(path, step->path_length, problem);
+    if (error == ERROR_OK)
+        error = get_now(plan, step, true, &now);
+    if (error != ERROR_OK && error != ERROR_NO_NODE)
+        return error;
+    bool exists = error == ERROR_OK;
+    if (exists && is_held(&now))
+        return problem_set(
+            problem, ERROR_NODE_EXISTS,
+            "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
+            step_shown(step), path);
+    if (exists && (plan->trail.history == WATCHED_ID || same_lifetime(&now, &then) ||
+                   keeps_children(action, &now))) {
+        action->sets = !trail_same_value(&now, &then);
+    } else {
+        action->deletes = exists;
+        action->creates = true;
+    }
+    return ERROR_OK;
+}
+
+// With ?seen, a znode that has changed after that zxid is never touched. If it expires and is below
+// the requested path, it is skipped, because leases and locks change all the time. Any other fails
+// the request, unless it needs no operation, as when an earlier part of the undo has restored it.
+enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem)
+{
+    const struct query *query = &plan->request->query;
+    bool newer = query_has(query, QUERY_SEEN) && step->latest > (uint64_t)query->value[QUERY_SEEN];
+
+    if (newer && step->path_length != plan->request->path_length &&
+        trail_expires(&plan->trail, step))
+        return ERROR_OK;
+    enum error error = step->kind == CHANGE_CREATED ? decide_delete(plan, step)
+                                                    : decide_restore(plan, step, problem);
+    if (error != ERROR_OK || !newer || !action_writes(plan_action(plan, step)))
+        return error;
+    return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
+                       step_shown(step), trail_path(&plan->trail, step));
+}
+
+// ---- Operations ---------------------------------------------------------------------------------
+
+static struct op *add_op(const struct plan *plan, const struct trail_step *step, enum op_type type,
+                         struct step_ops *ops)
+{
+    struct op *op = &ops->op[ops->count++];
+
+    *op = (struct op){.type = (uint8_t)type,
+                      .path = trail_path(&plan->trail, step),
+                      .path_length = step->path_length,
+                      .version = -1};
+    return op;
+}
+
+static void take_value(struct op *op, const struct znode *then)
+{
+    op->data = then->stat.data_length > 0 ? then->data : NULL;
+    op->data_length = then->stat.data_length;
+    op->flags = (uint16_t)(OP_NUMBERED | (then->null_data ? OP_NULL_DATA : 0));
+    op->next_sequence = then->next_sequence;
+}
+
+static void bind_to(struct op *op, const struct znode *now)
+{
+    op->match_count = 1;
+    op->match[0] = now->stat.mzxid;
+}
+
+enum error step_build(const struct plan *plan, const struct trail_step *step, struct step_ops *ops)
+{
+    const struct action *action = plan_action(plan, step);
+    struct znode then = {0}, now = {0};
+    enum error error = ERROR_OK;
+
+    if (action->creates || action->sets)
+        error = trail_before(&plan->trail, step, &then);
+    if (error == ERROR_OK && (action->deletes || action->sets))
+        error = get_now(plan, step, false, &now);
+    if (error != ERROR_OK)
+        return error;
+    ops->count = 0;
+    ops->old_bytes = now.stat.data_length;
+    if (action->deletes)
+        bind_to(add_op(plan, step, OP_DELETE, ops), &now);
+    if (action->creates) {
+        struct op *op = add_op(plan, step, OP_CREATE, ops);
+        take_value(op, &then);
+        op->acl = now.acl.length > 0 ? now.acl : then.acl;
+        op->kind = then.kind;
+        op->ttl_ms = then.ttl_ms;
+    }
+    if (action->sets) {
+        struct op *op = add_op(plan, step, OP_SET, ops);
+        take_value(op, &then);
+        bind_to(op, &now);
+    }
+    return ERROR_OK;
+}
