@@ -119,8 +119,8 @@ static enum error explain_step(const struct plan *plan, const struct trail_step 
                        step_shown(step), trail_path(&plan->trail, step));
 }
 
-// Builds the part that begins at this turn. If `digest` is not NULL, it adds the operations to it.
-static enum error fill_part(struct plan *plan, size_t begin, uint64_t *digest,
+// Builds the part that begins at this turn. A new plan passes its `checks`, and so gets its digest.
+static enum error fill_part(struct plan *plan, size_t begin, struct checks *checks,
                             struct problem *problem)
 {
     struct part *part = &plan->part;
@@ -147,8 +147,12 @@ static enum error fill_part(struct plan *plan, size_t begin, uint64_t *digest,
         }
         if (!fits(plan))
             return explain_step(plan, step, problem);
-        if (digest != NULL)
-            *digest = hash64(part->ops.data + start, part->ops.length - start, *digest);
+        if (checks == NULL)
+            continue;
+        plan->digest = hash64(part->ops.data + start, part->ops.length - start, plan->digest);
+        error = checks_take_step(checks, plan, step, &ops, problem);
+        if (error != ERROR_OK)
+            return error;
     }
     return ERROR_OK;
 }
@@ -169,19 +173,24 @@ static enum error decide(struct plan *plan, struct problem *problem)
     return error;
 }
 
-// Builds each part in turn, and ends with the last one.
+// Builds and checks each part in turn, and ends with the last one.
 static enum error try_parts(struct plan *plan, struct problem *problem)
 {
     const struct query *query = &plan->request->query;
+    const bool in_parts = query_has(query, QUERY_LIMIT) || query->value[QUERY_OPS];
+    struct checks checks = {0};
+    enum error error;
 
-    enum error error = fill_part(plan, 0, &plan->digest, problem);
-    if (error == ERROR_OK && plan_has_more(plan) && !query_has(query, QUERY_LIMIT) &&
-        !query->value[QUERY_OPS])
-        return problem_set(problem, ERROR_TOO_MANY_NODES,
-                           "there is more to undo than fits into one transaction: add "
-                           "limit=1000, and repeat the request until it changes nothing");
-    while (error == ERROR_OK && plan_has_more(plan))
-        error = fill_part(plan, plan->part.end, &plan->digest, problem);
+    do {
+        error = fill_part(plan, plan->part.end, &checks, problem);
+        if (error == ERROR_OK && plan_has_more(plan) && !in_parts)
+            error = problem_set(problem, ERROR_TOO_MANY_NODES,
+                                "there is more to undo than fits into one transaction: add "
+                                "limit=1000, and repeat the request until it changes nothing");
+        if (error == ERROR_OK)
+            error = checks_end_part(&checks, problem);
+    } while (error == ERROR_OK && plan_has_more(plan));
+    buffer_deinit(&checks.tallies);
     return error;
 }
 

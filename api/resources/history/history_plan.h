@@ -13,6 +13,8 @@
 struct action {
     uint32_t deleted_children;
     bool deletes, creates, sets;
+    bool has_list;       // the checks have passed an operation that gives the znode its list,
+    uint8_t permissions; // and that list gives these to the user
 };
 
 struct part {
@@ -51,6 +53,16 @@ struct step_ops {
     uint32_t old_bytes; // of the value that they replace or delete
 };
 
+// What a new plan knows after the parts that it has checked. Zero it first, and free `tallies`.
+struct checks {
+    struct buffer tallies; // of the quotas that the operations touch
+};
+
+static inline bool znode_is_held(const struct znode *node)
+{
+    return node->kind == ZNODE_EPHEMERAL || node->lock_entry;
+}
+
 static inline struct action *plan_action(const struct plan *plan, const struct trail_step *step)
 {
     return &plan->actions[step - plan->trail.steps];
@@ -86,6 +98,14 @@ enum error plan_make(struct plan **made, struct request *request, struct view *v
 enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem);
 // Reads what the step's action needs, and builds its operations.
 enum error step_build(const struct plan *plan, const struct trail_step *step, struct step_ops *ops);
+
+// ---- history_checks.c ---------------------------------------------------------------------------
+
+// Call these for the steps and parts of a plan in order. They fail as execution would.
+enum error checks_take_step(struct checks *checks, const struct plan *plan,
+                            const struct trail_step *step, const struct step_ops *ops,
+                            struct problem *problem);
+enum error checks_end_part(struct checks *checks, struct problem *problem);
 
 // ---- history_plan_reply.c -----------------------------------------------------------------------
 

@@ -23,11 +23,6 @@ static enum error get_now(const struct plan *plan, const struct trail_step *step
 
 // ---- Deciding -----------------------------------------------------------------------------------
 
-static bool is_held(const struct znode *node)
-{
-    return node->kind == ZNODE_EPHEMERAL || node->lock_entry;
-}
-
 static bool keeps_children(const struct action *action, const struct znode *now)
 {
     return now->stat.num_children > action->deleted_children;
@@ -45,7 +40,7 @@ static enum error decide_delete(struct plan *plan, const struct trail_step *step
     struct znode now;
 
     enum error error = get_now(plan, step, false, &now);
-    if (error != ERROR_OK || is_held(&now) || keeps_children(action, &now))
+    if (error != ERROR_OK || znode_is_held(&now) || keeps_children(action, &now))
         return error == ERROR_NO_NODE ? ERROR_OK : error;
     action->deletes = true;
     struct action *parent = parent_of(plan, step);
@@ -71,7 +66,7 @@ static enum error decide_restore(struct plan *plan, const struct trail_step *ste
     if (error != ERROR_OK && error != ERROR_NO_NODE)
         return error;
     bool exists = error == ERROR_OK;
-    if (exists && is_held(&now))
+    if (exists && znode_is_held(&now))
         return problem_set(
             problem, ERROR_NODE_EXISTS,
             "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
