@@ -2197,6 +2197,8 @@ paths:
           If neither has them, the reply is `410 history-gone` and nothing changes.
         - Ephemeral znodes, locks and their ancestors are not deleted. If an ephemeral znode or lock entry has the path
           of a znode to restore, the reply is `409` and nothing changes.
+        - A znode with a TTL below the path is reverted only if it changed in one transaction with a persistent znode.
+          It never comes back after its TTL has run out, unless a restored child needs it. See `leases`.
         - A leaf whose TTL or container flag has changed is deleted and created again.
         - A restored znode gets its earlier access list. An existing znode keeps its current one.
         - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Give `limit` then.
@@ -5000,6 +5002,13 @@ components:
           items: {type: string, enum: [created, changed, deleted]}
         at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to. Present with `paths`.}
         since: {type: integer, format: int64, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
+        spared:
+          type: integer
+          format: int64
+          minimum: 1
+          description: |
+            How many znodes with a TTL the revert leaves alone, although they differ from that moment. `leases` reverts
+            them too. Present only with `paths`.
         ttl_unknown:
           type: boolean
           const: true

@@ -155,8 +155,9 @@ def test_a_restored_leaf_gets_its_old_ttl_and_container_flag(api, kept, before, 
     api.delete(kept + '/x')
     api.post(kept + '/x', 'same', **now)
     api.put(kept + '/x/child')
-    assert expect(go_back(api, kept, zxid, dry=True), 200).json['paths'] == [kept + '/x', kept + '/x/child']
-    expect(go_back(api, kept, zxid), 200)
+    url = f'/v1/history{kept}?at={zxid}&leases'
+    assert expect(api.request('POST', url + '&dry'), 200).json['paths'] == [kept + '/x', kept + '/x/child']
+    expect(api.request('POST', url), 200)
     assert exported() == wanted
 
 

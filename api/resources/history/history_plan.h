@@ -13,6 +13,7 @@
 struct action {
     uint32_t deleted_children;
     bool deletes, creates, sets;
+    bool needed;         // the plan creates a child
     bool has_list;       // the checks have passed an operation that gives the znode its list,
     uint8_t permissions; // and that list gives these to the user
 };
@@ -36,8 +37,9 @@ struct plan {
     struct trail trail;
     struct action *actions;             // one for each step
     uint32_t created, changed, deleted; // operations of the whole plan
-    uint64_t digest;                    // of all operations
-    struct part part;                   // for this request
+    uint32_t spared;  // leases that it leaves alone, although they differ from the moment
+    uint64_t digest;  // of all operations
+    struct part part; // for this request
 };
 
 // The position of a page of ?ops.
@@ -78,6 +80,14 @@ static inline bool plan_has_more(const struct plan *plan)
     return plan->part.end < 2 * plan->trail.count;
 }
 
+// Returns whether the step's znode has changed after ?seen.
+static inline bool step_is_newer(const struct plan *plan, const struct trail_step *step)
+{
+    const struct query *query = &plan->request->query;
+
+    return query_has(query, QUERY_SEEN) && step->latest > (uint64_t)query->value[QUERY_SEEN];
+}
+
 // Returns how many bytes of a step's path an error shows.
 static inline int step_shown(const struct trail_step *step)
 {
@@ -98,6 +108,18 @@ enum error plan_make(struct plan **made, struct request *request, struct view *v
 enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem);
 // Reads what the step's action needs, and builds its operations.
 enum error step_build(const struct plan *plan, const struct trail_step *step, struct step_ops *ops);
+
+// ---- history_leases.c ---------------------------------------------------------------------------
+
+enum verdict {
+    VERDICT_UNDO,  // like any other znode
+    VERDICT_SKIP,  // leave it alone, whatever a dry run has shown
+    VERDICT_SPARE, // leave the lease alone, living or gone
+    VERDICT_CLEAR, // the lease stays gone; delete the znode that has taken its place
+};
+// `now` is NULL if the znode does not exist. It may be `denied`.
+enum verdict leases_judge(const struct plan *plan, const struct trail_step *step,
+                          const struct znode *now);
 
 // ---- history_checks.c ---------------------------------------------------------------------------
 

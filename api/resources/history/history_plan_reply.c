@@ -210,6 +210,8 @@ void plan_reply_paths(const struct plan *plan)
         json_member_number(&json, "since", first_time_ms(plan));
     write_list(plan, &json, true);
     write_list(plan, &json, false);
+    if (plan->spared > 0)
+        json_member_number(&json, "spared", plan->spared);
     if (plan->trail.history == WATCHED_ID && plan->created > 0)
         json_member_boolean(&json, "ttl_unknown", true);
     json_close(&json, '}');

@@ -77,27 +77,57 @@ static enum error decide_restore(struct plan *plan, const struct trail_step *ste
     } else {
         action->deletes = exists;
         action->creates = true;
+        struct action *parent = parent_of(plan, step);
+        if (parent != NULL)
+            parent->needed = true;
     }
     return ERROR_OK;
 }
 
-// With ?seen, a znode that has changed after that zxid is never touched. If it expires and is below
-// the requested path, it is skipped, because leases and locks change all the time. Any other fails
-// the request, unless it needs no operation, as when an earlier part of the undo has restored it.
-enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem)
+// Returns whether the step is about a lease that differs from the moment. `found` is the znode at
+// its path, or NULL.
+static bool lease_differs(const struct plan *plan, const struct trail_step *step,
+                          const struct znode *found)
 {
-    const struct query *query = &plan->request->query;
-    bool newer = query_has(query, QUERY_SEEN) && step->latest > (uint64_t)query->value[QUERY_SEEN];
+    bool living = found != NULL && found->kind == ZNODE_TTL && !found->lock_entry;
+    struct znode then, now;
 
-    if (newer && step->path_length != plan->request->path_length &&
-        trail_expires(&plan->trail, step))
-        return ERROR_OK;
-    enum error error = step->kind == CHANGE_CREATED ? decide_delete(plan, step)
-                                                    : decide_restore(plan, step, problem);
-    if (error != ERROR_OK || !newer || !action_writes(plan_action(plan, step)))
+    if (step->kind == CHANGE_CREATED || !(living || step->lease))
+        return living;
+    return trail_before(&plan->trail, step, &then) != ERROR_OK ||
+           get_now(plan, step, true, &now) != ERROR_OK || !trail_same_value(&now, &then) ||
+           (plan->trail.history != WATCHED_ID && !same_lifetime(&now, &then));
+}
+
+// A znode that has changed after ?seen fails the request, unless the verdict skips it. It passes
+// if it needs no operation, as when an earlier part of the undo has restored it.
+static enum error decide(struct plan *plan, const struct trail_step *step, const struct znode *now,
+                         struct problem *problem)
+{
+    enum verdict verdict = leases_judge(plan, step, now);
+    bool spared = verdict != VERDICT_UNDO && lease_differs(plan, step, now);
+    enum error error = ERROR_OK;
+
+    plan->spared += spared;
+    if (verdict == VERDICT_CLEAR || (verdict == VERDICT_UNDO && step->kind == CHANGE_CREATED))
+        error = decide_delete(plan, step);
+    else if (verdict == VERDICT_UNDO)
+        error = decide_restore(plan, step, problem);
+    if (error != ERROR_OK || verdict == VERDICT_SKIP || !step_is_newer(plan, step) ||
+        !(spared || action_writes(plan_action(plan, step))))
         return error;
     return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
                        step_shown(step), trail_path(&plan->trail, step));
+}
+
+enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem)
+{
+    struct znode now;
+
+    enum error error = get_now(plan, step, false, &now);
+    if (error != ERROR_OK && error != ERROR_NO_AUTH && error != ERROR_NO_NODE)
+        return error;
+    return decide(plan, step, error != ERROR_NO_NODE ? &now : NULL, problem);
 }
 
 // ---- Operations ---------------------------------------------------------------------------------

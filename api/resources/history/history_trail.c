@@ -10,6 +10,7 @@
 #include "api/long_read.h"
 #include "api/resources/history/history.h"
 #include "api/visible.h"
+#include "base/clock.h"
 #include "storage/command/path.h"
 
 enum {
@@ -107,16 +108,37 @@ static bool is_expiring(const struct history_change *change)
            stat->pzxid != change->zxid;
 }
 
+static bool has_run_out(const struct trail *trail, const struct history_change *change)
+{
+    const struct znode *node = &change->node;
+    uint64_t ttl_ms = change->history != WATCHED_ID
+                          ? node->ttl_ms
+                          : trail->request->service->limits.container_retention_ms;
+    uint64_t end_ms = node->stat.mtime + ttl_ms;
+
+    if (change->kind != CHANGE_DELETED || !is_expiring(change))
+        return false;
+    if (node->kind == ZNODE_TTL)
+        return end_ms <= change->time_ms || end_ms <= trail->now_ms;
+    return end_ms <= change->time_ms && node->stat.data_length == 0 && node->acl.length == 0 &&
+           node->stat.cversion != 0;
+}
+
 // Stores the path of the step.
 static struct trail_step step_of(struct trail *trail, const struct history_change *change)
 {
     const struct trail_step step = {.zxid = change->zxid,
+                                    .latest = change->zxid,
                                     .time_ms = change->time_ms,
                                     .index = change->index,
                                     .path = (uint32_t)trail->bytes.length,
                                     .path_length = (uint16_t)change->path_length,
                                     .kind = change->kind,
-                                    .expires = is_expiring(change)};
+                                    .expires = is_expiring(change),
+                                    .lease = change->node.kind == ZNODE_TTL,
+                                    .only = true,
+                                    .deleted = change->kind == CHANGE_DELETED,
+                                    .ran_out = has_run_out(trail, change)};
 
     buffer_append(&trail->bytes, change->path, change->path_length);
     return step;
@@ -183,13 +205,26 @@ static int compare(const void *a, const void *b, void *context)
     return (first->index > second->index) - (first->index < second->index);
 }
 
+// Sets `with_persistent`. Requires that the steps are still in the order of their zxids.
+static void mark_transactions(struct trail *trail)
+{
+    struct trail_step *steps = trail->steps;
+
+    for (size_t begin = 0, end = 0; begin < trail->count;) {
+        bool found = false;
+        for (; end < trail->count && steps[end].zxid == steps[begin].zxid; end++)
+            found = found || (steps[end].zxid > trail->at && !trail_expires(trail, &steps[end]));
+        for (; begin < end; begin++)
+            steps[begin].with_persistent = found;
+    }
+}
+
 // Sorts the steps by path, then by zxid. With the watch history, each step's old value is the one
 // that the znode's previous step wrote.
 static void sort_steps(struct trail *trail)
 {
-    struct trail_step *steps = trail->steps = (struct trail_step *)(void *)trail->storage.data;
+    struct trail_step *steps = trail->steps;
 
-    trail->count = trail->storage.length / sizeof *steps;
     if (trail->count > 0)
         qsort_r(steps, trail->count, sizeof *steps, compare, trail);
     for (size_t i = 1; i < trail->count && trail->history == WATCHED_ID; i++) {
@@ -207,6 +242,9 @@ static enum error collect(struct scan *scan)
     enum error error = history_read(trail->view, trail->history, scan->from, take, scan);
     if (error != ERROR_OK || scan->error != ERROR_OK)
         return error != ERROR_OK ? error : scan->error;
+    trail->steps = (struct trail_step *)(void *)trail->storage.data;
+    trail->count = trail->storage.length / sizeof *trail->steps;
+    mark_transactions(trail);
     sort_steps(trail);
     return ERROR_OK;
 }
@@ -252,9 +290,12 @@ bool trail_expires(const struct trail *trail, const struct trail_step *step)
 {
     struct znode now;
 
-    return step->expires || (view_get(trail->view, trail_path(trail, step), step->path_length,
-                                      false, &now) == ERROR_OK &&
-                             now.kind != ZNODE_PERSISTENT && now.stat.czxid <= step->zxid);
+    if (step->expires || trail->history != WATCHED_ID)
+        return step->expires;
+    enum error error =
+        view_get(trail->view, trail_path(trail, step), step->path_length, false, &now);
+    return (error == ERROR_OK || error == ERROR_NO_AUTH) && now.kind != ZNODE_PERSISTENT &&
+           now.stat.czxid <= step->zxid;
 }
 
 // ---- The moment ---------------------------------------------------------------------------------
@@ -273,7 +314,8 @@ static bool matters(const struct trail *trail, const struct trail_step *step)
     if (step->kind == CHANGE_CREATED)
         return error == ERROR_OK ? now.stat.num_children == 0 : error != ERROR_NO_NODE;
     return error != ERROR_OK || trail_before(trail, step, &before) != ERROR_OK ||
-           !trail_same_value(&now, &before);
+           !trail_same_value(&now, &before) ||
+           (trail->history != WATCHED_ID && step->deleted && now.kind != before.kind);
 }
 
 // Returns the zxid of the last step that matters, or 0 if there is none.
@@ -384,6 +426,16 @@ static enum error try_histories(struct trail *trail)
     return error;
 }
 
+static void add_later(struct trail_step *first, const struct trail_step *later)
+{
+    first->latest = later->zxid;
+    first->only = false;
+    if (!first->deleted) {
+        first->deleted = later->deleted;
+        first->ran_out = later->ran_out;
+    }
+}
+
 static void keep_first_steps(struct trail *trail)
 {
     struct trail_step *steps = trail->steps;
@@ -394,7 +446,8 @@ static void keep_first_steps(struct trail *trail)
             continue;
         if (kept == 0 || compare_paths(trail, &steps[kept - 1], &steps[i]) != 0)
             steps[kept++] = steps[i];
-        steps[kept - 1].latest = steps[i].zxid;
+        else
+            add_later(&steps[kept - 1], &steps[i]);
         trail->restores |= steps[kept - 1].kind != CHANGE_CREATED;
     }
     trail->count = kept;
@@ -416,7 +469,10 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
 {
     const char *path = request_path(request);
 
-    *trail = (struct trail){.request = request, .view = view, .zxid = view_position(view)->zxid};
+    *trail = (struct trail){.request = request,
+                            .view = view,
+                            .zxid = view_position(view)->zxid,
+                            .now_ms = clock_wall_ms()};
     enum error error = try_histories(trail);
     if (error == ERROR_MISSING)
         return explain_missing(request, problem);

@@ -15,15 +15,22 @@ struct trail_step {
     uint32_t path;   // offset into trail.bytes
     uint32_t before; // watch history: offset of what the znode's previous step wrote; 0: none
     uint16_t path_length;
-    uint8_t kind; // enum change_kind
-    bool expires; // the znode has a TTL, or is a container; a guess with the watch history
+    uint8_t kind;     // enum change_kind
+    bool expires : 1; // the znode has a TTL, or is a container; a guess with the watch history
+    bool lease : 1;   // the znode has a TTL; never set with the watch history
+    bool only : 1;    // the path has no later change
+    bool with_persistent : 1; // the transaction changed a persistent znode of the subtree
+    bool deleted : 1;         // this or a later change deleted the znode
+    // That deletion ended a lease whose TTL is over, or an empty container that was due.
+    bool ran_out : 1;
 };
 
 struct trail {
     const struct request *request;
     struct view *view;
-    uint64_t zxid; // the trail has no change after this one
-    uint64_t at;   // the moment: all changes after this zxid are undone
+    uint64_t zxid;   // the trail has no change after this one
+    uint64_t at;     // the moment: all changes after this zxid are undone
+    uint64_t now_ms; // the wall clock when it was read
     // The id of the history that the steps come from. The watch history has the values that
     // changes wrote, but does not record whether a znode had a TTL or was a container.
     uint64_t history;
