@@ -67,6 +67,15 @@ static bool comes_and_goes(const struct plan *plan, const struct trail_step *ste
            (now->kind == ZNODE_TTL && now->stat.czxid <= seen);
 }
 
+// Returns whether the user may not see the step, and it touches no persistent znode.
+static bool is_hidden_lease(const struct plan *plan, const struct trail_step *step,
+                            const struct znode *now)
+{
+    if (!step->hidden || was_persistent(plan, step))
+        return false;
+    return now != NULL ? now->kind != ZNODE_PERSISTENT : step->expires;
+}
+
 enum verdict leases_judge(const struct plan *plan, const struct trail_step *step,
                           const struct znode *now)
 {
@@ -76,9 +85,10 @@ enum verdict leases_judge(const struct plan *plan, const struct trail_step *step
 
     if (needed && now == NULL)
         return VERDICT_UNDO;
-    if (!top && step_is_newer(plan, step) && comes_and_goes(plan, step, now))
+    if (!top && (step_is_newer(plan, step) ? comes_and_goes(plan, step, now)
+                                           : is_hidden_lease(plan, step, now)))
         return VERDICT_SKIP;
-    if (plan->request->query.value[QUERY_LEASES])
+    if (plan->request->query.value[QUERY_LEASES] || (top && step->hidden))
         return VERDICT_UNDO;
     if (living)
         return may_change_living(plan, step, now) ? VERDICT_UNDO : VERDICT_SPARE;

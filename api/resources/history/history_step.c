@@ -105,7 +105,7 @@ static enum error decide(struct plan *plan, const struct trail_step *step, const
                          struct problem *problem)
 {
     enum verdict verdict = leases_judge(plan, step, now);
-    bool spared = verdict != VERDICT_UNDO && lease_differs(plan, step, now);
+    bool spared = verdict != VERDICT_UNDO && !step->hidden && lease_differs(plan, step, now);
     enum error error = ERROR_OK;
 
     plan->spared += spared;
@@ -120,14 +120,23 @@ static enum error decide(struct plan *plan, const struct trail_step *step, const
                        step_shown(step), trail_path(&plan->trail, step));
 }
 
+// The reason for refusing a hidden step would reveal its path, so all reasons look the same.
 enum error step_decide(struct plan *plan, const struct trail_step *step, struct problem *problem)
 {
+    struct problem secret = {0};
     struct znode now;
 
     enum error error = get_now(plan, step, false, &now);
-    if (error != ERROR_OK && error != ERROR_NO_AUTH && error != ERROR_NO_NODE)
+    if (error == ERROR_OK || error == ERROR_NO_AUTH || error == ERROR_NO_NODE)
+        error = decide(plan, step, error != ERROR_NO_NODE ? &now : NULL,
+                       step->hidden ? &secret : problem);
+    if (!step->hidden || error == ERROR_OVERLOADED || error == ERROR_CORRUPT ||
+        (error == ERROR_OK && !action_writes(plan_action(plan, step))))
         return error;
-    return decide(plan, step, error != ERROR_NO_NODE ? &now : NULL, problem);
+    return problem_set(problem, principal_refusal(&plan->request->auth.principal),
+                       "the undo would change a znode that an access list hides from you; undo a "
+                       "smaller subtree, or ask a user with admin on %.300s",
+                       request_path(plan->request));
 }
 
 // ---- Operations ---------------------------------------------------------------------------------

@@ -137,6 +137,7 @@ static struct trail_step step_of(struct trail *trail, const struct history_chang
                                     .expires = is_expiring(change),
                                     .lease = change->node.kind == ZNODE_TTL,
                                     .only = true,
+                                    .hidden = !history_is_shown(trail->request, change),
                                     .deleted = change->kind == CHANGE_DELETED,
                                     .ran_out = has_run_out(trail, change)};
 

@@ -19,6 +19,7 @@ struct trail_step {
     bool expires : 1; // the znode has a TTL, or is a container; a guess with the watch history
     bool lease : 1;   // the znode has a TTL; never set with the watch history
     bool only : 1;    // the path has no later change
+    bool hidden : 1;  // the user may not see the change, not even its path
     bool with_persistent : 1; // the transaction changed a persistent znode of the subtree
     bool deleted : 1;         // this or a later change deleted the znode
     // That deletion ended a lease whose TTL is over, or an empty container that was due.
