@@ -61,6 +61,7 @@ api_libapi_a_SOURCES = \
 	api/resources/history/history_fold.c api/resources/history/history_fold.h \
 	api/resources/history/history_kept.c \
 	api/resources/history/history_leases.c \
+	api/resources/history/history_lists.c api/resources/history/history_lists.h \
 	api/resources/history/history_plan.c api/resources/history/history_plan.h \
 	api/resources/history/history_plan_reply.c \
 	api/resources/history/history_revert.c \

@@ -2036,14 +2036,15 @@ paths:
           in: query
           description: |
             Reverts to just before the last change. Changes that wrote the same value again do not count. Nor do
-            changes of ephemeral znodes, locks, containers and znodes with a TTL below the path.
+            changes of ephemeral znodes, locks, containers and znodes with a TTL below the path. If the last change set
+            an access list, the reply is `410`.
           schema: {type: boolean}
         - name: seen
           in: query
           description: |
-            The `zxid` of a dry run. If a znode to revert has changed since, the reply is `412` and nothing changes. A
-            container or a znode with a TTL below the path is skipped instead. With `limit`, give the same number in
-            each request.
+            The `zxid` of a dry run. If a znode to revert or its access list has changed since, the reply is `412` and
+            nothing changes. A container or a znode with a TTL below the path is skipped instead. With `limit`, give the
+            same number in each request.
           schema: {type: integer, format: int64, minimum: 0}
           example: 940
         - name: inexact
@@ -2200,7 +2201,9 @@ paths:
         - A znode with a TTL below the path is reverted only if it changed in one transaction with a persistent znode.
           It never comes back after its TTL has run out, unless a restored child needs it. See `leases`.
         - A leaf whose TTL or container flag has changed is deleted and created again.
-        - A restored znode gets its earlier access list. An existing znode keeps its current one.
+        - A restored znode gets its earlier access list, or a later one that is no more open. If an existing znode
+          needs another list, format 18 replies `409 upgrade-unfinished`.
+        - Access lists, quotas and the parent of the path are checked before the first write, and with `dry`.
         - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Give `limit` then.
       parameters: *revert_parameters
       responses: *revert_responses
@@ -5002,6 +5005,10 @@ components:
           items: {type: string, enum: [created, changed, deleted]}
         at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to. Present with `paths`.}
         since: {type: integer, format: int64, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
+        lists:
+          type: array
+          description: Those of `paths` that exist and get a stricter access list back. Missing if there are none.
+          items: {$ref: '#/components/schemas/Path'}
         spared:
           type: integer
           format: int64

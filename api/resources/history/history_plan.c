@@ -11,6 +11,7 @@
 
 #include "base/memory.h"
 #include "storage/command/path.h"
+#include "storage/view/lists.h"
 
 enum {
     FRAME_BYTES = 16, // of {"ops":[]}
@@ -58,8 +59,8 @@ static uint32_t work_of(const struct op *op, uint32_t old_bytes)
         name--;
     size_t name_bytes = (size_t)(op->path + op->path_length - name);
     uint32_t stems = name_bytes > 0 ? (uint32_t)((name_bytes - 1) / ZNODE_NAME_MAX) : 0;
-    if (op->type == OP_SET)
-        return node_work(old_bytes);
+    if (op->type == OP_SET || op->type == OP_SET_ACL)
+        return node_work(op->type == OP_SET ? old_bytes : 0);
     return node_work(op->type == OP_CREATE ? op->data_length : old_bytes) + stems;
 }
 
@@ -214,28 +215,60 @@ static enum error begin_plan(struct plan *plan, const struct plan_cursor *cursor
 
 // ---- Continuing a plan --------------------------------------------------------------------------
 
-// Returns whether the news are the operations of the previous part; a page of ?ops has written
-// none. Besides those, ?seen allows changes of expiring znodes that the plan does not write.
-static bool take_news(struct plan *plan, const struct trail *news)
+// Returns whether the previous part has written the step's znode. A page of ?ops writes nothing.
+static bool was_written(const struct plan *plan, const struct trail_step *step)
+{
+    return step != NULL && action_writes(plan_action(plan, step)) &&
+           !plan->request->query.value[QUERY_OPS] && turn_of(plan, step) >= plan->part.begin &&
+           turn_of(plan, step) < plan->part.end;
+}
+
+struct list_news {
+    const struct plan *plan;
+    size_t own;
+    bool foreign; // a list at, below or above the top was set, but not by the previous part
+};
+
+static bool take_list(void *context, const struct list_change *change)
+{
+    struct list_news *news = context;
+    const struct plan *plan = news->plan;
+    const struct trail_step *step = trail_find(&plan->trail, change->path, change->path_length);
+    const char *top = request_path(plan->request);
+    size_t top_length = plan->request->path_length;
+
+    if (was_written(plan, step) && plan_action(plan, step)->sets_list)
+        news->own++;
+    else
+        news->foreign = path_is_within(change->path, change->path_length, top, top_length) ||
+                        path_is_within(top, top_length, change->path, change->path_length);
+    return !news->foreign;
+}
+
+// Returns whether the changes after the zxid `after` are the operations of the previous part.
+// Besides those, ?seen allows changes of expiring znodes that the plan does not write.
+static bool take_news(const struct plan *plan, const struct trail *news, uint64_t after)
 {
     const struct query *query = &plan->request->query;
-    const bool written = !query->value[QUERY_OPS];
+    struct list_news lists = {.plan = plan};
     size_t own = 0;
 
+    if (view_lists_from(plan->view) > after ||
+        view_list_changes(plan->view, after, take_list, &lists) != ERROR_OK || lists.foreign)
+        return false;
     for (size_t i = 0; i < news->count; i++) {
         const struct trail_step *change = &news->steps[i];
         const struct trail_step *step =
             trail_find(&plan->trail, trail_path(news, change), change->path_length);
-        bool planned = step != NULL && action_writes(plan_action(plan, step));
-        size_t turn = planned ? turn_of(plan, step) : 0;
-        if (planned && written && turn >= plan->part.begin && turn < plan->part.end)
+        if (was_written(plan, step))
             own++;
-        else if (planned || !query_has(query, QUERY_SEEN) ||
+        else if ((step != NULL && action_writes(plan_action(plan, step))) ||
+                 !query_has(query, QUERY_SEEN) ||
                  change->zxid <= (uint64_t)query->value[QUERY_SEEN] ||
                  change->path_length == plan->request->path_length || !trail_expires(news, change))
             return false;
     }
-    return !written || own == plan->part.op_count;
+    return query->value[QUERY_OPS] || own + lists.own == plan->part.op_count;
 }
 
 // Makes the next part of an earlier request's plan. Returns false if a new plan must decide.
@@ -243,6 +276,7 @@ static bool continue_plan(struct plan *plan, struct request *request, struct vie
                           const struct plan_cursor *cursor)
 {
     const bool paged = request->query.value[QUERY_OPS];
+    const uint64_t after = plan->trail.zxid;
     struct problem problem = {0};
     struct trail news;
 
@@ -250,8 +284,8 @@ static bool continue_plan(struct plan *plan, struct request *request, struct vie
         return false;
     plan->request = request;
     plan->view = view;
-    bool current =
-        trail_resume(&plan->trail, request, view, &news) == ERROR_OK && take_news(plan, &news);
+    bool current = trail_resume(&plan->trail, request, view, &news) == ERROR_OK &&
+                   take_news(plan, &news, after);
     trail_deinit(&news);
     size_t begin = paged ? turn_after(plan, cursor->steps) : plan->part.end;
     return current && fill_part(plan, begin, NULL, &problem) == ERROR_OK && plan->part.steps > 0;

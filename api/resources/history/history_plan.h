@@ -12,8 +12,9 @@
 // What the plan does to the znode of one step. The operations run in the order of the fields.
 struct action {
     uint32_t deleted_children;
-    bool deletes, creates, sets;
-    bool needed;         // the plan creates a child
+    bool deletes, creates, sets_list, sets; // `sets_list` comes only with `sets`
+    bool changes_list;                      // of an existing znode, in either way
+    bool needed;                            // the plan creates a child
     bool has_list;       // the checks have passed an operation that gives the znode its list,
     uint8_t permissions; // and that list gives these to the user
 };

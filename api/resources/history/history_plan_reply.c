@@ -89,8 +89,10 @@ enum error plan_write_op(const struct request *request, const struct op *op, str
         json_member_boolean(&json, "container", true);
     if (op->kind == ZNODE_TTL)
         json_member_number(&json, "ttl_ms", op->ttl_ms);
-    if (op->acl.length > 0)
+    if (op->acl.length > 0 || op->type == OP_SET_ACL)
         acl_json_write(&json, op->acl, true);
+    if (op->type == OP_SET_ACL)
+        json_member_integer(&json, "version", op->version);
     if (op->match_count > 0)
         json_member_number(&json, "mzxid", op->match[0]);
     json_close(&json, '}');
@@ -188,6 +190,24 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
     json_close(json, ']');
 }
 
+static void write_changed_lists(const struct plan *plan, struct json_writer *json)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->trail.count; i++) {
+        const struct trail_step *step = &plan->trail.steps[i];
+        if (!plan->actions[i].changes_list)
+            continue;
+        if (count++ == 0) {
+            json_key(json, "lists");
+            json_open(json, '[');
+        }
+        json_text(json, trail_path(&plan->trail, step), step->path_length);
+    }
+    if (count > 0)
+        json_close(json, ']');
+}
+
 // Returns the time of the earliest change that the plan undoes.
 static uint64_t first_time_ms(const struct plan *plan)
 {
@@ -210,6 +230,7 @@ void plan_reply_paths(const struct plan *plan)
         json_member_number(&json, "since", first_time_ms(plan));
     write_list(plan, &json, true);
     write_list(plan, &json, false);
+    write_changed_lists(plan, &json);
     if (plan->spared > 0)
         json_member_number(&json, "spared", plan->spared);
     if (plan->trail.history == WATCHED_ID && plan->created > 0)

@@ -40,7 +40,7 @@ static void finish(struct request *request)
     if (result.error == ERROR_OK)
         plan_reply_done(request, &result);
     else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
-             result.error != ERROR_NOT_EMPTY)
+             result.error != ERROR_NOT_EMPTY && result.error != ERROR_BAD_VERSION)
         refuse(request, &result);
     else
         revision_again(request);

@@ -2,6 +2,7 @@
 // The rules of an undo for one znode: whether it is deleted, restored or left alone, and with which
 // operations.
 #include "api/resources/history/history.h"
+#include "api/resources/history/history_lists.h"
 #include "api/resources/history/history_plan.h"
 #include "storage/command/path.h"
 
@@ -49,13 +50,41 @@ static enum error decide_delete(struct plan *plan, const struct trail_step *step
     return ERROR_OK;
 }
 
-// Restores a changed or deleted znode. No operation changes a znode's kind or TTL, so a leaf where
-// these differ is deleted and created again.
+// No operation changes a znode's kind or TTL, so a leaf where these differ is deleted and created
+// again. A znode that only has the old value keeps its list, unless it is another znode.
+static enum error decide_existing(struct plan *plan, const struct trail_step *step,
+                                  const struct znode *then, const struct znode *now,
+                                  struct problem *problem)
+{
+    const struct trail *trail = &plan->trail;
+    struct action *action = plan_action(plan, step);
+    bool other_list = !lists_equal(lists_choose(trail, step, then, now), now->acl);
+
+    if (znode_is_held(now))
+        return problem_set(
+            problem, ERROR_NODE_EXISTS,
+            "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
+            step_shown(step), trail_path(trail, step));
+    if (trail->history != WATCHED_ID && !same_lifetime(now, then) && !keeps_children(action, now)) {
+        action->deletes = action->creates = true;
+        action->changes_list = other_list;
+        return ERROR_OK;
+    }
+    action->sets = !trail_same_value(now, then) || (other_list && now->stat.czxid > trail->at);
+    action->changes_list = action->sets_list = action->sets && other_list;
+    if (action->sets_list && view_position(plan->view)->format < FORMAT_19)
+        return problem_set(problem, ERROR_UPGRADE_UNFINISHED,
+                           "%.*s had a stricter access list, and restoring both needs format 19; "
+                           "set the list with PUT /v1/acl/PATH first, or run `curlew upgrade`",
+                           step_shown(step), trail_path(trail, step));
+    return ERROR_OK;
+}
+
+// Restores a changed or deleted znode.
 static enum error decide_restore(struct plan *plan, const struct trail_step *step,
                                  struct problem *problem)
 {
     const char *path = trail_path(&plan->trail, step);
-    struct action *action = plan_action(plan, step);
     struct znode then, now;
 
     enum error error = trail_before(&plan->trail, step, &then);
@@ -63,24 +92,14 @@ static enum error decide_restore(struct plan *plan, const struct trail_step *ste
         return history_explain_gone(path, step->path_length, problem);
     if (error == ERROR_OK)
         error = get_now(plan, step, true, &now);
-    if (error != ERROR_OK && error != ERROR_NO_NODE)
+    if (error == ERROR_OK)
+        return decide_existing(plan, step, &then, &now, problem);
+    if (error != ERROR_NO_NODE)
         return error;
-    bool exists = error == ERROR_OK;
-    if (exists && znode_is_held(&now))
-        return problem_set(
-            problem, ERROR_NODE_EXISTS,
-            "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
-            step_shown(step), path);
-    if (exists && (plan->trail.history == WATCHED_ID || same_lifetime(&now, &then) ||
-                   keeps_children(action, &now))) {
-        action->sets = !trail_same_value(&now, &then);
-    } else {
-        action->deletes = exists;
-        action->creates = true;
-        struct action *parent = parent_of(plan, step);
-        if (parent != NULL)
-            parent->needed = true;
-    }
+    plan_action(plan, step)->creates = true;
+    struct action *parent = parent_of(plan, step);
+    if (parent != NULL)
+        parent->needed = true;
     return ERROR_OK;
 }
 
@@ -113,11 +132,17 @@ static enum error decide(struct plan *plan, const struct trail_step *step, const
         error = decide_delete(plan, step);
     else if (verdict == VERDICT_UNDO)
         error = decide_restore(plan, step, problem);
-    if (error != ERROR_OK || verdict == VERDICT_SKIP || !step_is_newer(plan, step) ||
-        !(spared || action_writes(plan_action(plan, step))))
+    if (error != ERROR_OK || verdict == VERDICT_SKIP)
         return error;
-    return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
-                       step_shown(step), trail_path(&plan->trail, step));
+    bool writes = action_writes(plan_action(plan, step));
+    if (step_is_newer(plan, step) && (writes || spared))
+        return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
+                           step_shown(step), trail_path(&plan->trail, step));
+    if (step->list_is_newer && writes)
+        return problem_set(problem, ERROR_PRECONDITION_FAILED,
+                           "the access list of %.*s has changed in the meantime", step_shown(step),
+                           trail_path(&plan->trail, step));
+    return ERROR_OK;
 }
 
 // The reason for refusing a hidden step would reveal its path, so all reasons look the same.
@@ -170,12 +195,13 @@ static void bind_to(struct op *op, const struct znode *now)
 enum error step_build(const struct plan *plan, const struct trail_step *step, struct step_ops *ops)
 {
     const struct action *action = plan_action(plan, step);
+    const bool exists = action->deletes || action->sets;
     struct znode then = {0}, now = {0};
     enum error error = ERROR_OK;
 
     if (action->creates || action->sets)
         error = trail_before(&plan->trail, step, &then);
-    if (error == ERROR_OK && (action->deletes || action->sets))
+    if (error == ERROR_OK && exists)
         error = get_now(plan, step, false, &now);
     if (error != ERROR_OK)
         return error;
@@ -186,9 +212,14 @@ enum error step_build(const struct plan *plan, const struct trail_step *step, st
     if (action->creates) {
         struct op *op = add_op(plan, step, OP_CREATE, ops);
         take_value(op, &then);
-        op->acl = now.acl.length > 0 ? now.acl : then.acl;
+        op->acl = lists_choose(&plan->trail, step, &then, exists ? &now : NULL);
         op->kind = then.kind;
         op->ttl_ms = then.ttl_ms;
+    }
+    if (action->sets_list) {
+        struct op *op = add_op(plan, step, OP_SET_ACL, ops);
+        op->acl = lists_choose(&plan->trail, step, &then, &now);
+        op->version = now.stat.aversion;
     }
     if (action->sets) {
         struct op *op = add_op(plan, step, OP_SET, ops);

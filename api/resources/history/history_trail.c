@@ -9,6 +9,7 @@
 
 #include "api/long_read.h"
 #include "api/resources/history/history.h"
+#include "api/resources/history/history_lists.h"
 #include "api/visible.h"
 #include "base/clock.h"
 #include "storage/command/path.h"
@@ -82,18 +83,28 @@ static bool is_within(const struct trail *trail, const struct history_change *ch
                           trail->request->path_length);
 }
 
-static bool add_step(struct scan *scan, const struct trail_step *step)
+static enum error hold_memory(const struct trail *trail)
 {
-    struct trail *trail = scan->trail;
-
-    buffer_append(&trail->storage, step, sizeof *step);
     uint64_t memory = memory_of(trail);
+
     if (trail->bytes.length > TRAIL_BYTES_MAX ||
         memory > SHARES_MAX * long_read_share(trail->request))
-        scan->error = ERROR_TOO_MANY_NODES;
-    else
-        scan->error = long_read_hold(trail->request, memory);
-    return scan->error == ERROR_OK;
+        return ERROR_TOO_MANY_NODES;
+    return long_read_hold(trail->request, memory);
+}
+
+enum error trail_keep_list(struct trail *trail, struct acl list, uint32_t *offset)
+{
+    *offset = (uint32_t)trail->bytes.length; // not 0, because a path comes first
+    buffer_string(&trail->bytes, list.data, list.length);
+    return hold_memory(trail);
+}
+
+struct acl trail_list(const struct trail *trail, uint32_t offset)
+{
+    const uint8_t *stored = trail->bytes.data + offset;
+
+    return (struct acl){stored + sizeof(uint32_t), bytes_get_u32(stored)};
 }
 
 // The watch history needs a guess: an empty znode that is deleted some time after its last child
@@ -136,6 +147,7 @@ static struct trail_step step_of(struct trail *trail, const struct history_chang
                                     .kind = change->kind,
                                     .expires = is_expiring(change),
                                     .lease = change->node.kind == ZNODE_TTL,
+                                    .aversion = (uint16_t)change->node.stat.aversion,
                                     .only = true,
                                     .hidden = !history_is_shown(trail->request, change),
                                     .deleted = change->kind == CHANGE_DELETED,
@@ -182,10 +194,15 @@ static bool take(void *context, const struct history_change *change)
     scan->earlier |= scan->later == 0;
     if (!is_within(trail, change) || history_is_ephemeral(trail->view, change))
         return true;
-    const struct trail_step step = step_of(trail, change);
+    struct trail_step step = step_of(trail, change);
     if (change->history == WATCHED_ID)
         store_written(scan, change);
-    return add_step(scan, &step);
+    if (step.deleted && change->node.acl.length > 0)
+        scan->error = trail_keep_list(trail, change->node.acl, &step.list_at_deletion);
+    buffer_append(&trail->storage, &step, sizeof step);
+    if (scan->error == ERROR_OK)
+        scan->error = hold_memory(trail);
+    return scan->error == ERROR_OK;
 }
 
 static int compare_paths(const struct trail *trail, const struct trail_step *a,
@@ -418,6 +435,7 @@ static enum error try_histories(struct trail *trail)
     enum error error = open_timeline(trail, &timeline);
     if (error == ERROR_OK)
         error = ERROR_MISSING;
+    trail->from = timeline_from(&timeline);
     for (size_t i = 0; i < timeline.count && error == ERROR_MISSING; i++) {
         const struct history_info *history = &timeline.histories[i];
         trail->history = history->id;
@@ -430,10 +448,12 @@ static enum error try_histories(struct trail *trail)
 static void add_later(struct trail_step *first, const struct trail_step *later)
 {
     first->latest = later->zxid;
+    first->aversion = later->aversion;
     first->only = false;
     if (!first->deleted) {
         first->deleted = later->deleted;
         first->ran_out = later->ran_out;
+        first->list_at_deletion = later->list_at_deletion;
     }
 }
 
@@ -468,24 +488,30 @@ static enum error explain_missing(const struct request *request, struct problem 
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem)
 {
-    const char *path = request_path(request);
+    const bool last = request->query.value[QUERY_LAST];
 
     *trail = (struct trail){.request = request,
                             .view = view,
                             .zxid = view_position(view)->zxid,
                             .now_ms = clock_wall_ms()};
     enum error error = try_histories(trail);
-    if (error == ERROR_MISSING)
-        return explain_missing(request, problem);
+    if (error == ERROR_MISSING) {
+        trail->count = 0;
+        error = last ? lists_check_last(trail, trail->from, problem) : ERROR_OK;
+        return error != ERROR_OK ? error : explain_missing(request, problem);
+    }
+    if (error == ERROR_OK)
+        error = history_check_at(request, view, trail->at, problem);
+    if (error == ERROR_OK) {
+        keep_first_steps(trail);
+        error = lists_mark(trail);
+    }
     if (error == ERROR_TOO_MANY_NODES)
         return problem_set(problem, error,
                            "the history of %.300s is too large; undo its subtrees one by one, or "
                            "use a node with more memory (--max-bodies-bytes)",
-                           path);
-    if (error == ERROR_OK)
-        error = history_check_at(request, view, trail->at, problem);
-    keep_first_steps(trail);
-    return error;
+                           request_path(request));
+    return error == ERROR_OK && last ? lists_check_last(trail, trail->at + 1, problem) : error;
 }
 
 // ---- A later part of the same undo --------------------------------------------------------------

@@ -14,12 +14,16 @@ struct trail_step {
     uint32_t index;
     uint32_t path;   // offset into trail.bytes
     uint32_t before; // watch history: offset of what the znode's previous step wrote; 0: none
+    // For trail_list; 0: none. The first is set if the list changed between the moment and `zxid`.
+    uint32_t list_then, list_at_deletion;
     uint16_t path_length;
-    uint8_t kind;     // enum change_kind
-    bool expires : 1; // the znode has a TTL, or is a container; a guess with the watch history
-    bool lease : 1;   // the znode has a TTL; never set with the watch history
-    bool only : 1;    // the path has no later change
-    bool hidden : 1;  // the user may not see the change, not even its path
+    uint16_t aversion; // the low bits, at the znode's last change
+    uint8_t kind;      // enum change_kind
+    bool expires : 1;  // the znode has a TTL, or is a container; a guess with the watch history
+    bool lease : 1;    // the znode has a TTL; never set with the watch history
+    bool only : 1;     // the path has no later change
+    bool hidden : 1;   // the user may not see the change, not even its path
+    bool list_is_newer : 1;   // the access list has changed after ?seen
     bool with_persistent : 1; // the transaction changed a persistent znode of the subtree
     bool deleted : 1;         // this or a later change deleted the znode
     // That deletion ended a lease whose TTL is over, or an empty container that was due.
@@ -37,6 +41,7 @@ struct trail {
     uint64_t history;
     struct trail_step *steps; // each znode's first change after the moment, parents first
     size_t count;
+    uint64_t from;   // the histories have all changes after this zxid; UINT64_MAX: there is none
     bool restores;   // not all steps are creations
     uint64_t beside; // memory that the read uses for another trail
     struct buffer bytes;
@@ -58,6 +63,9 @@ void trail_deinit(struct trail *trail);
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
 // Returns the step of a path, or NULL.
 struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
+// Stores an access list, and sets *offset. Paths of the trail may move. Errors: as trail_read.
+enum error trail_keep_list(struct trail *trail, struct acl list, uint32_t *offset);
+struct acl trail_list(const struct trail *trail, uint32_t offset);
 // Gets the znode as it was before `step`, which must not be its creation. The result is valid until
 // the next call.
 // Errors: HISTORY_GONE (the value is erased or not kept), NO_AUTH, CORRUPT.
