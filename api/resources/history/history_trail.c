@@ -4,6 +4,7 @@
 // change is the value that the znode's previous change wrote.
 #include "api/resources/history/history_trail.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 #include "api/visible.h"
 #include "base/clock.h"
 #include "storage/command/path.h"
+#include "storage/view/changes.h"
 
 enum {
     // The watch history stores paths in a shortened form, so its own size limit does not bound the
@@ -474,15 +476,33 @@ static void keep_first_steps(struct trail *trail)
     trail->count = kept;
 }
 
-static enum error explain_missing(const struct request *request, struct problem *problem)
+// Returns whether the trail's histories have every change that the cluster has made.
+static bool has_all_changes(const struct trail *trail)
 {
-    const struct query *query = &request->query;
+    uint64_t earlier;
 
-    return problem_set(
-        problem, ERROR_HISTORY_GONE, "the history of %.300s %s%s", request_path(request),
-        query->value[QUERY_LAST] ? "has no change to undo" : "does not go back that far",
-        query->value[QUERY_INEXACT] ? ""
-                                    : "; add \"inexact\" to search the history of watches too");
+    return trail->from == 0 ||
+           (history_watched(trail->view).from == 0 &&
+            view_last_change(trail->view, trail->from, &earlier) == ERROR_OK && earlier == 0);
+}
+
+static enum error explain_missing(const struct trail *trail, struct problem *problem)
+{
+    const struct query *query = &trail->request->query;
+    const char *path = request_path(trail->request);
+    const char *hint =
+        query->value[QUERY_INEXACT] ? "" : "; add \"inexact\" to search the history of watches too";
+
+    if (!query->value[QUERY_LAST] || trail->from == UINT64_MAX)
+        return problem_set(problem, ERROR_HISTORY_GONE,
+                           "the history of %.300s does not go back that far%s", path, hint);
+    if (has_all_changes(trail))
+        return problem_set(problem, ERROR_HISTORY_GONE,
+                           "the history of %.300s has no change to undo", path);
+    return problem_set(problem, ERROR_HISTORY_GONE,
+                       "the history of %.250s goes back only to zxid %" PRIu64
+                       ", and nothing after it can be undone; earlier changes are not kept%s",
+                       path, trail->from, hint);
 }
 
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
@@ -498,7 +518,7 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
     if (error == ERROR_MISSING) {
         trail->count = 0;
         error = last ? lists_check_last(trail, trail->from, problem) : ERROR_OK;
-        return error != ERROR_OK ? error : explain_missing(request, problem);
+        return error != ERROR_OK ? error : explain_missing(trail, problem);
     }
     if (error == ERROR_OK)
         error = history_check_at(request, view, trail->at, problem);
