@@ -2057,7 +2057,8 @@ paths:
           in: query
           description: |
             Makes at most about this many changes, and no more than fit into a transaction. Repeat the request until
-            it changes nothing. A dry run lists all changes. With `last` it needs `dry`.
+            it changes nothing. A dry run lists all changes. With `last` it needs `dry`. If the parts would push their
+            own old values out of the history, the first request gets `422 too-many-nodes`: use `ops`.
           schema: {type: integer, format: int64, minimum: 1}
           example: 1000
         - name: dry

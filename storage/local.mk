@@ -68,6 +68,7 @@ storage_libstorage_a_SOURCES = \
 	storage/view/changes.c storage/view/changes.h \
 	storage/view/history.c storage/view/history.h \
 	storage/view/live.c storage/view/live.h \
+	storage/view/history_room.c storage/view/history_room.h \
 	storage/view/lists.c storage/view/lists.h \
 	storage/view/lock_entries.c storage/view/lock_entries.h \
 	storage/view/quota.c storage/view/quota.h \

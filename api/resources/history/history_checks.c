@@ -69,6 +69,7 @@ static enum error check_list(const struct plan *plan, const struct trail_step *s
         result_explain(problem, error, op, NULL, true);
     } else if (op->type == OP_CREATE || op->type == OP_SET_ACL) {
         action->has_list = true;
+        action->list_bytes = (uint16_t)op->acl.length;
         action->permissions = (uint8_t)given_by(plan, op->acl, op->path, op->path_length);
     }
     return error;
@@ -151,6 +152,8 @@ enum error checks_take_step(struct checks *checks, const struct plan *plan,
         if (error == ERROR_OK)
             error = count_usage(checks, plan, &ops->op[i], ops->old_bytes, problem);
     }
+    if (error == ERROR_OK && !plan->request->query.value[QUERY_DRY])
+        source_count(checks, plan, ops);
     return error;
 }
 
@@ -158,6 +161,7 @@ enum error checks_end_part(struct checks *checks, struct problem *problem)
 {
     enum error error = ERROR_OK;
 
+    checks->path_length = 0;
     for (size_t at = 0; at < checks->tallies.length && error == ERROR_OK;
          at += sizeof(struct tally))
         error = judge(tally_at(checks, at), problem);

@@ -174,15 +174,18 @@ static enum error decide(struct plan *plan, struct problem *problem)
     return error;
 }
 
-// Builds and checks each part in turn, and ends with the last one.
+// Builds and checks each part in turn, and ends with the last one. That part may push out the old
+// values, because no other needs them.
 static enum error try_parts(struct plan *plan, struct problem *problem)
 {
     const struct query *query = &plan->request->query;
     const bool in_parts = query_has(query, QUERY_LIMIT) || query->value[QUERY_OPS];
     struct checks checks = {0};
+    struct history_need need;
     enum error error;
 
     do {
+        need = checks.need;
         error = fill_part(plan, plan->part.end, &checks, problem);
         if (error == ERROR_OK && plan_has_more(plan) && !in_parts)
             error = problem_set(problem, ERROR_TOO_MANY_NODES,
@@ -192,7 +195,7 @@ static enum error try_parts(struct plan *plan, struct problem *problem)
             error = checks_end_part(&checks, problem);
     } while (error == ERROR_OK && plan_has_more(plan));
     buffer_deinit(&checks.tallies);
-    return error;
+    return error == ERROR_OK && need.changes > 0 ? source_check(plan, &need, problem) : error;
 }
 
 static enum error begin_plan(struct plan *plan, const struct plan_cursor *cursor,
@@ -307,7 +310,8 @@ static struct plan *plan_new(struct request *request, struct view *view)
     const struct requester *user = &request->auth.principal.requester;
     struct plan *plan = memory_alloc(sizeof *plan);
 
-    *plan = (struct plan){.memo.free = plan_free, .request = request, .view = view};
+    *plan = (struct plan){
+        .memo.free = plan_free, .request = request, .view = view, .oldest_write = UINT64_MAX};
     buffer_u8(&plan->asked, user->kind);
     buffer_u64(&plan->asked, user->user);
     buffer_u64(&plan->asked, user->token);

@@ -8,6 +8,7 @@
 
 #include "api/long_read.h"
 #include "api/resources/history/history_trail.h"
+#include "storage/view/history_room.h"
 
 // What the plan does to the znode of one step. The operations run in the order of the fields.
 struct action {
@@ -15,8 +16,10 @@ struct action {
     bool deletes, creates, sets_list, sets; // `sets_list` comes only with `sets`
     bool changes_list;                      // of an existing znode, in either way
     bool needed;                            // the plan creates a child
-    bool has_list;       // the checks have passed an operation that gives the znode its list,
-    uint8_t permissions; // and that list gives these to the user
+    // Set once the checks have passed an operation that gives the znode its list:
+    bool has_list;
+    uint8_t permissions; // that the list gives to the user
+    uint16_t list_bytes;
 };
 
 struct part {
@@ -38,9 +41,11 @@ struct plan {
     struct trail trail;
     struct action *actions;             // one for each step
     uint32_t created, changed, deleted; // operations of the whole plan
-    uint32_t spared;  // leases that it leaves alone, although they differ from the moment
-    uint64_t digest;  // of all operations
-    struct part part; // for this request
+    uint32_t spared;       // leases that it leaves alone, although they differ from the moment
+    uint64_t digest;       // of all operations
+    uint64_t oldest_write; // the lowest zxid that wrote an old value; UINT64_MAX: none is needed
+    bool needs_kept;       // the watch history lacks a value or a kind that the plan needs
+    struct part part;      // for this request
 };
 
 // The position of a page of ?ops.
@@ -54,11 +59,15 @@ struct step_ops {
     struct op op[2];
     uint32_t count;
     uint32_t old_bytes; // of the value that they replace or delete
+    size_t old_list_bytes;
 };
 
 // What a new plan knows after the parts that it has checked. Zero it first, and free `tallies`.
 struct checks {
     struct buffer tallies; // of the quotas that the operations touch
+    struct history_need need;
+    const char *path;   // of the part's previous change
+    size_t path_length; // 0: there is none
 };
 
 static inline bool znode_is_held(const struct znode *node)
@@ -129,6 +138,15 @@ enum error checks_take_step(struct checks *checks, const struct plan *plan,
                             const struct trail_step *step, const struct step_ops *ops,
                             struct problem *problem);
 enum error checks_end_part(struct checks *checks, struct problem *problem);
+
+// ---- history_source.c ---------------------------------------------------------------------------
+
+// Adds the changes of a step to checks->need. Call it after checks_take_step.
+void source_count(struct checks *checks, const struct plan *plan, const struct step_ops *ops);
+// Checks that one history can still give the plan after `need` is added. Errors: TOO_MANY_NODES,
+// OVERLOADED, CORRUPT.
+enum error source_check(const struct plan *plan, const struct history_need *need,
+                        struct problem *problem);
 
 // ---- history_plan_reply.c -----------------------------------------------------------------------
 

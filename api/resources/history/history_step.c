@@ -90,8 +90,12 @@ static enum error decide_restore(struct plan *plan, const struct trail_step *ste
     enum error error = trail_before(&plan->trail, step, &then);
     if (error == ERROR_HISTORY_GONE)
         return history_explain_gone(path, step->path_length, problem);
-    if (error == ERROR_OK)
-        error = get_now(plan, step, true, &now);
+    if (error != ERROR_OK)
+        return error;
+    if (then.stat.mzxid < plan->oldest_write)
+        plan->oldest_write = then.stat.mzxid;
+    plan->needs_kept |= then.stat.data_length > HISTORY_DATA_MAX;
+    error = get_now(plan, step, true, &now);
     if (error == ERROR_OK)
         return decide_existing(plan, step, &then, &now, problem);
     if (error != ERROR_NO_NODE)
@@ -128,6 +132,9 @@ static enum error decide(struct plan *plan, const struct trail_step *step, const
     enum error error = ERROR_OK;
 
     plan->spared += spared;
+    plan->needs_kept |= plan->trail.history != WATCHED_ID && step->expires &&
+                        step->kind != CHANGE_CREATED &&
+                        (now == NULL || now->kind == ZNODE_PERSISTENT);
     if (verdict == VERDICT_CLEAR || (verdict == VERDICT_UNDO && step->kind == CHANGE_CREATED))
         error = decide_delete(plan, step);
     else if (verdict == VERDICT_UNDO)
@@ -207,6 +214,7 @@ enum error step_build(const struct plan *plan, const struct trail_step *step, st
         return error;
     ops->count = 0;
     ops->old_bytes = now.stat.data_length;
+    ops->old_list_bytes = now.acl.length;
     if (action->deletes)
         bind_to(add_op(plan, step, OP_DELETE, ops), &now);
     if (action->creates) {

@@ -28,6 +28,7 @@ enum {
 
 // Follows the path of a step from the watch history. After it come the access list and the value.
 struct written {
+    uint64_t zxid;
     uint32_t acl_length;
     uint32_t length;
     int32_t next_sequence;
@@ -174,7 +175,8 @@ static void store_written(struct scan *scan, const struct history_change *change
     const struct znode *node = &change->node;
     struct buffer *bytes = &scan->trail->bytes;
     bool known = change->has_value && !is_after_moment(scan, change->zxid);
-    const struct written written = {.acl_length = (uint32_t)node->acl.length,
+    const struct written written = {.zxid = change->zxid,
+                                    .acl_length = (uint32_t)node->acl.length,
                                     .length = known ? node->stat.data_length : 0,
                                     .next_sequence = node->next_sequence,
                                     .known = known,
@@ -289,7 +291,7 @@ enum error trail_before(const struct trail *trail, const struct trail_step *step
     const uint8_t *acl = read_written(trail, step->path + step->path_length, &own), *data = acl;
     if (step->before != 0)
         data = read_written(trail, step->before, &previous);
-    *before = (struct znode){.stat.data_length = previous.length,
+    *before = (struct znode){.stat = {.mzxid = previous.zxid, .data_length = previous.length},
                              .next_sequence = own.next_sequence,
                              .null_data = previous.null,
                              .acl = {acl, own.acl_length},
@@ -420,7 +422,7 @@ static enum error try_watched(struct trail *trail, const struct history_info *hi
     return last != 0 ? ERROR_OK : ERROR_MISSING;
 }
 
-static enum error open_timeline(const struct trail *trail, struct timeline *timeline)
+enum error trail_open_timeline(const struct trail *trail, struct timeline *timeline)
 {
     const struct request *request = trail->request;
     const enum history_kind order[] = {HISTORY_CHOSEN, HISTORY_DEFAULT,
@@ -434,7 +436,7 @@ static enum error try_histories(struct trail *trail)
 {
     struct timeline timeline;
 
-    enum error error = open_timeline(trail, &timeline);
+    enum error error = trail_open_timeline(trail, &timeline);
     if (error == ERROR_OK)
         error = ERROR_MISSING;
     trail->from = timeline_from(&timeline);
@@ -546,7 +548,7 @@ static bool is_current(const struct trail *trail)
     struct timeline timeline;
     bool reaches = false;
 
-    if (open_timeline(trail, &timeline) == ERROR_OK) {
+    if (trail_open_timeline(trail, &timeline) == ERROR_OK) {
         for (size_t i = 0; i < timeline.count; i++)
             reaches |= timeline.histories[i].id == trail->history &&
                        timeline.histories[i].from <= trail->at;

@@ -60,6 +60,9 @@ enum error trail_resume(struct trail *trail, const struct request *request, stru
                         struct trail *news);
 void trail_deinit(struct trail *trail);
 
+// Lists the histories that the request may use, as timeline_open does.
+enum error trail_open_timeline(const struct trail *trail, struct timeline *timeline);
+
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
 // Returns the step of a path, or NULL.
 struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
