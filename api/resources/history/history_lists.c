@@ -52,10 +52,11 @@ static struct acl no_more_open(struct acl earlier, struct acl later)
 struct acl lists_choose(const struct trail *trail, const struct trail_step *step,
                         const struct znode *then, const struct znode *now)
 {
-    struct acl list = step->list_then != 0 ? trail_list(trail, step->list_then) : then->acl;
+    const struct trail_lists lists = trail_lists(trail, step);
+    struct acl list = lists.then != 0 ? trail_list(trail, lists.then) : then->acl;
 
-    if (step->list_at_deletion != 0)
-        list = no_more_open(list, trail_list(trail, step->list_at_deletion));
+    if (lists.at_deletion != 0)
+        list = no_more_open(list, trail_list(trail, lists.at_deletion));
     return now != NULL ? no_more_open(list, now->acl) : list;
 }
 
@@ -77,11 +78,12 @@ static bool mark(void *context, const struct list_change *change)
         return true;
     if (query_has(query, QUERY_SEEN) && change->zxid > (uint64_t)query->value[QUERY_SEEN])
         step->list_is_newer = true;
-    if (step->kind == CHANGE_CREATED || step->list_then != 0 || change->zxid > step->zxid)
+    if (step->kind == CHANGE_CREATED || trail_lists(trail, step).then != 0 ||
+        change->zxid > step->zxid)
         return true;
     step->hidden |= !acl_permits(change->before, &trail->request->auth.principal, change->path,
                                  change->path_length, PERMISSION_READ);
-    marking->error = trail_keep_list(trail, change->before, &step->list_then);
+    marking->error = trail_keep_list_then(trail, step, change->before);
     return marking->error == ERROR_OK;
 }
 
@@ -93,7 +95,7 @@ static bool was_set_later(const struct trail *trail, const struct trail_step *st
     return !step->hidden &&
            view_get(trail->view, trail_path(trail, step), step->path_length, false, &now) ==
                ERROR_OK &&
-           now.stat.mzxid == step->latest && (uint16_t)now.stat.aversion != step->aversion;
+           now.stat.mzxid == step->latest && now.stat.aversion != trail_lists(trail, step).aversion;
 }
 
 enum error lists_mark(struct trail *trail)

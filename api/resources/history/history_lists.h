@@ -5,7 +5,7 @@
 #include "api/resources/history/history_trail.h"
 
 bool lists_equal(struct acl a, struct acl b);
-// Sets `list_then` and `list_is_newer` of the steps. Errors: those of trail_read.
+// Notes in each step its list at the moment, and `list_is_newer`. Errors: those of trail_read.
 enum error lists_mark(struct trail *trail);
 // Returns the list for a restored znode: that of the moment, or a later one that is no more open.
 // `now` is NULL if the znode does not exist. The result borrows from one of the arguments.

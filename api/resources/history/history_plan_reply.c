@@ -168,7 +168,8 @@ static struct json_writer open_counts(struct request *request, uint32_t created,
     return json;
 }
 
-static enum change_kind event_of(const struct action *action)
+// Returns an enum change_kind.
+static uint8_t event_of(const struct action *action)
 {
     if (action->creates == action->deletes)
         return CHANGE_CHANGED;

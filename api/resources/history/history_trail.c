@@ -28,11 +28,11 @@ enum {
 
 // Follows the path of a step from the watch history. After it come the access list and the value.
 struct written {
-    uint64_t zxid;
-    uint32_t acl_length;
+    uint32_t age; // in zxids, when the trail was read
     uint32_t length;
     int32_t next_sequence;
-    bool known, hidden, null;
+    uint16_t acl_length;
+    bool known : 1, hidden : 1, null : 1;
 };
 
 struct scan {
@@ -72,18 +72,10 @@ void trail_deinit(struct trail *trail)
     buffer_deinit(&trail->storage);
 }
 
-// ---- Collecting changes -------------------------------------------------------------------------
-
 static uint64_t memory_of(const struct trail *trail)
 {
     return trail->beside + trail->bytes.length + trail->storage.length +
            trail->storage.length / sizeof *trail->steps * SORT_BYTES;
-}
-
-static bool is_within(const struct trail *trail, const struct history_change *change)
-{
-    return path_is_within(change->path, change->path_length, request_path(trail->request),
-                          trail->request->path_length);
 }
 
 static enum error hold_memory(const struct trail *trail)
@@ -96,11 +88,15 @@ static enum error hold_memory(const struct trail *trail)
     return long_read_hold(trail->request, memory);
 }
 
-enum error trail_keep_list(struct trail *trail, struct acl list, uint32_t *offset)
+// ---- Access lists -------------------------------------------------------------------------------
+
+// Returns the offset. It is not 0, because a path comes first.
+static uint32_t store_list(struct trail *trail, struct acl list)
 {
-    *offset = (uint32_t)trail->bytes.length; // not 0, because a path comes first
+    uint32_t offset = (uint32_t)trail->bytes.length;
+
     buffer_string(&trail->bytes, list.data, list.length);
-    return hold_memory(trail);
+    return offset;
 }
 
 struct acl trail_list(const struct trail *trail, uint32_t offset)
@@ -108,6 +104,42 @@ struct acl trail_list(const struct trail *trail, uint32_t offset)
     const uint8_t *stored = trail->bytes.data + offset;
 
     return (struct acl){stored + sizeof(uint32_t), bytes_get_u32(stored)};
+}
+
+struct trail_lists trail_lists(const struct trail *trail, const struct trail_step *step)
+{
+    struct trail_lists lists = {0};
+
+    if (step->lists != 0)
+        memcpy(&lists, trail->bytes.data + step->lists, sizeof lists);
+    return lists;
+}
+
+static void set_lists(struct trail *trail, struct trail_step *step, struct trail_lists lists)
+{
+    if (step->lists != 0) {
+        memcpy(trail->bytes.data + step->lists, &lists, sizeof lists);
+    } else if (lists.then != 0 || lists.at_deletion != 0 || lists.aversion != 0) {
+        step->lists = (uint32_t)trail->bytes.length;
+        buffer_append(&trail->bytes, &lists, sizeof lists);
+    }
+}
+
+enum error trail_keep_list_then(struct trail *trail, struct trail_step *step, struct acl list)
+{
+    struct trail_lists lists = trail_lists(trail, step);
+
+    lists.then = store_list(trail, list);
+    set_lists(trail, step, lists);
+    return hold_memory(trail);
+}
+
+// ---- Collecting changes -------------------------------------------------------------------------
+
+static bool is_within(const struct trail *trail, const struct history_change *change)
+{
+    return path_is_within(change->path, change->path_length, request_path(trail->request),
+                          trail->request->path_length);
 }
 
 // The watch history needs a guess: an empty znode that is deleted some time after its last child
@@ -150,7 +182,6 @@ static struct trail_step step_of(struct trail *trail, const struct history_chang
                                     .kind = change->kind,
                                     .expires = is_expiring(change),
                                     .lease = change->node.kind == ZNODE_TTL,
-                                    .aversion = (uint16_t)change->node.stat.aversion,
                                     .only = true,
                                     .hidden = !history_is_shown(trail->request, change),
                                     .deleted = change->kind == CHANGE_DELETED,
@@ -174,9 +205,10 @@ static void store_written(struct scan *scan, const struct history_change *change
 {
     const struct znode *node = &change->node;
     struct buffer *bytes = &scan->trail->bytes;
+    uint64_t age = scan->trail->zxid - change->zxid;
     bool known = change->has_value && !is_after_moment(scan, change->zxid);
-    const struct written written = {.zxid = change->zxid,
-                                    .acl_length = (uint32_t)node->acl.length,
+    const struct written written = {.age = age < UINT32_MAX ? (uint32_t)age : UINT32_MAX,
+                                    .acl_length = (uint16_t)node->acl.length,
                                     .length = known ? node->stat.data_length : 0,
                                     .next_sequence = node->next_sequence,
                                     .known = known,
@@ -201,11 +233,12 @@ static bool take(void *context, const struct history_change *change)
     struct trail_step step = step_of(trail, change);
     if (change->history == WATCHED_ID)
         store_written(scan, change);
+    struct trail_lists lists = {.aversion = change->node.stat.aversion};
     if (step.deleted && change->node.acl.length > 0)
-        scan->error = trail_keep_list(trail, change->node.acl, &step.list_at_deletion);
+        lists.at_deletion = store_list(trail, change->node.acl);
+    set_lists(trail, &step, lists);
     buffer_append(&trail->storage, &step, sizeof step);
-    if (scan->error == ERROR_OK)
-        scan->error = hold_memory(trail);
+    scan->error = hold_memory(trail);
     return scan->error == ERROR_OK;
 }
 
@@ -249,9 +282,9 @@ static void sort_steps(struct trail *trail)
 
     if (trail->count > 0)
         qsort_r(steps, trail->count, sizeof *steps, compare, trail);
-    for (size_t i = 1; i < trail->count && trail->history == WATCHED_ID; i++) {
-        if (compare_paths(trail, &steps[i - 1], &steps[i]) == 0)
-            steps[i].before = steps[i - 1].path + steps[i - 1].path_length;
+    for (size_t i = 0; i < trail->count && trail->history == WATCHED_ID; i++) {
+        bool follows = i > 0 && compare_paths(trail, &steps[i - 1], &steps[i]) == 0;
+        steps[i].before = follows ? steps[i - 1].path + steps[i - 1].path_length : 0;
     }
 }
 
@@ -291,11 +324,12 @@ enum error trail_before(const struct trail *trail, const struct trail_step *step
     const uint8_t *acl = read_written(trail, step->path + step->path_length, &own), *data = acl;
     if (step->before != 0)
         data = read_written(trail, step->before, &previous);
-    *before = (struct znode){.stat = {.mzxid = previous.zxid, .data_length = previous.length},
-                             .next_sequence = own.next_sequence,
-                             .null_data = previous.null,
-                             .acl = {acl, own.acl_length},
-                             .data = data + previous.acl_length};
+    *before = (struct znode){
+        .stat = {.mzxid = trail->zxid - previous.age, .data_length = previous.length},
+        .next_sequence = own.next_sequence,
+        .null_data = previous.null,
+        .acl = {acl, own.acl_length},
+        .data = data + previous.acl_length};
     if (own.hidden || previous.hidden)
         return ERROR_NO_AUTH;
     return previous.known ? ERROR_OK : ERROR_HISTORY_GONE;
@@ -449,16 +483,19 @@ static enum error try_histories(struct trail *trail)
     return error;
 }
 
-static void add_later(struct trail_step *first, const struct trail_step *later)
+static void add_later(struct trail *trail, struct trail_step *first, const struct trail_step *later)
 {
+    struct trail_lists lists = trail_lists(trail, later);
+
     first->latest = later->zxid;
-    first->aversion = later->aversion;
     first->only = false;
-    if (!first->deleted) {
+    if (first->deleted) {
+        lists.at_deletion = trail_lists(trail, first).at_deletion;
+    } else {
         first->deleted = later->deleted;
         first->ran_out = later->ran_out;
-        first->list_at_deletion = later->list_at_deletion;
     }
+    set_lists(trail, first, lists);
 }
 
 static void keep_first_steps(struct trail *trail)
@@ -472,7 +509,7 @@ static void keep_first_steps(struct trail *trail)
         if (kept == 0 || compare_paths(trail, &steps[kept - 1], &steps[i]) != 0)
             steps[kept++] = steps[i];
         else
-            add_later(&steps[kept - 1], &steps[i]);
+            add_later(trail, &steps[kept - 1], &steps[i]);
         trail->restores |= steps[kept - 1].kind != CHANGE_CREATED;
     }
     trail->count = kept;
@@ -565,8 +602,11 @@ enum error trail_resume(struct trail *trail, const struct request *request, stru
 
     trail->request = request;
     trail->view = view;
-    *news = (struct trail){
-        .request = request, .view = view, .history = trail->history, .beside = memory_of(trail)};
+    *news = (struct trail){.request = request,
+                           .view = view,
+                           .zxid = view_position(view)->zxid,
+                           .history = trail->history,
+                           .beside = memory_of(trail)};
     if (!is_current(trail) || trail->at < visible_past_start(&request->auth.principal, view))
         return ERROR_MISSING;
     trail->zxid = view_position(view)->zxid;

@@ -6,28 +6,37 @@
 #include "api/request.h"
 #include "storage/view/timeline.h"
 
-// A change of a znode.
+// A change of a znode. Its size decides how large an undo a small node can plan.
 struct trail_step {
     uint64_t zxid;
     uint64_t latest; // the zxid of the znode's last change
     uint64_t time_ms;
-    uint32_t index;
-    uint32_t path;   // offset into trail.bytes
-    uint32_t before; // watch history: offset of what the znode's previous step wrote; 0: none
-    // For trail_list; 0: none. The first is set if the list changed between the moment and `zxid`.
-    uint32_t list_then, list_at_deletion;
+    union {
+        uint32_t index;
+        // Watch history, once sorted: offset of what the znode's previous step wrote; 0: none.
+        uint32_t before;
+    };
+    uint32_t path;  // offset into trail.bytes
+    uint32_t lists; // offset of its struct trail_lists; 0: that is all zero
     uint16_t path_length;
-    uint16_t aversion; // the low bits, at the znode's last change
-    uint8_t kind;      // enum change_kind
-    bool expires : 1;  // the znode has a TTL, or is a container; a guess with the watch history
-    bool lease : 1;    // the znode has a TTL; never set with the watch history
-    bool only : 1;     // the path has no later change
-    bool hidden : 1;   // the user may not see the change, not even its path
+    uint8_t kind;     // enum change_kind
+    bool expires : 1; // the znode has a TTL, or is a container; a guess with the watch history
+    bool lease : 1;   // the znode has a TTL; never set with the watch history
+    bool only : 1;    // the path has no later change
+    bool hidden : 1;  // the user may not see the change, not even its path
     bool list_is_newer : 1;   // the access list has changed after ?seen
     bool with_persistent : 1; // the transaction changed a persistent znode of the subtree
     bool deleted : 1;         // this or a later change deleted the znode
     // That deletion ended a lease whose TTL is over, or an empty container that was due.
     bool ran_out : 1;
+};
+
+// What a step knows about access lists. Few steps need it.
+struct trail_lists {
+    // Offsets for trail_list; 0: none. `then` is set if the list changed between the moment and the
+    // step.
+    uint32_t then, at_deletion;
+    int32_t aversion; // at the znode's last change
 };
 
 struct trail {
@@ -66,8 +75,10 @@ enum error trail_open_timeline(const struct trail *trail, struct timeline *timel
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
 // Returns the step of a path, or NULL.
 struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
-// Stores an access list, and sets *offset. Paths of the trail may move. Errors: as trail_read.
-enum error trail_keep_list(struct trail *trail, struct acl list, uint32_t *offset);
+struct trail_lists trail_lists(const struct trail *trail, const struct trail_step *step);
+// Stores the list that the step's znode had at the moment. Paths of the trail may move.
+// Errors: TOO_MANY_NODES, OVERLOADED.
+enum error trail_keep_list_then(struct trail *trail, struct trail_step *step, struct acl list);
 struct acl trail_list(const struct trail *trail, uint32_t offset);
 // Gets the znode as it was before `step`, which must not be its creation. The result is valid until
 // the next call.
