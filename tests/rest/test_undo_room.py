@@ -5,7 +5,7 @@ import pytest
 from harness.client import Client, expect
 from harness.node import IN_FORMAT
 
-pytestmark = pytest.mark.optimised
+pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns]
 
 
 def undo(api, query, top='/t'):
@@ -74,6 +74,14 @@ def test_the_watch_history_can_take_over_from_a_full_one(start):
     query = f'at={at}&seen={write_all(api, 40, "b" * 1000000)}&limit=2'
     expect(undo(api, query), 422, 'too-many-nodes')
     assert [expect(undo(api, query + '&inexact'), 200).json['changed'] for _ in range(21)] == [2] * 20 + [0]
+
+
+def test_the_watch_history_cannot_take_over_a_change_of_kind(start):
+    api = Client(start(*IN_FORMAT[19]).port, check=False)
+    write_all(api, 40, 'good')
+    at = api.put('/t/z').zxid
+    api.multi({'op': 'delete', 'path': '/t/z'}, {'op': 'create', 'path': '/t/z', 'container': True})
+    expect(undo(api, f'at={at}&seen={write_all(api, 40, "b" * 1000000)}&limit=2&inexact'), 422, 'too-many-nodes')
 
 
 def test_parts_that_would_push_out_many_changes_are_refused(start):

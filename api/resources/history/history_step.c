@@ -68,6 +68,7 @@ static enum error decide_existing(struct plan *plan, const struct trail_step *st
     if (trail->history != WATCHED_ID && !same_lifetime(now, then) && !keeps_children(action, now)) {
         action->deletes = action->creates = true;
         action->changes_list = other_list;
+        plan->needs_kept = true;
         return ERROR_OK;
     }
     action->sets = !trail_same_value(now, then) || (other_list && now->stat.czxid > trail->at);
