@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew undo: restores an earlier state of a subtree. A dry run finds the zxid and the plan. The
-// changes are then made on condition that their znodes have not changed since that run.
+// changes are then made on condition that their znodes have not changed since that run: in one
+// transaction if they fit, otherwise in parts (undo_parts.h).
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +11,11 @@
 #include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
+#include "cli/subcommands/undo_parts.h"
 
-enum { STEP = 1000, SHOWN_MAX = 30, ZXID_DIGITS = 15, QUERY_MAX = 96 };
+enum { SHOWN_MAX = 30, ZXID_DIGITS = 15, QUERY_MAX = 96 };
 enum { LARGE = 100, PART_GAP_MS = 10000 }; // LARGE changes fill a page of the history
+enum { SAME_WORDS_MS = 3600000 };          // how long the same command finishes an interrupted undo
 
 // ---- The value of --to --------------------------------------------------------------------------
 
@@ -40,79 +43,27 @@ static int64_t parse_time(const char *text)
     return -1;
 }
 
+static bool is_zxid(const char *to)
+{
+    return to != NULL && to[strspn(to, "0123456789")] == '\0';
+}
+
 // Writes the query of the dry run for the value of --to. Returns false if that is neither a zxid
 // nor a time in the past.
 static bool name_moment(const char *to, char query[QUERY_MAX])
 {
-    size_t digits = strspn(to, "0123456789");
     int64_t ago_ms = duration_parse(to);
     int64_t time_ms = ago_ms >= 0 ? (int64_t)clock_wall_ms() - ago_ms : parse_time(to);
 
-    if (to[digits] == '\0') {
-        snprintf(query, QUERY_MAX, "at=%s&dry", to);
-        return digits > 0 && digits <= ZXID_DIGITS;
+    if (is_zxid(to)) {
+        snprintf(query, QUERY_MAX, "at=%s&dry&limit=1", to);
+        return to[0] != '\0' && strlen(to) <= ZXID_DIGITS;
     }
-    snprintf(query, QUERY_MAX, "time=%" PRId64 "&dry", time_ms);
+    snprintf(query, QUERY_MAX, "time=%" PRId64 "&dry&limit=1", time_ms);
     return time_ms >= 0;
 }
 
-// ---- Requests -----------------------------------------------------------------------------------
-
-// Sends one undo request; the caller releases *answer. `final` means that all planned changes are
-// already made, so a failure is ignored.
-static enum status post(struct call *call, const char *query, bool final,
-                        struct json_object **answer)
-{
-    struct buffer target = {0};
-    struct reply reply = {0};
-    enum status status = STATUS_DONE;
-
-    target_path(&target, "/v1/history", call->operands.at[0]);
-    buffer_printf(&target, "?%s&inexact&limit=%d", query, STEP);
-    const struct request request = {.method = "POST", .target = target_text(&target)};
-    bool done = call_send_to_any_release(call, &request, &reply);
-    *answer = done ? json_read(reply.body.data, reply.body.length) : NULL;
-    if (!call->client.in_doubt && strcmp(problem_slug(&reply).text, "bad-query") == 0)
-        status =
-            complain(STATUS_UNAVAILABLE, "the node is too old for undo: upgrade the nodes first");
-    else if (!done && !final)
-        status = call_fail(call, &request, &reply);
-    if (status == STATUS_NO && strcmp(problem_slug(&reply).text, "no-node") == 0)
-        notify("undo the deletion of the parent first");
-    reply_deinit(&reply);
-    buffer_deinit(&target);
-    return status;
-}
-
-static int64_t count_changes(struct json_object *answer)
-{
-    return json_number(answer, "created") + json_number(answer, "changed") +
-           json_number(answer, "deleted");
-}
-
-// Repeats the request until no changes remain. Each request makes up to STEP of them.
-static enum status apply(struct call *call, struct json_object *plan)
-{
-    int64_t at = json_number(plan, "at"), seen = json_number(plan, "zxid"), made = 0, more;
-    const char *path = call->operands.at[0];
-    char query[QUERY_MAX];
-    enum status status;
-
-    snprintf(query, sizeof query, "at=%" PRId64 "&seen=%" PRId64, at, seen);
-    do {
-        struct json_object *answer;
-        status = post(call, query, made >= count_changes(plan), &answer);
-        made += more = count_changes(answer);
-        json_object_put(answer);
-    } while (more > 0);
-    if (status != STATUS_DONE && made > 0)
-        notify("%" PRId64 " changes were made; `curlew undo --to %" PRId64 " %s` makes the rest",
-               made, at, brief(path).text);
-    if (status == STATUS_DONE && call->output.terminal && !call->common.json)
-        printf("Undone. To take this back: curlew undo --to %" PRId64 " %s\n", seen,
-               brief(path).text);
-    return status;
-}
+// ---- Showing a plan -----------------------------------------------------------------------------
 
 static void print_plan(const struct call *call, struct json_object *plan)
 {
@@ -120,9 +71,13 @@ static void print_plan(const struct call *call, struct json_object *plan)
     size_t count = json_length(events);
     size_t most = call->output.terminal && !call->common.dry_run ? SHOWN_MAX : count;
 
+    if (call->common.json) {
+        json_print(plan);
+        return;
+    }
     for (size_t i = 0; i < count && i < most; i++) {
-        const char *path = json_object_get_string(json_object_array_get_idx(paths, i));
-        printf("%s ", changes_mark(json_object_get_string(json_object_array_get_idx(events, i))));
+        const char *path = undo_text_at(paths, i);
+        printf("%s ", changes_mark(undo_text_at(events, i)));
         output_text(path, strlen(path));
         putchar('\n');
     }
@@ -155,59 +110,246 @@ static void warn_of_parts(struct call *call, struct json_object *plan)
     buffer_deinit(&target);
 }
 
-static enum status follow_plan(struct call *call, struct json_object *plan, bool is_last)
+// Writes the local time of the earliest change that the plan undoes.
+static void write_since(struct json_object *plan, char when[CELL_MAX])
 {
-    const char *path = call->operands.at[0];
     const time_t since = (time_t)(json_number(plan, "since") / 1000);
-    char when[CELL_MAX];
     struct tm parts;
 
-    if (json_number(plan, "at") > json_number(plan, "zxid"))
+    strftime(when, CELL_MAX, "%F %T", localtime_r(&since, &parts));
+}
+
+// Other options take a bare number as seconds, so a zxid may be a slip.
+static void tell_age(const struct undo *undo, struct json_object *plan)
+{
+    int64_t age_ms = (int64_t)clock_wall_ms() - json_number(plan, "since");
+    char when[CELL_MAX], age[CELL_MAX];
+
+    write_since(plan, when);
+    output_duration(age_ms > 0 ? age_ms : 0, age);
+    notify("zxid %s is the state before the change of %s, %s ago", undo->to, when, age);
+}
+
+static void tell_spared(struct json_object *plan)
+{
+    int64_t spared = json_number(plan, "spared");
+
+    if (spared == 1)
+        notify("1 znode with a ttl stays as it is; --leases undoes it too");
+    else if (spared > 1)
+        notify("%" PRId64 " znodes with a ttl stay as they are; --leases undoes them too", spared);
+}
+
+static void tell_lists(const struct call *call, struct json_object *plan)
+{
+    struct json_object *lists = json_member(plan, "lists");
+    size_t count = json_length(lists), most = call->common.dry_run ? count : SHOWN_MAX;
+
+    for (size_t i = 0; i < count && i < most; i++)
+        notify("%s gets its earlier access list back", brief(undo_text_at(lists, i)).text);
+    if (count > most)
+        notify("so do %zu more znodes; --dry-run lists all", count - most);
+}
+
+static bool is_confirmed(const struct undo *undo, struct json_object *plan, const char *verb)
+{
+    char when[CELL_MAX];
+
+    write_since(plan, when);
+    return !undo->call->common.dry_run &&
+           call_permits(undo->call, true, "%s the changes of %s since %s", verb, undo->path, when);
+}
+
+static enum status tell_end(const struct undo *undo, enum status status)
+{
+    if (status == STATUS_DONE && undo->call->output.terminal && !undo->call->common.json)
+        printf("Undone. To take this back: curlew undo%s --to %" PRId64 " %s\n",
+               undo->leases ? " --leases" : "", undo->seen, brief(undo->path).text);
+    return status;
+}
+
+// ---- A new undo ---------------------------------------------------------------------------------
+
+static enum status apply(struct undo *undo, struct json_object *plan)
+{
+    struct json_object *answer = undo_post_planned(undo, "");
+    struct undo_file file = {0};
+    bool done = answer != NULL, too_old = false;
+
+    json_object_put(answer);
+    if (done)
+        return STATUS_DONE;
+    if (!undo_refused(undo, "too-many-nodes"))
+        return undo_fail(undo);
+    enum status status = undo_save(undo, plan, &file, &too_old);
+    if (status == STATUS_DONE)
+        status = undo_send(undo, &file, false);
+    undo_file_close(&file);
+    return too_old ? undo_on_old_nodes(undo, plan) : status;
+}
+
+static enum status follow_plan(struct undo *undo, struct json_object *plan)
+{
+    undo->at = json_number(plan, "at");
+    undo->seen = json_number(plan, "zxid");
+    if (undo->at > undo->seen)
         return complain(STATUS_USAGE, "the newest zxid is %" PRId64 "; `curlew log` shows them",
-                        json_number(plan, "zxid"));
-    if (call->common.json)
-        json_print(plan);
-    else
-        print_plan(call, plan);
+                        undo->seen);
+    print_plan(undo->call, plan);
     if (!output_flush())
         return STATUS_OUTPUT;
-    if (count_changes(plan) == 0)
-        return complain(STATUS_DONE, "nothing to undo at or below %s", brief(path).text);
+    tell_spared(plan);
+    if (undo_count(plan) == 0)
+        return complain(STATUS_DONE, "nothing to undo at or below %s", brief(undo->path).text);
+    tell_lists(undo->call, plan);
     if (json_flag(plan, "ttl_unknown"))
         notify("deleted znodes come back as persistent ones, even if they had a ttl and expired");
-    if (is_last)
-        warn_of_parts(call, plan);
-    if (call->common.dry_run)
-        return STATUS_DONE;
-    strftime(when, sizeof when, "%F %T", localtime_r(&since, &parts));
-    if (!call_permits(call, true, "undo the changes of %s since %s", path, when))
-        return call_declined(call);
-    return apply(call, plan);
+    if (undo->to == NULL)
+        warn_of_parts(undo->call, plan);
+    if (is_zxid(undo->to))
+        tell_age(undo, plan);
+    if (!is_confirmed(undo, plan, "undo"))
+        return call_declined(undo->call);
+    return tell_end(undo, apply(undo, plan));
+}
+
+// `query` has a limit, because a dry run without one refuses a plan of several transactions.
+static enum status begin(struct undo *undo, const char *query)
+{
+    struct json_object *plan = undo_post(undo, query);
+
+    if (undo->leases && undo_refused(undo, "bad-query")) {
+        undo->leases = false; // a node that does not know the parameter always restores leases
+        plan = undo_post(undo, query);
+    }
+    enum status status = plan != NULL ? follow_plan(undo, plan) : undo_fail(undo);
+    json_object_put(plan);
+    return status;
+}
+
+// ---- An interrupted undo ------------------------------------------------------------------------
+
+// Adds the operations to a plan of the form that a dry run has.
+static enum status add_to_plan(void *plan, struct json_object *ops)
+{
+    for (size_t i = 0; i < json_length(ops); i = undo_path_end(ops, i)) {
+        struct json_object *op = json_object_array_get_idx(ops, i);
+        const char *event = undo_event(ops, i);
+        json_add_number(plan, event, json_number(plan, event) + 1);
+        json_object_array_add(json_member(plan, "paths"), json_object_get(json_member(op, "path")));
+        json_object_array_add(json_member(plan, "events"), json_object_new_string(event));
+    }
+    return STATUS_DONE;
+}
+
+static struct json_object *empty_plan(struct json_object *head)
+{
+    struct json_object *plan = json_object_new_object();
+
+    json_add_number(plan, "zxid", json_number(head, "seen"));
+    json_add_number(plan, "created", 0);
+    json_add_number(plan, "changed", 0);
+    json_add_number(plan, "deleted", 0);
+    json_add_number(plan, "at", json_number(head, "at"));
+    json_add_number(plan, "since", json_number(head, "since"));
+    json_object_object_add(plan, "paths", json_object_new_array());
+    json_object_object_add(plan, "events", json_object_new_array());
+    return plan;
+}
+
+// Listing the rest reads the whole file, so any damage shows before the first write.
+static enum status finish(struct undo *undo, struct undo_file *file)
+{
+    struct json_object *plan = empty_plan(file->head);
+
+    undo->at = json_number(file->head, "at");
+    undo->seen = json_number(file->head, "seen");
+    undo->leases = !json_is_null(file->head, "leases");
+    enum status status = undo_file_each(file, add_to_plan, plan);
+    if (status == STATUS_DONE) {
+        notify("this finishes an earlier undo to zxid %" PRId64 ", planned %s --leases; %" PRIu64
+               " of %" PRIu64 " parts are done",
+               undo->at, undo->leases ? "with" : "without", file->progress.done,
+               file->progress.parts);
+        print_plan(undo->call, plan);
+        if (!output_flush())
+            status = STATUS_OUTPUT;
+        else if (!is_confirmed(undo, plan, "finish undoing"))
+            status = call_declined(undo->call);
+        else
+            status = tell_end(undo, undo_send(undo, file, true));
+    }
+    json_object_put(plan);
+    return status;
+}
+
+// Returns whether the command asks for the undo in the file. Words such as `--to 10m` name another
+// state as time passes, so they count only for a while.
+static bool is_meant(const struct undo *undo, const struct undo_file *file)
+{
+    if (is_zxid(undo->to))
+        return strtoll(undo->to, NULL, 10) == json_number(file->head, "at");
+    return strcmp(undo->to != NULL ? undo->to : "", json_text(file->head, "to")) == 0 &&
+           clock_wall_ms() < file->progress.time_ms + SAME_WORDS_MS;
+}
+
+// Opens the unfinished undo that the command asks for, if there is one. Mentions all others.
+static enum status find_unfinished(struct undo *undo, struct undo_file *found)
+{
+    struct buffer names = {0};
+
+    enum status status =
+        undo_folder_exists(undo->path) ? undo_open_folder(undo, false) : STATUS_DONE;
+    undo_folder_list(&undo->folder, &names);
+    for (size_t at = 0; at < names.length && status == STATUS_DONE;) {
+        const char *name = (const char *)names.data + at;
+        struct undo_file file;
+        at += strlen(name) + 1;
+        status = undo_file_open(&file, name);
+        if (status == STATUS_DONE && strcmp(json_text(file.head, "cluster"), undo->cluster) != 0)
+            status = complain(STATUS_OUTPUT, "%s belongs to another cluster; remove it", name);
+        if (status == STATUS_DONE && found->stream == NULL && is_meant(undo, &file)) {
+            *found = file;
+            continue;
+        }
+        if (status == STATUS_DONE)
+            notify("an earlier undo is unfinished. Finish it with `curlew undo --to %" PRId64
+                   " %s`, or give it up by removing %s",
+                   json_number(file.head, "at"), brief(undo->path).text, name);
+        undo_file_close(&file);
+    }
+    buffer_deinit(&names);
+    return status;
 }
 
 enum status subcommand_undo(struct call *call)
 {
-    const char *to = NULL;
+    struct undo undo = {.call = call};
     const struct argument rows[] = {
-        {0, "to", ARGUMENT_TEXT, &to, "ZXID|TIME",
+        {0, "to", ARGUMENT_TEXT, &undo.to, "ZXID|TIME",
          "go back to the state after this zxid, or at this time"},
+        {0, "leases", ARGUMENT_FLAG, &undo.leases, NULL,
+         "also undo the changes of znodes with a ttl"},
         {0},
     };
-    char query[QUERY_MAX] = "last&dry";
-    struct json_object *plan;
+    char query[QUERY_MAX] = "last&dry&limit=1";
+    struct undo_file unfinished = {0};
     enum status status;
 
     if (!call_begin(call, rows, 1, 1, &status))
         return status;
-    if (call->operands.at[0][0] == '\0')
+    undo.path = call->operands.at[0];
+    if (undo.path[0] == '\0')
         return complain(STATUS_USAGE, "the path is empty; write / for the whole tree");
-    if (to != NULL && !name_moment(to, query))
+    if (undo.to != NULL && !name_moment(undo.to, query))
         return complain(STATUS_USAGE,
                         "--to takes a zxid from `curlew log`, or a time in the past such as 10m, "
                         "14:30 or 2026-12-24T14:30:00Z");
-    status = post(call, query, false, &plan);
+    status = find_unfinished(&undo, &unfinished);
     if (status == STATUS_DONE)
-        status = follow_plan(call, plan, to == NULL);
-    json_object_put(plan);
+        status = unfinished.stream != NULL ? finish(&undo, &unfinished) : begin(&undo, query);
+    undo_file_close(&unfinished);
+    undo_folder_close(&undo.folder);
+    reply_deinit(&undo.reply);
     return status;
 }

@@ -233,8 +233,7 @@ void table_bytes(struct table *table, int64_t bytes)
     table_text(table, text);
 }
 
-// Formats a duration such as "12 min" or "3 days".
-static void duration_text(int64_t ms, char into[CELL_MAX])
+void output_duration(int64_t ms, char into[CELL_MAX])
 {
     int64_t s = ms / 1000;
 
@@ -256,7 +255,7 @@ void table_duration(struct table *table, int64_t ms)
         table_number(table, ms);
         return;
     }
-    duration_text(ms, text);
+    output_duration(ms, text);
     table_text(table, text);
 }
 
@@ -274,7 +273,7 @@ void table_moment(struct table *table, int64_t since_1970_ms)
     if (table->output->terminal && age < 1000) {
         snprintf(text, sizeof text, "now"); // or in the future, if clocks differ
     } else if (table->output->terminal) {
-        duration_text(age, text);
+        output_duration(age, text);
         memcpy(text + strlen(text), " ago", sizeof " ago");
     } else {
         gmtime_r(&seconds, &parts);
@@ -292,7 +291,7 @@ void table_until(struct table *table, int64_t since_1970_ms)
         table_moment(table, since_1970_ms);
         return;
     }
-    duration_text(left, duration);
+    output_duration(left, duration);
     snprintf(text, sizeof text, "in %s", duration);
     table_text(table, text);
 }

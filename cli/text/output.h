@@ -48,6 +48,9 @@ int output_columns(void);
 // `more` is set. Returns the number of columns used.
 int output_cut(const char *text, size_t length, bool more, int room);
 
+// Formats a duration such as "12 min" or "3 days".
+void output_duration(int64_t ms, char into[CELL_MAX]);
+
 // A table is printed page by page, so a long one starts immediately and needs little memory.
 struct table {
     const struct output *output;

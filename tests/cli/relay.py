@@ -25,6 +25,7 @@ class Relay:
         self.refuses = None  # the next request with this prefix gets the status `refusal`
         self.refusal = 429
         self.before = {}  # prefix -> function that runs before the next request with that prefix is forwarded
+        self.replaces = {}  # bytes in a request -> the bytes that the node gets instead
         self.before_answer = None  # a function that runs before the next answer is forwarded
         self.cuts_after = None  # close a connection, once, after this many bytes of answers
         self.listener = socket.create_server(('127.0.0.1', 0))
@@ -67,6 +68,8 @@ class Relay:
                     for begin in [begin for begin in self.before if piece.startswith(begin)]:
                         self.before.pop(begin)()
                     kept += piece
+                    for old, new in self.replaces.items():
+                        piece = piece.replace(old, new)
                 elif self.cuts_after is not None:
                     self.cuts_after -= len(piece)
                     if self.cuts_after < 0:
@@ -76,6 +79,10 @@ class Relay:
         except OSError:
             pass
         shut(source, sink)
+
+    def before_nth(self, number, prefix, act):
+        """Runs `act` before the request with this prefix and number is forwarded. The next one has the number 1."""
+        self.before[prefix] = act if number == 1 else lambda: self.before_nth(number - 1, prefix, act)
 
     def cut(self):
         """Ends all connections."""

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew undo, and the zxids and times that curlew log shows for it."""
-import contextlib
 import json
 import time
 
@@ -9,7 +8,6 @@ import pytest
 from harness.client import Client, expect
 from harness.command import Curlew
 from harness.wait import wait_until
-from .relay import Relay
 from .terminal import Shell, at_terminal
 
 
@@ -120,19 +118,6 @@ def test_an_import_in_several_transactions_prints_its_undo_command(curlew, top, 
     assert 'one import or deletion' in curlew.run('undo', '--dry-run', top).stderr
     curlew(*shown.split('to undo all: curlew ')[1].splitlines()[0].split())
     assert (curlew('ls', top), curlew('get', top)) == ('', 'before')
-
-
-def test_a_write_between_two_transactions_of_an_undo_is_kept(daemon, curlew, api, top, tmp_path):
-    lines = [json.dumps({'path': path, 'data': 'bad'}) + '\n' for path in ['/a', *(f'/a/{i:04}' for i in range(1500))]]
-    curlew('import', '-', top, stdin=''.join(lines).replace('bad', 'good').encode())
-    good = log(curlew, top)[0][6]
-    curlew('import', '-', top, stdin=''.join(lines).encode())
-    with contextlib.closing(Relay(daemon.port)) as relay:
-        part = f'POST /v1/history{top}?at={good}&seen'.encode()
-        relay.before[part] = lambda: relay.before.update({part: lambda: api.put(f'{top}/1499', 'newer')})
-        ended = Curlew(relay.url, home=tmp_path).run('undo', top, '--to', good)
-    assert ended.returncode == 2 and '1000 changes were made' in ended.stderr
-    assert [api.data(f'{top}/{name}') for name in ('0000', '1499')] == [b'good', b'newer']
 
 
 def test_log_includes_changes_from_before_the_history_was_kept(curlew, top):
