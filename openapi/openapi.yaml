@@ -1086,7 +1086,15 @@ paths:
       responses:
         '200':
           description: All operations were executed.
-          headers: *write_headers
+          headers: &large_write_headers
+            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
+            X-Node: {$ref: '#/components/headers/X-Node'}
+            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
+            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Vary: {$ref: '#/components/headers/Vary'}
+            Idempotency-Replayed: {$ref: '#/components/headers/Idempotency-Replayed'}
+            Curlew-Not-Kept: {$ref: '#/components/headers/Curlew-Not-Kept'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MultiReply'}
@@ -3696,14 +3704,14 @@ paths:
       responses: &delete_responses
         '200':
           description: 'Only with `limit`: the number of deleted znodes, and whether any remain.'
-          headers: *write_headers
+          headers: *large_write_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/DeleteReply'}
               example: {deleted: 1000, more: true}
         '204':
           description: The znode or subtree was deleted.
-          headers: *write_headers
+          headers: *large_write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4189,6 +4197,12 @@ components:
     Idempotency-Replayed:
       description: '`true` if this reply is the stored result of an earlier request with the same `Idempotency-Key`.'
       schema: {type: string, const: 'true'}
+    Curlew-Not-Kept:
+      description: |
+        Sent if a recursive delete or a multi was too large for the kept histories, so that it cannot be undone.
+        `subtree`: the older changes below the common ancestor of its paths are lost too. `all`: the default history has
+        lost the older changes of all subtrees. Recorded histories of other subtrees are not affected.
+      schema: {type: string, enum: [subtree, all]}
     Retry-After:
       description: The number of seconds to wait before you retry.
       required: true
