@@ -44,6 +44,7 @@ class Shared:
         """Returns all that Bob can read about the past of a subtree, as text."""
         urls = [f'/v1/history{top}', f'/v1/history{top}?summary', f'/v1/history{top}?at={self.bob.get("/").zxid}']
         texts = [self.bob.request('GET', url).body.decode() for url in urls]
+        texts.append(self.bob.request('POST', f'/v1/history{top}?at={since}&inexact&dry').body.decode())
         for query in ({'since': since}, {'since': '1h'}):
             with self.stream(top, recursive=True, **query) as stream:
                 events = stream.until_bookmark()
