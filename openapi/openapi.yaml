@@ -1231,7 +1231,7 @@ paths:
         - `history`: the changes are too old.
         - `cluster`: the position belongs to another cluster.
         - `future`: the cluster has not reached the position.
-        - `access`: your permissions have changed.
+        - `access`: your grants have changed, or an access list has hidden or revealed a watched znode.
 
         **Large values.** An event has `"data_omitted":true` instead of a value above 64 KiB in two cases: the value has
         been overwritten, or the node is short of memory because it is sending such values to too many clients. Read the
@@ -2213,7 +2213,7 @@ paths:
         - A restored znode gets its earlier access list, or a later one that is no more open. If an existing znode
           needs another list, format 18 replies `409 upgrade-unfinished`.
         - Access lists, quotas and the parent of the path are checked before the first write, and with `dry`.
-        - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Give `limit` then.
+        - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Use `ops` or `limit` then.
       parameters: *revert_parameters
       responses: *revert_responses
     delete:
@@ -4711,8 +4711,7 @@ components:
     DeniedNode:
       type: object
       description: |
-        A znode that you may not read. If a grant denies access, its descendants are not listed. An access list hides
-        only the znode itself.
+        A znode that a grant or an access list does not let you read. Its descendants are not listed.
       required: [path, denied]
       properties:
         path: {$ref: '#/components/schemas/Path'}
