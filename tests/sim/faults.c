@@ -557,3 +557,14 @@ void faults_end(struct world *world, bool partial_healing)
     watchers_heal(world);
     lock_clients_heal(world);
 }
+
+// A damaged node is not healed, so its disk can stay full while it leads. If it cannot read its
+// journal, a lagging follower needs a new checkpoint, and waits until an operator adds space.
+void faults_give_damaged_leader_space(struct world *world)
+{
+    for (size_t i = 0; i < world->swarm.nodes; i++) {
+        struct node *node = &world->nodes[i];
+        if (node->damaged && node->up && node->status.role == PAXOS_LEADER)
+            disk_fake_set_free(node->disk, (uint64_t)1 << 40);
+    }
+}

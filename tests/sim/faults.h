@@ -39,6 +39,8 @@ void faults_start(struct world *world);
 // Ends the fault phase and heals the nodes. With `partial_healing`, it heals a random subset that
 // is enough to continue. A node with a damaged disk is never healed.
 void faults_end(struct world *world, bool partial_healing);
+// Ends the shortage of space on a leader with a damaged disk. Makes no random choice.
+void faults_give_damaged_leader_space(struct world *world);
 // Each of these injects one fault.
 void faults_kill(struct node *node);
 void faults_power(struct node *node);

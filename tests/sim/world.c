@@ -363,8 +363,11 @@ static void catch_up(struct world *world)
 }
 
 // A failure names a reason that has lasted, because others come and go in a busy cluster.
+// A damaged leader gets space only if a node is still behind after half of the time. Until then the
+// cluster must cope with the full disk.
 static void converge(struct world *world)
 {
+    uint64_t space_ns = world->now_ns + CONVERGE_NS / 2;
     uint64_t until_ns = world->now_ns + CONVERGE_NS + delivery_ns(world);
     int reasons, lasting = 0;
 
@@ -373,6 +376,8 @@ static void converge(struct world *world)
         lasting = (lasting & reasons) != 0 ? lasting & reasons : reasons;
         if (world->now_ns >= until_ns)
             world_fail(world, SIM_LIVENESS, "converges", "%s", reason_texts[ffs(lasting) - 1]);
+        if (world->now_ns >= space_ns && (lasting & 1 << BEHIND) != 0)
+            faults_give_damaged_leader_space(world);
         run_until(world, world->now_ns + LOOK_NS);
     }
 }
