@@ -10,10 +10,8 @@
 #include "api/wire/acl_json.h"
 #include "api/cookie.h"
 #include "api/wire/decimal.h"
-#include "api/submit.h"
 #include "base/assert.h"
 #include "base/utf8.h"
-#include "storage/view/timeline.h"
 
 enum { RETRY_AFTER_S = 1 };
 
@@ -183,23 +181,6 @@ static uint64_t zxid_of(struct request *request)
         reply_set_zxid(request, status.zxid);
     }
     return request->reply.zxid;
-}
-
-void reply_check_kept(struct request *request, uint32_t count)
-{
-    enum { CHANGE_BYTES_MAX = DATA_MAX + ZNODE_PATH_MAX + ACL_BYTES_MAX + 512 };
-    enum history_loss loss = LOSS_NONE;
-    struct live_view live;
-
-    // A few operations are too large only if they create the parents of long paths.
-    bool is_small = count < PAST_BYTES_MAX / CHANGE_BYTES_MAX &&
-                    request->submission.command->length <= SUBMISSION_SMALL_BYTES;
-    if (is_small || count == 0 || live_acquire(service_live(request->service), &live) != ERROR_OK)
-        return;
-    view_find_loss(live.view, submit_last_command(request), request->reply.zxid, &loss);
-    live_release(service_live(request->service), &live);
-    if (loss != LOSS_NONE)
-        request->reply.not_kept = loss == LOSS_ALL ? "all" : "subtree";
 }
 
 void reply_discard(struct request *request)

@@ -32,10 +32,6 @@ void reply_set_curlew_stat(struct request *request, const struct stat_fields *st
 void reply_check_unchanged(struct request *request);
 // Sets the zxid of the state that the reply describes (X-Zxid).
 void reply_set_zxid(struct request *request, uint64_t zxid);
-// Sets Curlew-Not-Kept if the request's command was too large for the kept histories. Requires that
-// the command has succeeded, and has changed `count` znodes, not counting the parents that it has
-// created.
-void reply_check_kept(struct request *request, uint32_t count);
 // Replaces the reply with a problem. A problem without a path gets the request's znode path, if
 // there is one.
 void reply_problem(struct request *request, struct problem *problem);

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "edge/access/token.h"
 #include "storage/command/path.h"
+#include "storage/view/timeline.h"
 
 static void add_text(struct buffer *into, const char *text)
 {
@@ -249,4 +250,21 @@ struct op submit_last_op(const struct request *request)
 
     command_next_op(&command, &op);
     return op;
+}
+
+void submit_check_kept(struct request *request, uint32_t count)
+{
+    enum { CHANGE_BYTES_MAX = DATA_MAX + ZNODE_PATH_MAX + ACL_BYTES_MAX + 512 };
+    enum history_loss loss = LOSS_NONE;
+    struct live_view live;
+
+    // A few operations are too large only if they create the parents of long paths.
+    bool is_small = count < PAST_BYTES_MAX / CHANGE_BYTES_MAX &&
+                    request->submission.command->length <= SUBMISSION_SMALL_BYTES;
+    if (is_small || count == 0 || live_acquire(service_live(request->service), &live) != ERROR_OK)
+        return;
+    view_find_loss(live.view, submit_last_command(request), request->reply.zxid, &loss);
+    live_release(service_live(request->service), &live);
+    if (loss != LOSS_NONE)
+        request->reply.not_kept = loss == LOSS_ALL ? "all" : "subtree";
 }

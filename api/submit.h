@@ -25,3 +25,7 @@ void submit_op_within(struct request *request, const struct op *op, uint64_t loc
 // from the submission.
 struct command submit_last_command(const struct request *request);
 struct op submit_last_op(const struct request *request);
+// Sets Curlew-Not-Kept if the request's command was too large for the kept histories. Requires that
+// the command has succeeded, and has changed `count` znodes, not counting the parents that it has
+// created.
+void submit_check_kept(struct request *request, uint32_t count);

@@ -24,11 +24,6 @@ enum {
 
 static const struct item empty_item = {.null = true};
 
-const char *merge_path(struct merge *merge, const char *path)
-{
-    return copy_path(&merge->path, merge->top, path);
-}
-
 enum status merge_conflict(const struct merge *merge, const char *whole_path)
 {
     char before[64] = UNCHANGED;

@@ -47,7 +47,10 @@ struct merge {
 
 enum status merge_run(struct merge *merge);
 // Returns the absolute path of an item in the target. It is valid until the next call.
-const char *merge_path(struct merge *merge, const char *path);
+static inline const char *merge_path(struct merge *merge, const char *path)
+{
+    return copy_path(&merge->path, merge->top, path);
+}
 // Reports a step that has failed because its znode is not as expected. During a trial this failure
 // is intended, and the result is STATUS_DONE.
 enum status merge_conflict(const struct merge *merge, const char *whole_path);

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "api/resources/history/history_lists.h"
 #include "base/memory.h"
 #include "storage/command/path.h"
 #include "storage/view/lists.h"
@@ -198,10 +199,25 @@ static enum error try_parts(struct plan *plan, struct problem *problem)
     return error == ERROR_OK && need.changes > 0 ? source_check(plan, &need, problem) : error;
 }
 
+static enum error read_trail(struct plan *plan, struct problem *problem)
+{
+    struct trail *trail = &plan->trail;
+
+    enum error error = trail_read(trail, plan->request, plan->view, problem);
+    if (error == ERROR_OK)
+        error = lists_mark(trail);
+    if (plan->request->query.value[QUERY_LAST] && (error == ERROR_OK || error == ERROR_MISSING)) {
+        enum error refusal =
+            lists_check_last(trail, error == ERROR_OK ? trail->at + 1 : trail->from, problem);
+        error = refusal != ERROR_OK ? refusal : error;
+    }
+    return trail_explain(trail, error, problem);
+}
+
 static enum error begin_plan(struct plan *plan, const struct plan_cursor *cursor,
                              struct problem *problem)
 {
-    enum error error = trail_read(&plan->trail, plan->request, plan->view, problem);
+    enum error error = read_trail(plan, problem);
 
     if (error == ERROR_OK)
         error = decide(plan, problem);

@@ -10,7 +10,6 @@
 
 #include "api/long_read.h"
 #include "api/resources/history/history.h"
-#include "api/resources/history/history_lists.h"
 #include "api/visible.h"
 #include "base/clock.h"
 #include "storage/command/path.h"
@@ -547,30 +546,30 @@ static enum error explain_missing(const struct trail *trail, struct problem *pro
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem)
 {
-    const bool last = request->query.value[QUERY_LAST];
-
     *trail = (struct trail){.request = request,
                             .view = view,
                             .zxid = view_position(view)->zxid,
                             .now_ms = clock_wall_ms()};
     enum error error = try_histories(trail);
-    if (error == ERROR_MISSING) {
+    if (error == ERROR_MISSING)
         trail->count = 0;
-        error = last ? lists_check_last(trail, trail->from, problem) : ERROR_OK;
-        return error != ERROR_OK ? error : explain_missing(trail, problem);
-    }
     if (error == ERROR_OK)
         error = history_check_at(request, view, trail->at, problem);
-    if (error == ERROR_OK) {
+    if (error == ERROR_OK)
         keep_first_steps(trail);
-        error = lists_mark(trail);
-    }
-    if (error == ERROR_TOO_MANY_NODES)
-        return problem_set(problem, error,
-                           "the history of %.300s is too large; undo its subtrees one by one, or "
-                           "use a node with more memory (--max-bodies-bytes)",
-                           request_path(request));
-    return error == ERROR_OK && last ? lists_check_last(trail, trail->at + 1, problem) : error;
+    return error;
+}
+
+enum error trail_explain(const struct trail *trail, enum error error, struct problem *problem)
+{
+    if (error == ERROR_MISSING)
+        return explain_missing(trail, problem);
+    if (error != ERROR_TOO_MANY_NODES)
+        return error;
+    return problem_set(problem, error,
+                       "the history of %.300s is too large; undo its subtrees one by one, or "
+                       "use a node with more memory (--max-bodies-bytes)",
+                       request_path(trail->request));
 }
 
 // ---- A later part of the same undo --------------------------------------------------------------

@@ -59,9 +59,11 @@ struct trail {
 
 // Reads the trail since the moment given by ?at, ?time or ?last. Call this as the `work` of a long
 // read, and call trail_deinit even if it fails.
-// Errors: HISTORY_GONE, TOO_MANY_NODES, OVERLOADED, CORRUPT.
+// Errors: MISSING (no history has the moment), HISTORY_GONE, TOO_MANY_NODES, OVERLOADED, CORRUPT.
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem);
+// Turns an error of trail_read into the one for the client.
+enum error trail_explain(const struct trail *trail, enum error error, struct problem *problem);
 // Continues with a trail that an equal request has read in an earlier view. `news` gets every
 // change of the subtree since then, not only the first of each znode. Call trail_deinit for it even
 // if this fails. Errors: MISSING (the trail must be read again), and those of trail_read.

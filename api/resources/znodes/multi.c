@@ -103,7 +103,7 @@ static void finish_multi(struct request *request)
         reply_failure(request, &result);
         return;
     }
-    reply_check_kept(request, result.op_count);
+    submit_check_kept(request, result.op_count);
     reply_results(request, &result);
 }
 

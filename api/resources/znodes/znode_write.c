@@ -118,7 +118,7 @@ static void finish_delete(struct request *request)
     if (!result_take(request, &outcome, znode_explain))
         return;
     if (outcome.type == OP_DELETE_TREE)
-        reply_check_kept(request, outcome.deleted);
+        submit_check_kept(request, outcome.deleted);
     if (!query_has(&request->query, QUERY_LIMIT)) {
         request->reply.status = 204;
         return;
