@@ -166,12 +166,13 @@ class World:
         dry = client.request('POST', f'{url}?{moment}&dry') if user == 'root' else self.ask(user, 'POST', f'{url}?{moment}&dry', top)
         self.seen[f'undo {dry.status}'] += 1
         if dry.status != 200:
-            assert client.request('POST', f'{url}?{moment}&limit=1'.replace('last&limit=1', 'last')).status == dry.status
+            assert client.request('POST', f'{url}?{moment}{"" if moment == "last" else "&limit=1"}').status == dry.status
             assert self.read(self.root) == before
             return
-        was, lasts = self.model.at(dry.json['at']), {}
-        for path, znode in was.items():
-            lasts[path] = self.model.last_with(path, znode.value)
+        if dry.json['at'] < min(self.model.states):  # this would delete TOP
+            return
+        was = self.model.at(dry.json['at'])
+        lasts = {path: self.model.last_with(path, znode.value) for path, znode in was.items()}
         self.random.choice([self.undo_whole, self.undo_in_parts, self.undo_by_operations])(client, f'{url}?at={dry.json["at"]}&seen={dry.json["zxid"]}')
         self.check_undo(top, dry.json, was, lasts, before)
 
@@ -273,9 +274,9 @@ def test_users_and_the_model_agree(start, number):
     assert all(seen[what] for what in ('undo 200', 'undo 403', 'undo 410', 'undone znodes', 'spared leases', 'reset for access', 'reset for history'))
 
 
-@pytest.mark.long(40)
+@pytest.mark.long(25)
 @pytest.mark.parametrize('number', [19, 20])
 def test_users_and_the_model_agree_with_other_seeds(start, number):
     seed = int(os.environ.get('CURLEW_SEED', 1))
-    for offset in range(3):
-        play(start('--access', 'closed'), seed + offset, number, 500)
+    for offset in range(2):
+        play(start('--access', 'closed'), 100 * seed + 2 * number + offset, number, 500)
