@@ -27,5 +27,5 @@ struct command submit_last_command(const struct request *request);
 struct op submit_last_op(const struct request *request);
 // Sets Curlew-Not-Kept if the request's command was too large for the kept histories. Requires that
 // the command has succeeded, and has changed `count` znodes, not counting the parents that it has
-// created.
+// created. UINT32_MAX stands for a piece of a larger change.
 void submit_check_kept(struct request *request, uint32_t count);

@@ -28,6 +28,7 @@ enum {
     // - A counter can have white space around its number, and keeps it (sum.h).
     // - A log has the latest changes of access lists (former_lists.h).
     // - A command that is too large for a kept history leaves a gap, and drops nothing (gaps.h).
+    //   So does each piece of a recursive delete that is too large as a whole.
     // - REAP spares the container of a lock or group once it has been written (container.h).
     FORMAT_20 = 20,
 

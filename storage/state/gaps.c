@@ -98,6 +98,18 @@ uint64_t gaps_covering(const struct buffer *gaps, const char *path, size_t lengt
     return find_newest(gaps, path, length, false);
 }
 
+uint64_t gaps_at(const struct buffer *gaps, const char *path, size_t length)
+{
+    struct reader reader = reader_of(gaps->data, gaps->length);
+    struct gap gap;
+
+    while (next_gap(&reader, &gap)) {
+        if (gap.length == length && memcmp(gap.path, path, length) == 0)
+            return gap.zxid;
+    }
+    return 0;
+}
+
 size_t gaps_common_length(const char *a, size_t a_length, const char *b, size_t b_length)
 {
     size_t same = 1;

@@ -26,6 +26,8 @@ bool gaps_drop(struct buffer *gaps, uint64_t zxid);
 uint64_t gaps_overlapping(const struct buffer *gaps, const char *path, size_t length);
 // Returns the zxid of the newest gap at or above the path, or 0.
 uint64_t gaps_covering(const struct buffer *gaps, const char *path, size_t length);
+// Returns the zxid of the gap at the path, or 0.
+uint64_t gaps_at(const struct buffer *gaps, const char *path, size_t length);
 
 // Returns the length of the deepest path that both are at or below. Both must start with '/'.
 size_t gaps_common_length(const char *a, size_t a_length, const char *b, size_t b_length);

@@ -679,13 +679,12 @@ static enum error delete_tree(struct step *step)
     struct spot parent, spot;
 
     enum error error = find_for_delete(step, &parent, &spot);
-    if (error == ERROR_OK && (step->op->flags & OP_PARTIAL) == 0)
-        error = count_work(step, &spot.node, limit, &work);
+    if (error == ERROR_OK)
+        error = (step->op->flags & OP_PARTIAL) != 0 ? past_foresee(step->tree, step->op, &spot.node)
+                                                    : count_work(step, &spot.node, limit, &work);
     if (error != ERROR_OK)
         return error;
-    if (work > limit)
-        return ERROR_TOO_MANY_NODES;
-    return remove_leaves(step, &parent, &spot, limit);
+    return work > limit ? ERROR_TOO_MANY_NODES : remove_leaves(step, &parent, &spot, limit);
 }
 
 // ---- Reaping -----------------------------------------------------------------------------------

@@ -16,6 +16,7 @@ enum {
     GAPS_KEY_BYTES = 9,
     LINE_RECORD_BYTES = 20,
     PART_BYTES = 1980,
+    MEASURED_MAX = 200000, // znodes; part of format 20
     LENGTH_BYTES = 4,
     TIME_OFFSET = LENGTH_BYTES + 4,
     HEAD_BYTES = LENGTH_BYTES + 4 + 8 + 8 + 4 + STAT_BYTES, // up to the user name
@@ -422,14 +423,18 @@ static struct past_line *default_line(struct tree *tree, uint64_t zxid)
     return all->from < zxid ? all : NULL;
 }
 
+static bool is_recorded(const struct node *node)
+{
+    return node->kind != ZNODE_EPHEMERAL && (node->flags & NODE_LOCK_ENTRY) == 0;
+}
+
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,
                      const struct spot *spot, const struct stamp *stamp)
 {
     struct past_lines *lines = &tree->past;
     enum error error = lines->known ? ERROR_OK : past_read_lines(tree->transaction, lines);
 
-    if (error != ERROR_OK || spot->node.kind == ZNODE_EPHEMERAL ||
-        (spot->node.flags & NODE_LOCK_ENTRY) != 0)
+    if (error != ERROR_OK || !is_recorded(&spot->node))
         return error;
     struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
     if (leaves_gaps(tree)) {
@@ -454,6 +459,59 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
     if (error == ERROR_OK && kept != NULL)
         error = write_line(tree, kept);
     return error != ERROR_OK || all == NULL ? error : write_line(tree, all);
+}
+
+// Adds up what deleting the descendants of a znode would store, until that is too much. Access
+// lists are not counted. The queue holds the id and the path length of each parent.
+static enum error measure(struct tree *tree, struct past_line *line, uint64_t top, size_t length)
+{
+    struct buffer queue = {0};
+    struct past_share *share = &line->share;
+    enum error error = ERROR_OK;
+    struct children child;
+    uint64_t bytes = 0, visited = 0;
+    uint32_t changes = 0;
+    struct spot spot;
+
+    buffer_u64(&queue, top);
+    buffer_u64(&queue, length);
+    for (size_t at = 0; at < queue.length && error == ERROR_OK && !share->too_large; at += 16) {
+        error = children_after(&child, tree->transaction, bytes_get_u64(queue.data + at), NULL, 0);
+        while (error == ERROR_OK && !share->too_large && visited++ < MEASURED_MAX &&
+               (error = node_decode(child.row.key, child.row.value, &spot)) == ERROR_OK) {
+            length = bytes_get_u64(queue.data + at + 8) + 1 + child.length;
+            changes += is_recorded(&spot.node);
+            bytes += is_recorded(&spot.node) ? HEAD_BYTES + 4 + length + spot.node.data_length : 0;
+            share->too_large = exceeds_limits(line, changes, bytes);
+            if (spot.node.num_children > 0) {
+                buffer_u64(&queue, spot.node.id);
+                buffer_u64(&queue, length);
+            }
+            error = children_next(&child);
+        }
+        error = error == ERROR_MISSING ? ERROR_OK : error;
+    }
+    buffer_deinit(&queue);
+    return error;
+}
+
+enum error past_foresee(struct tree *tree, const struct op *op, const struct node *top)
+{
+    struct past_lines *lines = &tree->past;
+
+    if (!leaves_gaps(tree))
+        return ERROR_OK;
+    enum error error = lines->known ? ERROR_OK : past_read_lines(tree->transaction, lines);
+    for (int i = 0; i < 2 && error == ERROR_OK; i++) {
+        struct past_line *line = i == 0 ? find_line(lines, op->path, op->path_length)
+                                        : default_line(tree, tree->position->zxid + 1);
+        if (widen_share(tree, line, op->path, op->path_length) == NULL)
+            continue;
+        uint64_t gap = gaps_at(&line->gaps, op->path, op->path_length);
+        line->share.too_large = gap != 0 && gap >= top->pzxid; // from the previous piece
+        error = measure(tree, line, top->id, op->path_length);
+    }
+    return error;
 }
 
 // Replaces the changes that the command has stored by a gap.

@@ -23,6 +23,9 @@ enum error past_erase(struct tree *tree, struct erasure *erasure);
 // lock entries. Invalidates all pointers into the tables.
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,
                      const struct spot *spot, const struct stamp *stamp);
+// Precedes a piece of a recursive delete. Since format 20, the piece leaves a gap if the whole
+// subtree is too large, because its pieces would push out all other changes for nothing.
+enum error past_foresee(struct tree *tree, const struct op *op, const struct node *top);
 // Ends a command that has succeeded, and whose zxid is that of the position. Since format 20, this
 // trims the histories or adds their gaps, and writes their records.
 enum error past_settle(struct tree *tree);

@@ -66,3 +66,19 @@ def test_a_large_deletion_leaves_the_history_of_other_subtrees(start):
 
     expect(api.request('POST', '/v1/history/cfg?last'), 200)
     assert api.data('/cfg') == b'good'
+
+
+@pytest.mark.parametrize('too_large', [True, False])
+def test_the_pieces_of_a_deletion_are_kept_only_if_all_of_them_fit(start, too_large):
+    api = prepare(start, 20)
+    for path in [] if too_large else BIG[:10]:
+        api.delete(path)
+    before = api.put('/app/big', b'').zxid
+    pieces = [expect(api.delete('/app/big', recursive=True, limit=200), 200)]
+    while pieces[-1].json['more']:
+        pieces.append(expect(api.delete('/app/big', recursive=True, limit=200), 200))
+    assert len(pieces) > 5 and {piece.headers.get('Curlew-Not-Kept') for piece in pieces} == {'subtree' if too_large else None}
+    expect(api.request('POST', f'/v1/history/app/big?at={before}&dry&limit=1'), 410 if too_large else 200)
+    if too_large:
+        expect(api.request('POST', '/v1/history/cfg?last'), 200)
+        assert api.data('/cfg') == b'good'

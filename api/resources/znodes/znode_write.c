@@ -118,7 +118,8 @@ static void finish_delete(struct request *request)
     if (!result_take(request, &outcome, znode_explain))
         return;
     if (outcome.type == OP_DELETE_TREE)
-        submit_check_kept(request, outcome.deleted);
+        submit_check_kept(request,
+                          query_has(&request->query, QUERY_LIMIT) ? UINT32_MAX : outcome.deleted);
     if (!query_has(&request->query, QUERY_LIMIT)) {
         request->reply.status = 204;
         return;
