@@ -2094,7 +2094,7 @@ paths:
       responses: &revert_responses
         '200':
           description: The subtree was reverted. With `dry`, the changes that a revert would make.
-          headers: *write_headers
+          headers: *large_write_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RevertReply'}
@@ -4199,7 +4199,7 @@ components:
       schema: {type: string, const: 'true'}
     Curlew-Not-Kept:
       description: |
-        Sent if a recursive delete or a multi was too large for the kept histories, so that it cannot be undone.
+        Sent if a recursive delete, a multi or a revert was too large for the kept histories, so that it cannot be undone.
         `subtree`: the older changes below the common ancestor of its paths are lost too. `all`: the default history has
         lost the older changes of all subtrees. Recorded histories of other subtrees are not affected.
       schema: {type: string, enum: [subtree, all]}

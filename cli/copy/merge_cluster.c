@@ -105,6 +105,7 @@ static enum status send_pending(struct merge *merge)
     request.length = merge->ops.length;
     bool done = client_send(&merge->call->client, &request, &reply);
     if (done && first->kind != STEP_LIST) {
+        problem_report_not_kept(&reply);
         merge->last_zxid = strtoll(reply.zxid, NULL, 10);
         merge->first_zxid = merge->first_zxid != 0 ? merge->first_zxid : merge->last_zxid;
     }

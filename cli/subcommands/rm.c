@@ -11,16 +11,14 @@
 
 enum { ANY_VERSION = -1, COUNTED_MAX = 10000, PIECE = 1000 };
 
-// The limits of the default history, and the default of --max-transaction-nodes.
+// The limits of the default history.
 enum { KEPT_BYTES = 32 << 20, KEPT_CHANGES = 100000, CHANGE_BYTES = 100 };
-enum { TRANSACTION_WORK = 10000, WORK_BYTES = 16 << 10 };
 
 // The totals of the znodes that were listed.
 struct extent {
     int64_t count;
     int64_t children; // includes those that were not listed
     int64_t bytes;    // that a history needs for their deletion
-    int64_t work;     // as --max-transaction-nodes counts it
 };
 
 static void count_item(void *context, struct json_object *item)
@@ -31,7 +29,6 @@ static void count_item(void *context, struct json_object *item)
 
     extent->count++;
     extent->children += json_number(stat, "numChildren");
-    extent->work += 1 + length / WORK_BYTES;
     if (json_member(stat, "ephemeralOwner") == NULL)
         extent->bytes += CHANGE_BYTES + (int64_t)strlen(json_text(item, "path")) + length;
 }
@@ -68,16 +65,13 @@ static int64_t format_of(struct call *call)
     return format;
 }
 
-// Format 18 has no default history. Since format 20, one large transaction leaves the changes of
-// other subtrees in it, but several smaller ones still push them out.
+// Format 18 has no default history. Since format 20, it keeps the changes of other subtrees.
 static void warn_if_too_large(struct call *call, const char *path, const struct extent *extent)
 {
     if (extent->bytes <= KEPT_BYTES && extent->children < KEPT_CHANGES)
         return;
-    int64_t format = format_of(call);
-    bool pushes_out = format == 19 || (format > 19 && extent->work > TRANSACTION_WORK);
     notify("%s is too large for the history, so its deletion cannot be undone%s", brief(path).text,
-           pushes_out
+           format_of(call) == 19
                ? "; the older history of other subtrees will be gone too, unless it is recorded"
                : "");
 }
@@ -92,12 +86,13 @@ static enum status permit(struct call *call, const char *path)
     if (status != STATUS_DONE)
         return status;
     warn_if_too_large(call, path, &extent);
-    int64_t count = extent.count;
+    bool has_more = extent.children >= extent.count || extent.count > COUNTED_MAX;
+    int64_t count = extent.children >= extent.count ? extent.children + 1 : extent.count;
     if (count == 1)
         permitted = call_permits(call, false, "delete %s", path);
     else
         permitted = call_permits(call, true, "delete %s and %s%" PRId64 " below it", path,
-                                 count > COUNTED_MAX ? "more than " : "", count - 1);
+                                 has_more ? "at least " : "", count - 1);
     return permitted ? STATUS_DONE : STATUS_NO;
 }
 
@@ -126,7 +121,7 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     }
     if (status != STATUS_DONE && count > 0)
         notify("%" PRId64 " znodes below %s were already deleted", count, brief(path).text);
-    if (pieces > 1)
+    if (pieces > 1 && reply.not_kept[0] == '\0')
         problem_report_undo(&call->client, first, path);
     else
         problem_report_not_kept(&reply);

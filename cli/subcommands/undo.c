@@ -162,7 +162,9 @@ static bool is_confirmed(const struct undo *undo, struct json_object *plan, cons
 
 static enum status tell_end(const struct undo *undo, enum status status)
 {
-    if (status == STATUS_DONE && undo->call->output.terminal && !undo->call->common.json)
+    if (status == STATUS_DONE && undo->reply.not_kept[0] != '\0')
+        problem_report_not_kept(&undo->reply);
+    else if (status == STATUS_DONE && undo->call->output.terminal && !undo->call->common.json)
         printf("Undone. To take this back: curlew undo%s --to %" PRId64 " %s\n",
                undo->leases ? " --leases" : "", undo->seen, brief(undo->path).text);
     return status;

@@ -48,3 +48,22 @@ def test_an_import_in_several_transactions_warns_if_there_is_no_way_back(start, 
         (tmp_path / f'in/{i}').write_text('y' * 100000)
     ended = curlew.run('import', tmp_path / 'in', '/big')
     assert ended.returncode == 0 and 'several transactions and cannot be undone' in ended.stderr
+
+
+def test_an_import_of_one_transaction_warns_too(start, tmp_path):
+    curlew = prepare(start(), tmp_path)
+    ended = curlew.run('import', '-', '/big', stdin=b'{"path":"/"}\n' + b''.join(b'{"path":"/%d","data":""}\n' % i for i in range(34)))
+    assert ended.returncode == 0 and 'cannot be undone' in ended.stderr
+
+
+def test_an_undo_says_that_it_cannot_be_taken_back(start, tmp_path):
+    ended = prepare(start('--max-bodies-bytes', '64MiB'), tmp_path).run('undo', '/big', '--to', 0)
+    assert ended.returncode == 0 and 'cannot be undone' in ended.stderr
+
+
+def test_rm_does_not_understate_a_subtree_that_it_has_not_listed_whole(start, tmp_path):
+    node = start()
+    api = Client(node.port)
+    for first in range(0, 11000, 1000):
+        expect(api.multi(*({'op': 'create', 'path': f'/many/{first + i}', 'parents': True} for i in range(1000))), 200)
+    assert 'at least 11000 below it' in Curlew(f'127.0.0.1:{node.port}', home=tmp_path)('rm', '-r', '--dry-run', '/many')

@@ -37,6 +37,8 @@ static void finish(struct request *request)
 
     if (!result_open(request, &result))
         return;
+    if (result.error == ERROR_OK && request->submission.command != NULL)
+        submit_check_kept(request, result.op_count);
     if (result.error == ERROR_OK)
         plan_reply_done(request, &result);
     else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
