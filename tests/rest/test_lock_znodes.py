@@ -200,3 +200,14 @@ def test_undo_brings_the_deleted_znode_back_for_good(api, curlew, claim):
         pass
     await_cleanup(api)
     assert api.data('/jobs/cursor') == value
+
+
+def test_last_looks_past_the_end_of_the_container_that_it_names(start):
+    api = Client(start('--container-retention', '10ms').port)
+    token = int(expect(api.request('POST', '/v1/locks/db?ttl=1h', b'me'), 200).body)
+    api.put('/db/host', 'precious')
+    expect(api.request('DELETE', f'/v1/locks/db?token={token}'), 204)
+    api.delete('/db/host')
+    wait_until(lambda: api.stat('/db') is None, what='the end of the container')
+    expect(api.request('POST', '/v1/history/db?last'), 200)
+    assert api.data('/db/host') == b'precious'

@@ -356,13 +356,14 @@ bool trail_expires(const struct trail *trail, const struct trail_step *step)
 // ---- The moment ---------------------------------------------------------------------------------
 
 // Returns whether the step is worth undoing with ?last. Locks and znodes with a TTL come and go all
-// the time, and tools often rewrite the same value, so those steps are not. If in doubt it returns
-// true, so that the plan reports the error.
+// the time, and tools often rewrite the same value, so those steps are not. Nor is the end of an
+// empty container at the top. If in doubt it returns true, so that the plan reports the error.
 static bool matters(const struct trail *trail, const struct trail_step *step)
 {
     struct znode now, before;
 
-    if (step->path_length != trail->request->path_length && trail_expires(trail, step))
+    if (step->path_length != trail->request->path_length ? trail_expires(trail, step)
+                                                         : step->ran_out && !step->lease)
         return false;
     enum error error =
         view_get(trail->view, trail_path(trail, step), step->path_length, true, &now);
