@@ -57,10 +57,11 @@ const commandFor = (path, zxid, options = '') => make('code', `curlew undo ${opt
 const tellSpared = (spared, path, zxid) => [`${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `,
 	commandFor(path, zxid, '--leases ')];
 
-function describePlan({created, changed, deleted, paths, spared, lists}, path, zxid) {
+function describePlan({created, changed, deleted, paths, spared, lists, opened}, path, zxid) {
 	return [make('p', 'This undoes all later changes at and below ', pathText(path), '.'),
 		make('p', `${plural(created, 'znode')} created again, ${changed} changed, ${deleted} deleted: `, listOf(paths), '.'),
 		lists?.length > 0 && make('p', 'These znodes get their earlier access list back: ', listOf(lists), '.'),
+		opened && make('p', pathText(opened), ' has got more readers since then, so they will see what is restored below it.'),
 		spared > 0 && make('p', tellSpared(spared, path, zxid))];
 }
 
@@ -85,11 +86,11 @@ const restore = (path, zxid, shell, done) => shell.attempt(() => restoreAtOnce(p
 }));
 
 // Returns whether a plain write may bring back text from before the change. It may not if the znode was created again,
-// or if the node's own undo would refuse, restore its access list, or spare it as a lease.
+// or if the node's own undo would refuse, warn of an access list or restore it, or spare it as a lease.
 async function mayWriteBack({path, zxid}, node) {
 	if (node.stat.czxid >= zxid) return false;
 	const plan = await planOfAnySize(path, zxid - 1).catch(() => null);
-	return plan !== null && !plan.lists?.includes(path) && (plan.paths.includes(path) || !plan.spared);
+	return plan !== null && !plan.opened && !plan.lists?.includes(path) && (plan.paths.includes(path) || !plan.spared);
 }
 
 // Undoes one change of a summary. If its values are known, later changes to other lines stay.

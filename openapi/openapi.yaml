@@ -5021,8 +5021,13 @@ components:
         since: {type: integer, format: int64, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
         lists:
           type: array
-          description: Those of `paths` that exist and get a stricter access list back. Missing if there are none.
+          description: Those of `paths` that exist and get a stricter access list back. Present only with `paths`, and if there are any.
           items: {$ref: '#/components/schemas/Path'}
+        opened:
+          $ref: '#/components/schemas/Path'
+          description: |
+            A znode above a restored one, whose access list has got more readers since that moment. They will see what
+            is restored. If there are several, this is the first that was opened. Present only with `paths`.
         spared:
           type: integer
           format: int64

@@ -149,6 +149,9 @@ static void tell_lists(const struct call *call, struct json_object *plan)
         notify("%s gets its earlier access list back", brief(undo_text_at(lists, i)).text);
     if (count > most)
         notify("so do %zu more znodes; --dry-run lists all", count - most);
+    if (!json_is_null(plan, "opened"))
+        notify("%s has got more readers since then, so they will see what is restored below it",
+               brief(json_text(plan, "opened")).text);
 }
 
 static bool is_confirmed(const struct undo *undo, struct json_object *plan, const char *verb)

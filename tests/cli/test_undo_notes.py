@@ -35,3 +35,20 @@ def test_a_zxid_is_shown_with_its_age(curlew, api, top):
     api.put(top, 'bad')
     ended = curlew.run('undo', top, '--to', good, '--dry-run')
     assert re.search(rf'zxid {good} is the state before the change of [-\d]+ [:\d]+, \d+ (s|min) ago', ended.stderr)
+
+
+def test_undo_warns_if_it_restores_a_znode_below_one_that_was_opened(curlew, api, top):
+    def set_list(path, entry):
+        curlew('api', 'PUT', f'/v1/acl{path}', '{"acl":["%s"]}' % entry)
+
+    for name in ('other', 'v/key'):
+        api.put(f'{top}/{name}', 'secret', parents=True)
+    for name in ('other', 'v'):
+        set_list(f'{top}/{name}', 'ip:127.0.0.1:cdrwa')
+    good = api.put(top, 'good').zxid
+    api.delete(f'{top}/v/key')
+    set_list(f'{top}/other', 'world:anyone:cdrwa')
+    assert 'more readers' not in curlew.run('undo', '--dry-run', top, '--to', good).stderr
+    set_list(f'{top}/v', 'world:anyone:cdrwa')
+    for path in (top, f'{top}/v/key'):
+        assert f'{top}/v has got more readers' in curlew.run('undo', '--dry-run', path, '--to', good).stderr

@@ -32,21 +32,19 @@ static uint32_t given_to(struct acl list, const struct acl_entry *whom)
     return given;
 }
 
-// Returns `later`, unless it gives an identity a permission that `earlier` does not.
+uint32_t lists_gained(struct acl earlier, struct acl later)
+{
+    struct acl_entry entry = {.scheme = SCHEME_WORLD};
+    uint32_t gained = later.length == 0 ? ~given_to(earlier, &entry) : 0;
+
+    while (acl_next(&later, &entry))
+        gained |= entry.permissions & ~given_to(earlier, &entry);
+    return gained & PERMISSIONS_ALL;
+}
+
 static struct acl no_more_open(struct acl earlier, struct acl later)
 {
-    struct acl rest = later;
-    struct acl_entry entry;
-
-    if (later.length == 0)
-        return given_to(earlier, &(struct acl_entry){.scheme = SCHEME_WORLD}) == PERMISSIONS_ALL
-                   ? later
-                   : earlier;
-    while (acl_next(&rest, &entry)) {
-        if ((entry.permissions & PERMISSIONS_ALL & ~given_to(earlier, &entry)) != 0)
-            return earlier;
-    }
-    return later;
+    return lists_gained(earlier, later) != 0 ? earlier : later;
 }
 
 struct acl lists_choose(const struct trail *trail, const struct trail_step *step,

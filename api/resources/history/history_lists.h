@@ -5,6 +5,8 @@
 #include "api/resources/history/history_trail.h"
 
 bool lists_equal(struct acl a, struct acl b);
+// Returns the permissions that `later` gives to an identity, although `earlier` does not.
+uint32_t lists_gained(struct acl earlier, struct acl later);
 // Notes in each step its list at the moment, and `list_is_newer`. Errors: those of trail_read.
 enum error lists_mark(struct trail *trail);
 // Returns the list for a restored znode: that of the moment, or a later one that is no more open.

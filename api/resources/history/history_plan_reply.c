@@ -2,10 +2,13 @@
 // The replies of an undo: the paths of a plan, a page of its operations, and what was done.
 #include "api/reply.h"
 #include "api/resources/cursor.h"
+#include "api/resources/history/history_lists.h"
 #include "api/resources/history/history_plan.h"
 #include "api/watching/event.h"
 #include "api/wire/acl_json.h"
 #include "base/utf8.h"
+#include "storage/command/path.h"
+#include "storage/view/lists.h"
 
 // ---- Operations as JSON -------------------------------------------------------------------------
 
@@ -209,6 +212,42 @@ static void write_changed_lists(const struct plan *plan, struct json_writer *jso
         json_close(json, ']');
 }
 
+// Returns whether the plan restores a znode below the path, and leaves the path's list as it is.
+static bool restores_below(const struct plan *plan, const char *path, size_t length)
+{
+    const struct trail *trail = &plan->trail;
+
+    for (size_t i = trail_seek(trail, path, length); i < trail->count; i++) {
+        const struct trail_step *step = &trail->steps[i];
+        const struct action *action = &plan->actions[i];
+        if (!path_is_within(trail_path(trail, step), step->path_length, path, length) ||
+            (step->path_length == length && action->changes_list))
+            return false;
+        if (step->path_length > length && (action->creates || action->sets))
+            return true;
+    }
+    return false;
+}
+
+struct opening {
+    const struct plan *plan;
+    struct json_writer *json;
+};
+
+// Writes the first znode that has got more readers since the moment, above a restored one.
+static bool write_opened(void *context, const struct list_change *change)
+{
+    const struct opening *opening = context;
+    struct znode now;
+
+    if (view_get(opening->plan->view, change->path, change->path_length, false, &now) != ERROR_OK ||
+        (lists_gained(change->before, now.acl) & PERMISSION_READ) == 0 ||
+        !restores_below(opening->plan, change->path, change->path_length))
+        return true;
+    json_member_text(opening->json, "opened", change->path, change->path_length);
+    return false;
+}
+
 // Returns the time of the earliest change that the plan undoes.
 static uint64_t first_time_ms(const struct plan *plan)
 {
@@ -232,6 +271,7 @@ void plan_reply_paths(const struct plan *plan)
     write_list(plan, &json, true);
     write_list(plan, &json, false);
     write_changed_lists(plan, &json);
+    view_list_changes(plan->view, plan->trail.at, write_opened, &(struct opening){plan, &json});
     if (plan->spared > 0)
         json_member_number(&json, "spared", plan->spared);
     if (plan->trail.history == WATCHED_ID && plan->created > 0)

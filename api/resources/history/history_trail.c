@@ -47,22 +47,28 @@ const char *trail_path(const struct trail *trail, const struct trail_step *step)
     return (const char *)trail->bytes.data + step->path;
 }
 
-struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length)
+size_t trail_seek(const struct trail *trail, const char *path, size_t length)
 {
     size_t low = 0, high = trail->count;
 
     while (low < high) {
         size_t at = (low + high) / 2;
-        struct trail_step *middle = &trail->steps[at];
-        int order = path_order(trail_path(trail, middle), middle->path_length, path, length);
-        if (order == 0)
-            return middle;
-        if (order < 0)
+        const struct trail_step *middle = &trail->steps[at];
+        if (path_order(trail_path(trail, middle), middle->path_length, path, length) < 0)
             low = at + 1;
         else
             high = at;
     }
-    return NULL;
+    return low;
+}
+
+struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length)
+{
+    size_t at = trail_seek(trail, path, length);
+    bool found = at < trail->count && trail->steps[at].path_length == length &&
+                 memcmp(trail_path(trail, &trail->steps[at]), path, length) == 0;
+
+    return found ? &trail->steps[at] : NULL;
 }
 
 void trail_deinit(struct trail *trail)

@@ -75,6 +75,8 @@ void trail_deinit(struct trail *trail);
 enum error trail_open_timeline(const struct trail *trail, struct timeline *timeline);
 
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
+// Returns the index of the first step that does not sort before the path.
+size_t trail_seek(const struct trail *trail, const char *path, size_t length);
 // Returns the step of a path, or NULL.
 struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
 struct trail_lists trail_lists(const struct trail *trail, const struct trail_step *step);
