@@ -131,7 +131,7 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
 static const char *why_missing(const char *reason)
 {
     if (strcmp(reason, "access") == 0)
-        return "your grants have changed";
+        return "your grants have changed, or an access list has";
     if (strcmp(reason, "cluster") == 0 || strcmp(reason, "future") == 0)
         return "the cluster was restored or replaced";
     return "there were too many to follow";

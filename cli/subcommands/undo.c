@@ -104,7 +104,7 @@ static void warn_of_parts(struct call *call, struct json_object *plan)
             json_number(newest, "zxid"))
         notify(
             "a large transaction came just before this change. If both are one import or "
-            "deletion, find its start with `curlew log`, and use --to");
+            "deletion, or one undo, find its start with `curlew log`, and use --to");
     json_object_put(page);
     reply_deinit(&reply);
     buffer_deinit(&target);

@@ -246,11 +246,11 @@ enum error history_check_at(const struct request *request, struct view *view, ui
 
 enum error history_explain_gone(const char *path, size_t length, struct problem *problem)
 {
-    return problem_set(
-        problem, ERROR_HISTORY_GONE,
-        "the old value of %.*s is not kept, or was erased; PUT /v1/history/PATH keeps "
-        "the old values of a subtree longer",
-        (int)(length < 300 ? length : 300), path);
+    return problem_set(problem, ERROR_HISTORY_GONE,
+                       "the old value of %.*s is not kept, or was erased; a change of more than 32 "
+                       "MiB is never kept, but "
+                       "PUT /v1/history/PATH keeps smaller ones longer",
+                       (int)(length < 300 ? length : 300), path);
 }
 
 // ---- The request --------------------------------------------------------------------------------
