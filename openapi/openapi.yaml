@@ -2044,8 +2044,8 @@ paths:
           in: query
           description: |
             Reverts to just before the last change. Changes that wrote the same value again do not count. Nor do
-            changes of ephemeral znodes, locks, containers and znodes with a TTL below the path. If the last change set
-            an access list, the reply is `410`.
+            changes of ephemeral znodes, locks, containers and znodes with a TTL below the path. If the last change only
+            set an access list, the reply is `410`.
           schema: {type: boolean}
         - name: seen
           in: query
@@ -2086,7 +2086,7 @@ paths:
           schema: {type: string}
         - name: leases
           in: query
-          description: Also reverts all znodes with a TTL and all containers, even if other clients hold them.
+          description: Also reverts all znodes with a TTL, and the empty containers of locks, even if other clients use them.
           schema: {type: boolean}
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2207,8 +2207,9 @@ paths:
           If neither has them, the reply is `410 history-gone` and nothing changes.
         - Ephemeral znodes, locks and their ancestors are not deleted. If an ephemeral znode or lock entry has the path
           of a znode to restore, the reply is `409` and nothing changes.
-        - A znode with a TTL below the path is reverted only if it changed in one transaction with a persistent znode.
-          It never comes back after its TTL has run out, unless a restored child needs it. See `leases`.
+        - A znode with a TTL below the path is reverted only if it changed in just one transaction, together with a
+          persistent znode. If it still exists, that must be the first transaction to revert, unless it replaced a
+          persistent znode. It never comes back after its TTL has run out, unless a restored child needs it. See `leases`.
         - A leaf whose TTL or container flag has changed is deleted and created again.
         - A restored znode gets its earlier access list, or a later one that is no more open. If an existing znode
           needs another list, format 18 replies `409 upgrade-unfinished`.
