@@ -32,8 +32,8 @@ MUTANTS = [
      ' if (paxos->step.output->message_count < PAXOS_MESSAGES_OUT_MAX)'
      ' paxos->step.output->messages[paxos->step.output->message_count++] = note->promise;'),
     ('checkpoint_forgets_the_format', 'storage/state/state.c', S,
-     'state->position = *position;\n    return state_commit(state);',
-     'state->position = *position; state->position.format = FORMAT_FIRST; return state_commit(state);'),
+     'state->position = *position;',
+     'state->position = *position; state->position.format = FORMAT_FIRST;'),
     ('lower_format_turns_the_rules_back', 'storage/state/execute.c', E,
      'batch_format(entry->value->data) > state->position.format', 'true'),
     ('switch_skips_spares', 'edge/upgrade.c', E, '!excused', '!excused && !member->spare'),
@@ -232,13 +232,13 @@ MUTANTS = [
     ('resumed_watch_ignores_new_grants', 'api/watching/watch.c', E,
      'visible_grants_since(&watch->request->auth.principal, view) > watch->since.zxid', 'false'),
     ('hidden_changes_are_sent', 'api/watching/watch_read.c', E,
-     'visible_is_hidden(&watch->request->auth.principal,\n'
-     '                                                 watch->filter.paths[root].length, path, length)', 'false'),
+     '!visible_change(&watch->request->auth.principal, watch->filter.paths[root].length, path,\n'
+     '                        length, hidden_length)', 'false'),
     ('history_begins_one_too_early', 'storage/state/history.c', S, 'position->history_start = zxid;\n    return error;\n}\n\nenum error history_trim', None),
     ('erased_value_stays_in_a_kept_history', 'storage/state/past.c', E, 'change->before.stat.data_length > 0', 'false'),
     ('history_splits_a_transaction', 'storage/state/history.c', S, 'change->last = reader_left(reader) == 0;', 'change->last = true;'),
-    ('history_is_lost_with_a_checkpoint', 'storage/state/state.c', S, 'state->position = *position;\n    return state_commit(state);',
-     'state->position = *position; state->position.history_start = position->zxid; return state_commit(state);'),
+    ('history_is_lost_with_a_checkpoint', 'storage/state/state.c', S, 'state->position = *position;',
+     'state->position = *position; state->position.history_start = position->zxid;'),
     ('resumes_one_too_late', 'api/watching/watch.c', S, 'watch->position = watch->since.zxid;', 'watch->position = watch->since.zxid + 1;'),
     ('watch_resumes_on_a_lagging_node', 'api/watching/watch.c', E, '!is_reached(watch) && !pass_barrier(watch, tick)', 'false'),
     ('slow_reader_is_not_reset', 'api/watching/watch_read.c', S, '', None),
