@@ -290,7 +290,7 @@ struct owned_listing {
 };
 
 // A page is also limited in bytes, because paths can be long. The holder of a session has created
-// its znodes, so no access list hides their names from it.
+// its znodes, and an operator may delete them by ending it. So these see all their names.
 static bool write_owned(void *context, uint64_t node, const char *path, size_t length)
 {
     const struct owned_listing *listing = context;
@@ -303,7 +303,7 @@ static bool write_owned(void *context, uint64_t node, const char *path, size_t l
     if (list->more)
         return false;
     page->last = node;
-    if (list->request->session.id != 0
+    if (list->request->session.id != 0 || principal_operates(&list->request->auth.principal)
             ? access_level(list->request, path, length) < LEVEL_READ
             : !visible_anywhere(&list->request->auth.principal, listing->view, path, length))
         return true;
