@@ -222,8 +222,7 @@ def test_values_of_a_time_with_a_strict_access_list_stay_hidden(closed, state_fo
     write(closed.root, '/a', 'secret', 'replaced')
     set_acl(closed.root, '/a', 'world:anyone:cdrwa')
     write(closed.root, '/a', 'last')
-    assert brief(summary(ann, '/a')) == {18: [('changed', '/a', ..., 'last'), ('created', '/a', ..., 'first')],
-                                         19: [('changed', '/a', 'replaced', 'last'), ('created', '/a', ..., ...)]}[state_format]
+    assert brief(summary(ann, '/a')) == [('changed', '/a', {18: ..., 19: 'replaced'}[state_format], 'last')]
 
 
 def test_the_summary_begins_with_the_grants(closed):

@@ -220,7 +220,7 @@ def test_a_search_finds_only_what_an_export_shows(closed):
     expect(protect(closed.root, '/t/key-acl', 'sasl:other:cdrwa'), 200)
     ann = closed.user('ann', {'/t': 'read', '/t/key-none': 'none', '/t/key-none/below/granted': 'read'})
     for query in ({}, {'limit': 1}, {'detail': 'data'}, {'match': '*'}):
-        assert paths(ann, '/t', 'key', **query) == ['/t/key-acl/child', '/t/open']
+        assert paths(ann, '/t', 'key', **query) == ['/t/open']
     assert len(paths(closed.root, '/t', 'key')) == 6
     assert paths(ann, '/t/key-none/below/granted', 'key') == ['/t/key-none/below/granted']
     for path in ('/', '/u', '/t/key-none', '/t/key-acl'):
