@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Networks for a cluster on loopback addresses. They need no privileges, but tests cannot break their links."""
+import errno
 import random
 import socket
 
@@ -11,6 +12,20 @@ CLIENT_PORT, PEER_PORT = 2181, 2190
 def loopback_address():
     """Returns a random loopback address, which other tests are unlikely to use."""
     return '127.{}.{}.{}'.format(*(random.SystemRandom().randrange(2, 250) for _ in range(3)))
+
+
+def reserve_addresses():
+    """Returns a random loopback address and a socket. While the socket is open, no other test gets an address with the
+    same first three numbers from this function."""
+    reservation = socket.socket(socket.AF_UNIX)
+    while True:
+        address = loopback_address()
+        try:
+            reservation.bind(f'\0curlew-test-{address.rpartition(".")[0]}')
+            return address, reservation
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
 
 
 def own_address():
@@ -29,7 +44,8 @@ class Loopback:
     descriptor = 0  # a placeholder that is open in every process
 
     def __init__(self, size):
-        self.size, self.address = size, loopback_address()
+        self.size = size
+        self.address, self._reservation = reserve_addresses()
         self.switch, self.spaces, self.socket = self, dict.fromkeys(self.nodes(), self), socket.socket
 
     def nodes(self):
@@ -53,7 +69,7 @@ class Loopback:
         """Does nothing, because no link can be broken."""
 
     def close(self):
-        """Does nothing, because there is nothing to clean up."""
+        self._reservation.close()
 
 
 class OneAddress(Loopback):
