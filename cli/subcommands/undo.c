@@ -179,18 +179,18 @@ static enum status apply(struct undo *undo, struct json_object *plan)
 {
     struct json_object *answer = undo_post_planned(undo, "");
     struct undo_file file = {0};
-    bool done = answer != NULL, too_old = false;
+    bool done = answer != NULL, unlisted = false;
 
     json_object_put(answer);
     if (done)
         return STATUS_DONE;
     if (!undo_refused(undo, "too-many-nodes"))
         return undo_fail(undo);
-    enum status status = undo_save(undo, plan, &file, &too_old);
+    enum status status = undo_save(undo, plan, &file, &unlisted);
     if (status == STATUS_DONE)
         status = undo_send(undo, &file, false);
     undo_file_close(&file);
-    return too_old ? undo_on_old_nodes(undo, plan) : status;
+    return unlisted ? undo_on_old_nodes(undo, plan) : status;
 }
 
 static enum status follow_plan(struct undo *undo, struct json_object *plan)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A large undo on nodes that cannot list its operations. They plan each part from the history,
-// which must therefore hold both the changes to undo and the undo itself.
+// A large undo whose operations the node does not list. The node plans each part from the history,
+// which must therefore hold both the changes to undo and the undo itself. Only a node that knows
+// ?ops checks that.
 #include <inttypes.h>
 
 #include "cli/client/target.h"
@@ -52,7 +53,7 @@ enum status undo_on_old_nodes(struct undo *undo, struct json_object *plan)
     int64_t made = 0, more;
     bool answered;
 
-    if (!fits_history(undo, plan))
+    if (undo_refused(undo, "bad-query") && !fits_history(undo, plan))
         return complain(STATUS_UNAVAILABLE,
                         "the undo has changed nothing, because these nodes would lose the old "
                         "values before it ends; upgrade the nodes first");

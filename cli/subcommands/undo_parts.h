@@ -6,9 +6,9 @@
 #include "cli/subcommands/undo_request.h"
 
 // Saves the operations of the `plan` that the dry run showed (undo_save.c). After a failure no file
-// remains. If the nodes cannot list operations, it sets *too_old and reports nothing.
+// remains. If the nodes cannot list operations, it sets *unlisted and reports nothing.
 enum status undo_save(struct undo *undo, struct json_object *plan, struct undo_file *file,
-                      bool *too_old);
+                      bool *unlisted);
 // Sends the unfinished parts, and removes the file unless a later run needs it (undo_send.c).
 // `resumed` means that an earlier run may have sent any of them.
 enum status undo_send(struct undo *undo, struct undo_file *file, bool resumed);

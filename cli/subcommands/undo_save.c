@@ -74,8 +74,16 @@ static enum status save_page(struct undo *undo, struct json_object *page,
     return json_length(ops) > 0 ? undo_file_add(file, &undo->reply.body) : STATUS_DONE;
 }
 
+// Returns whether the node is too old for ?ops, or may not hand out a list or value of the plan.
+// The dry run has passed, so these refusals do not concern the undo itself.
+static bool lists_no_operations(const struct undo *undo)
+{
+    return undo_refused(undo, "bad-query") || undo_refused(undo, "no-auth") ||
+           undo_refused(undo, "invalid-acl") || undo_refused(undo, "body-too-large");
+}
+
 static enum status save_pages(struct undo *undo, struct json_object *unread, struct undo_file *file,
-                              bool *too_old)
+                              bool *unlisted)
 {
     struct buffer query = {0};
     enum status status = STATUS_DONE;
@@ -84,8 +92,8 @@ static enum status save_pages(struct undo *undo, struct json_object *unread, str
     const size_t without_cursor = query.length;
     for (bool more = true; more && status == STATUS_DONE;) {
         struct json_object *page = undo_post_planned(undo, target_text(&query));
-        *too_old = query.length == without_cursor && undo_refused(undo, "bad-query");
-        if (*too_old)
+        *unlisted = query.length == without_cursor && lists_no_operations(undo);
+        if (*unlisted)
             status = STATUS_UNAVAILABLE;
         else
             status = page != NULL ? save_page(undo, page, unread, file) : fail_to_read(undo);
@@ -118,7 +126,7 @@ static enum status check_unread(struct undo *undo, struct json_object *unread)
 }
 
 enum status undo_save(struct undo *undo, struct json_object *plan, struct undo_file *file,
-                      bool *too_old)
+                      bool *unlisted)
 {
     enum status status = undo_open_folder(undo, true);
 
@@ -127,7 +135,7 @@ enum status undo_save(struct undo *undo, struct json_object *plan, struct undo_f
     struct json_object *unread = set_of_paths(plan);
     status = undo_file_create(file, &undo->folder, make_head(undo, plan));
     if (status == STATUS_DONE)
-        status = save_pages(undo, unread, file, too_old);
+        status = save_pages(undo, unread, file, unlisted);
     if (status == STATUS_DONE)
         status = check_unread(undo, unread);
     if (status == STATUS_DONE)
@@ -135,7 +143,7 @@ enum status undo_save(struct undo *undo, struct json_object *plan, struct undo_f
     json_object_put(unread);
     if (status != STATUS_DONE)
         undo_file_remove(file);
-    if (status != STATUS_DONE && !*too_old)
+    if (status != STATUS_DONE && !*unlisted)
         notify("the undo has changed nothing");
     return status;
 }

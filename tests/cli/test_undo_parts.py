@@ -265,3 +265,16 @@ def test_older_nodes_get_no_undo_that_would_use_up_their_history(start, tmp_path
         relay.replaces = {b'&ops': b'&unknown'}
         ended = command_for(relay.url, tmp_path).run('undo', '/t', '--to', good)
     assert ended.returncode == 69 and 'upgrade the nodes' in ended.stderr and api.get('/t').zxid == last
+
+
+def test_the_node_plans_the_parts_if_it_may_not_show_a_digest(start, tmp_path):
+    node = start('--max-transaction-nodes', 100)
+    api, acl = Client(node.port), ['world:anyone:cdrw', 'digest:admin:hash:cdrwa']
+    api.put('/t')
+    good = [expect(api.multi(*({'op': 'create', 'path': f'/t/{part}-{i}', 'acl': acl} for i in range(75))), 200).zxid for part in 'ab'][-1]
+    for _ in range(2):
+        expect(api.delete('/t', recursive=True, limit=100), 200)
+    ended = command_for(f'127.0.0.1:{node.port}', tmp_path).run('undo', '/t', '--to', good)
+    assert ended.returncode == 0 and 'changed nothing' not in ended.stderr, ended.stderr
+    assert len(api.children('/t')) == 150
+    assert api.request('GET', '/v1/acl/t/b-74').json['acl'] == ['world:anyone:cdrw', 'digest:admin:x:cdrwa']

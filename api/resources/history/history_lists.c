@@ -17,16 +17,16 @@ bool lists_equal(struct acl a, struct acl b)
 
 // ---- The list of a restored znode ---------------------------------------------------------------
 
-// Returns the permissions that a list gives to the identity of `whom`, by name or as anyone.
-static uint32_t given_to(struct acl list, const struct acl_entry *whom)
+// Returns the permissions that a list gives to the identity of `client`, by name or as anyone.
+static uint32_t given_to(struct acl list, const struct acl_entry *client)
 {
     uint32_t given = list.length == 0 ? PERMISSIONS_ALL : 0;
     struct acl_entry entry;
 
     while (acl_next(&list, &entry)) {
         if (entry.scheme == SCHEME_WORLD ||
-            (entry.scheme == whom->scheme && entry.id_length == whom->id_length &&
-             memcmp(entry.id, whom->id, entry.id_length) == 0))
+            (entry.scheme == client->scheme && entry.id_length == client->id_length &&
+             memcmp(entry.id, client->id, entry.id_length) == 0))
             given |= entry.permissions & PERMISSIONS_ALL;
     }
     return given;
