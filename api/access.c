@@ -225,19 +225,13 @@ static enum error check_writer(const struct request *request, struct problem *pr
         principal_of(request)->name);
 }
 
-static bool is_forwarded(const struct headers *headers)
-{
-    return headers->count[HEADER_FORWARDED] > 0 || headers->count[HEADER_FORWARDED_FOR] > 0 ||
-           headers->count[HEADER_VIA] > 0;
-}
-
 // A proxy on this machine makes every remote client look local.
 static enum error refuse_forwarded(const struct request *request, struct problem *problem)
 {
     const struct access_mode *access_mode = request->service->access_mode;
 
     if (!request->auth.anonymous || request->auth.closed || !access_mode->by_default ||
-        !is_forwarded(&request->headers))
+        !headers_of_proxy(&request->headers))
         return ERROR_OK;
     return problem_set(problem, ERROR_UNAUTHENTICATED,
                        "this request came through a proxy, but the node needs no tokens only "

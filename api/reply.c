@@ -196,6 +196,17 @@ void reply_discard(struct request *request)
     reply->etag[0] = reply->curlew_stat[0] = '\0';
 }
 
+// Returns whether a change may have been applied despite this refusal. A proxy repeats a request
+// when a node fails, and a node that cannot serve does not look for the outcome of the first one.
+static bool may_be_repeated(const struct request *request, int status)
+{
+    bool changes = request->method == METHOD_PUT || request->method == METHOD_POST ||
+                   request->method == METHOD_PATCH || request->method == METHOD_DELETE;
+
+    return changes && (status == 429 || status == 503 || status == 507) &&
+           headers_of_proxy(&request->headers);
+}
+
 struct json_writer reply_problem_open(struct request *request, const struct problem *problem)
 {
     const struct error_entry *entry = error_entry(problem->error);
@@ -215,8 +226,10 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     if (problem->error == ERROR_UNAUTHENTICATED && request->cookie.length > 0)
         cookie_write(request, "", 0);
     struct json_writer json = {.into = &reply->body};
+    struct problem written = *problem;
+    written.in_doubt = may_be_repeated(request, entry->status);
     json_open(&json, '{');
-    problem_write(&json, problem, zxid_of(request), request->id);
+    problem_write(&json, &written, zxid_of(request), request->id);
     return json;
 }
 

@@ -133,3 +133,9 @@ bool headers_of_another_site(const struct headers *headers)
 
     return site != NULL && strcasecmp(site, "cross-site") == 0;
 }
+
+bool headers_of_proxy(const struct headers *headers)
+{
+    return headers->count[HEADER_FORWARDED] > 0 || headers->count[HEADER_FORWARDED_FOR] > 0 ||
+           headers->count[HEADER_VIA] > 0;
+}

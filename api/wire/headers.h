@@ -62,3 +62,5 @@ const char *header_name(enum header_name name);
 // Returns whether Sec-Fetch-Site marks the request as cross-site. Old browsers and other tools do
 // not send that header.
 bool headers_of_another_site(const struct headers *headers);
+// Returns whether a proxy has announced itself.
+bool headers_of_proxy(const struct headers *headers);

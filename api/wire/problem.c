@@ -36,17 +36,17 @@ static void write_type(struct json_writer *json, const struct error_entry *entry
     json_member_integer(json, "status", entry->status);
 }
 
-static void write_meaning(struct json_writer *json, const struct error_entry *entry)
+static void write_meaning(struct json_writer *json, const struct error_entry *entry, bool in_doubt)
 {
     json_member_string(json, "code", entry->code);
-    json_member_string(json, "outcome", outcome_name(entry->outcome));
+    json_member_string(json, "outcome", outcome_name(in_doubt ? OUTCOME_UNKNOWN : entry->outcome));
     json_member_boolean(json, "retryable", entry->retryable);
 }
 
 void problem_write_kind(struct json_writer *json, enum error error)
 {
     write_type(json, error_entry(error));
-    write_meaning(json, error_entry(error));
+    write_meaning(json, error_entry(error), false);
 }
 
 static void write_current(struct json_writer *json, const struct problem *problem)
@@ -72,7 +72,7 @@ void problem_write(struct json_writer *json, const struct problem *problem, uint
 
     write_type(json, entry);
     json_member_string(json, "detail", problem->detail[0] != '\0' ? problem->detail : entry->title);
-    write_meaning(json, entry);
+    write_meaning(json, entry, problem->in_doubt);
     if (problem->path != NULL) {
         json_member_text(json, "path", problem->path, problem->path_length);
     }

@@ -15,6 +15,7 @@ enum { PROBLEM_DETAIL_MAX = 512 };
 struct problem {
     enum error error;
     char detail[PROBLEM_DETAIL_MAX]; // a sentence without a full stop; if empty, the title is used
+    bool in_doubt;                   // the outcome is unknown, whatever the error
     const char *path;                // znode concerned, borrowed; NULL when there is none
     size_t path_length;
     // The `current_` fields describe the znode. Set if a precondition failed, or an ephemeral znode
