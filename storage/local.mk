@@ -14,9 +14,10 @@ storage_libstorage_a_SOURCES = \
 	storage/db/room.h \
 	storage/db/tables.c storage/db/tables.h \
 	storage/db/undo.c storage/db/undo.h \
+	storage/durable/backup_check.c storage/durable/backup_check.h \
 	storage/durable/checkpoint.c storage/durable/checkpoint.h \
 	storage/durable/checkpoint_directory.c \
-	storage/durable/checkpoint_format.h \
+	storage/durable/checkpoint_format.c storage/durable/checkpoint_format.h \
 	storage/durable/checkpoint_transfer.c storage/durable/checkpoint_transfer.h \
 	storage/durable/checkpoint_write.c \
 	storage/durable/disk.c storage/durable/disk.h \

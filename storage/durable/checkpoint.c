@@ -49,13 +49,6 @@ static enum error take(struct source *source, size_t length, const char *what)
 
 // ---- Header and trailer ------------------------------------------------------------------------
 
-static bool checksum_holds(const struct buffer *bytes)
-{
-    size_t length = bytes->length - 8;
-
-    return bytes_get_u64(bytes->data + length) == hash64(bytes->data, length, 0);
-}
-
 // If `identity` is NULL, the checkpoint may be of any cluster and slot.
 static enum error check_owner(struct source *source, const struct identity *identity,
                               paxos_slot slot)
@@ -92,7 +85,7 @@ static enum error read_header(struct source *source, const struct identity *iden
             "%s: has format version %u; this program reads version %d: use the version "
             "of curlewd that wrote it, and see docs/upgrades-and-backups.md",
             source->name, bytes_get_u32(at + 8), CHECKPOINT_FORMAT);
-    if (!checksum_holds(&source->bytes))
+    if (!checkpoint_checksum_holds(at, CHECKPOINT_HEADER_BYTES))
         return corrupt(source, "the header");
     memcpy(source->cluster, at + 12, sizeof source->cluster);
     reader_init(&reader, at + 46, POSITION_BYTES);
@@ -118,10 +111,7 @@ static enum error read_trailer(struct source *source)
 
     if (error != ERROR_OK)
         return error;
-    if (!checksum_holds(&source->bytes) || bytes_get_u64(at) != 0 ||
-        bytes_get_u64(at + 8) != source->sum.rows || bytes_get_u64(at + 16) != source->sum.chunks ||
-        bytes_get_u64(at + 24) != source->sum.digest.low ||
-        bytes_get_u64(at + 32) != source->sum.digest.high)
+    if (!checkpoint_trailer_holds(at, &source->sum))
         return corrupt(source, "the trailer");
     source->offset += CHECKPOINT_TRAILER_BYTES;
     return source->offset == source->size ? ERROR_OK : corrupt(source, "what follows the trailer");
@@ -180,12 +170,9 @@ static enum error read_chunk(struct source *source, struct state *state)
     error = take(source, length, "a chunk");
     if (error != ERROR_OK)
         return error;
-    if (checksum != checkpoint_chunk_checksum(source->sum.chunks, rows, source->bytes.data, length))
+    if (!checkpoint_sum_chunk(&source->sum, rows, checksum, source->bytes.data, length))
         return corrupt(source, "the chunk");
     error = load_rows(source, state, rows);
-    checkpoint_sum_add(&source->sum, checksum);
-    source->sum.chunks++;
-    source->sum.rows += rows;
     source->offset += length;
     return error;
 }

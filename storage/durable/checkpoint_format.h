@@ -51,3 +51,9 @@ enum error checkpoint_verify_name(struct disk *disk, const struct identity *iden
 // for `kept`. That is a file name without the directory, or NULL.
 enum error checkpoint_remove_parts(struct disk *disk, const char *kept, paxos_slot up_to);
 void checkpoint_sum_add(struct checkpoint_sum *sum, uint64_t checksum);
+// Adds a chunk that was read to the totals. Returns false if its checksum is wrong.
+bool checkpoint_sum_chunk(struct checkpoint_sum *sum, uint32_t rows, uint64_t checksum,
+                          const void *payload, size_t length);
+// Returns whether the last 8 bytes are the checksum of those before them.
+bool checkpoint_checksum_holds(const uint8_t *bytes, size_t length);
+bool checkpoint_trailer_holds(const uint8_t *at, const struct checkpoint_sum *sum);

@@ -20,27 +20,6 @@ struct checkpoint_draft {
     struct checkpoint_sum sum;
 };
 
-uint64_t checkpoint_chunk_checksum(uint64_t number, uint32_t rows, const void *payload,
-                                   size_t length)
-{
-    uint8_t seed_bytes[20];
-
-    bytes_put_u64(seed_bytes, number);
-    bytes_put_u32(seed_bytes + 8, rows);
-    bytes_put_u64(seed_bytes + 12, length);
-    return hash64(payload, length, hash64(seed_bytes, sizeof seed_bytes, 0));
-}
-
-void checkpoint_sum_add(struct checkpoint_sum *sum, uint64_t checksum)
-{
-    uint8_t bytes[24];
-
-    bytes_put_u64(bytes, sum->digest.low);
-    bytes_put_u64(bytes + 8, sum->digest.high);
-    bytes_put_u64(bytes + 16, checksum);
-    sum->digest = hash128(bytes, sizeof bytes, 0);
-}
-
 static bool should_continue(const struct checkpoint_draft *draft)
 {
     return draft->pace->keep_going == NULL ||
