@@ -1,5 +1,5 @@
-# cli/: the `curlew` command, a client of the HTTP API. Of the daemon's code, it links only base/ and the rules for
-# paths.
+# cli/: the `curlew` command, a client of the HTTP API. Of the daemon's code, it links only base/, the rules for
+# paths and the checksums of backups.
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/main.c \
@@ -7,10 +7,12 @@ curlew_SOURCES = \
 	cli/client/client.c cli/client/client.h \
 	cli/client/curl_line.c cli/client/curl_line.h \
 	cli/client/exchange.c cli/client/exchange.h \
+	cli/client/fence.c cli/client/fence.h \
 	cli/client/grants.c cli/client/grants.h \
 	cli/client/outage.c cli/client/outage.h \
 	cli/client/pages.c cli/client/pages.h \
 	cli/client/problem.c cli/client/problem.h \
+	cli/client/reply_check.c cli/client/reply_check.h \
 	cli/client/settings.c cli/client/settings.h \
 	cli/client/stream.c cli/client/stream.h \
 	cli/client/target.c cli/client/target.h \

@@ -108,6 +108,7 @@ bool call_prepare(struct call *call)
     // At a terminal and without --wait, fail immediately if no node is reachable. In a script,
     // retry, so that it survives a restart of the nodes.
     const struct client_options options = {
+        .cluster = call->cluster,
         .wait_ms = wait_ms < UINT_MAX ? (unsigned)wait_ms : UINT_MAX,
         .retry_connect = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
         .agent = is_agent(call),

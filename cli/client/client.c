@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -12,6 +11,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/client/curl_line.h"
+#include "cli/client/fence.h"
 #include "cli/text/json.h"
 
 enum {
@@ -53,18 +53,35 @@ bool request_changes(const struct request *request)
     return strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0;
 }
 
-// Returns whether the request gets an Idempotency-Key. Changes of sessions, users and tokens, and
-// logins, get none: some of their replies contain a secret, which the service would have to store.
-// They are simply repeated.
+static bool begins(const struct request *request, const char *start)
+{
+    return strncmp(request->target, start, strlen(start)) == 0;
+}
+
+static bool is_about_access(const struct request *request)
+{
+    return begins(request, "/v1/users") || begins(request, "/v1/tokens");
+}
+
+// Returns whether the request gets an Idempotency-Key. Sessions, logins and new users and tokens
+// get none: some of their replies contain a secret, which the service would have to store. They are
+// simply repeated.
 static bool takes_key(const struct request *request)
 {
-    static const char *const keyless[] = {"/v1/sessions", "/v1/users", "/v1/tokens", "/v1/login"};
+    if (is_about_access(request))
+        return strcmp(request->method, "DELETE") == 0;
+    return request_changes(request) && !begins(request, "/v1/sessions") &&
+           !begins(request, "/v1/login");
+}
 
-    for (size_t i = 0; i < sizeof keyless / sizeof keyless[0]; i++) {
-        if (strncmp(request->target, keyless[i], strlen(keyless[i])) == 0)
-            return false;
-    }
-    return request_changes(request);
+static bool problem_has(const struct reply *reply, const char *member, const char *value)
+{
+    struct json_object *problem =
+        reply->status >= 400 ? json_read(reply->body.data, reply->body.length) : NULL;
+    bool has = strcmp(json_text(problem, member), value) == 0;
+
+    json_object_put(problem);
+    return has;
 }
 
 // ---- One attempt --------------------------------------------------------------------------------
@@ -97,6 +114,20 @@ static void require_cluster_id(struct reply *reply)
     snprintf(reply->trouble, sizeof reply->trouble, "it is not in a cluster yet");
 }
 
+// A node says `no-node` of a missing znode. With `not-found` it has been asked for another target,
+// which must not pass for "the znode does not exist".
+static void require_route(const struct request *request, struct reply *reply)
+{
+    if (!begins(request, "/v1/znodes/") || !problem_has(reply, "type", "/problems/not-found"))
+        return;
+    buffer_clear(&reply->body);
+    reply->status = 0;
+    reply->arrived = false;
+    reply->misconfigured = true;
+    snprintf(reply->trouble, sizeof reply->trouble,
+             "the node does not know this route; check the path in its URL, and in the proxy");
+}
+
 static void attempt_node(struct client *client, const struct request *request, unsigned node,
                          bool others_left, uint64_t left_ms, struct reply *reply)
 {
@@ -118,6 +149,7 @@ static void attempt_node(struct client *client, const struct request *request, u
     exchange_run(client->exchange, request, &attempt, reply);
     if (request == &about_cluster && reply->status == 200)
         require_cluster_id(reply);
+    require_route(request, reply);
     // The last attempt may have too little time to find the cause, so report the previous cause.
     // This has no reliable test: it depends on how many milliseconds are left for that attempt.
     bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
@@ -185,8 +217,7 @@ static bool take_token(struct client *client)
 // Whether the request renews or removes an entry of a lock or group.
 static bool names_entry(const struct request *request)
 {
-    return (strncmp(request->target, "/v1/locks/", 10) == 0 ||
-            strncmp(request->target, "/v1/groups/", 11) == 0) &&
+    return (begins(request, "/v1/locks/") || begins(request, "/v1/groups/")) &&
            strcmp(request->method, "POST") != 0;
 }
 
@@ -250,8 +281,8 @@ static bool is_stored_outcome(const struct request *request, const struct reply 
                         (status == 422 && strcmp(request->method, "DELETE") == 0));
 }
 
-// Returns whether the reply is final. A 502 comes from a proxy whose node does not answer. A 507
-// concerns the disk of one node, so another node may accept the write.
+// Returns whether the reply is final. A 507 concerns the disk of one node, so another node may
+// accept the write.
 static bool is_settled(const struct client *client, const struct request *request,
                        const struct reply *reply)
 {
@@ -259,32 +290,37 @@ static bool is_settled(const struct client *client, const struct request *reques
 
     if (reply->delivered)
         return true;
-    if (reply->status == 0 || (reply->status >= 502 && reply->status <= 504) || full)
+    if (reply->status == 0 || reply->status == 503 || reply->status == 504 || full)
         return false;
     return !client->in_doubt || is_stored_outcome(request, reply);
 }
 
+// A node's refusal speaks of one attempt, and a proxy may have made an earlier one. A node that
+// sees the proxy reports the outcome as unknown. Older nodes do not.
 static void note_doubt(struct client *client, const struct request *request,
                        const struct reply *reply)
 {
+    long status = reply->foreign == 0 ? reply->status : 0;
     bool silent = reply->status == 0 && reply->arrived;
-    bool unknown = reply->status == 500 || reply->status == 502 || reply->status == 504;
+    bool perhaps_repeated = reply->proxied && (status == 429 || status == 503 || status == 507);
 
-    if (request_changes(request) && (silent || unknown))
+    if (request_changes(request) &&
+        (reply->resent || silent || perhaps_repeated || problem_has(reply, "outcome", "unknown")))
         client->in_doubt = true;
 }
 
 enum round {
     ROUND_SETTLED,     // the reply is the outcome
     ROUND_OPEN,        // no node has reported an outcome
-    ROUND_UNREACHABLE, // no node accepted a connection
+    ROUND_UNREACHABLE, // no node accepted a connection, or other servers answered in their place
     ROUND_LIMITED,     // the reply is a 429
     ROUND_NO_TOKEN,    // the reply is a 401
 };
 
-// Tries each node at most once.
-static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
-                            struct reply *reply)
+// Tries each node at most once. The last refusal by a proxy moves to `refusal`, because the next
+// URL may lead to a node.
+static enum round ask_nodes(struct client *client, const struct request *request, uint64_t until_ns,
+                            struct reply *reply, struct reply *refusal)
 {
     unsigned count = client->settings->node_count, first = client->at;
     enum round round = ROUND_UNREACHABLE;
@@ -295,15 +331,22 @@ static enum round ask_round(struct client *client, const struct request *request
         client->at = (first + i) % count;
         attempt_node(client, request, client->at, i + 1 < count,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
-        if (reply->status != 0 || reply->arrived)
+        if (reply->status != 0 ||
+            (reply->arrived && (reply->foreign == 0 || reply->foreign >= 500)))
             round = ROUND_OPEN;
         full &= reply->status == 507;
-        client->in_doubt |= reply->resent && request_changes(request);
-        if (reply->status == 429 || reply->status == 401)
-            return reply->status == 429 ? ROUND_LIMITED : ROUND_NO_TOKEN;
-        if (is_settled(client, request, reply))
-            return ROUND_SETTLED;
         note_doubt(client, request, reply);
+        if (reply->status == 429)
+            return ROUND_LIMITED;
+        if (reply->foreign != 0 && reply->status != 0) {
+            reply_deinit(refusal);
+            *refusal = *reply;
+            *reply = (struct reply){0};
+        } else if (reply->status == 401) {
+            return ROUND_NO_TOKEN;
+        } else if (is_settled(client, request, reply)) {
+            return ROUND_SETTLED;
+        }
         if (clock_monotonic_ns() >= until_ns || is_stopped(client)) {
             client_next_node(client); // this node may hang on the next request too
             return round;
@@ -311,6 +354,24 @@ static enum round ask_round(struct client *client, const struct request *request
     }
     client->at = first;
     return full && !client->in_doubt ? ROUND_SETTLED : round; // a 507 from all nodes is final
+}
+
+// A proxy's refusal is the result of a round in which no node has given one.
+static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
+                            struct reply *reply)
+{
+    struct reply refusal = {0};
+
+    enum round round = ask_nodes(client, request, until_ns, reply, &refusal);
+    if (round != ROUND_OPEN || refusal.status == 0) {
+        reply_deinit(&refusal);
+        return round;
+    }
+    reply_deinit(reply);
+    *reply = refusal;
+    if (reply->status == 401)
+        return ROUND_NO_TOKEN;
+    return client->in_doubt ? ROUND_OPEN : ROUND_SETTLED;
 }
 
 // Pauses before the next round. Returns false if there is to be no further round.
@@ -348,6 +409,9 @@ static bool send_until_known(struct client *client, const struct request *reques
     take_token(client);
     show(client, request, client->at);
     while ((round = ask_round(client, request, until_ns, reply)) != ROUND_SETTLED) {
+        // A full table of keys must not keep an operator from revoking a token.
+        if (is_about_access(request) && problem_has(reply, "type", "/problems/keys-full"))
+            client->key[0] = '\0';
         // A second 401 is final, because a token command may print a new, invalid token each time.
         // Only a change in doubt keeps trying.
         bool renews = round == ROUND_NO_TOKEN && (!renewed || client->in_doubt) &&
@@ -356,9 +420,10 @@ static bool send_until_known(struct client *client, const struct request *reques
             return false;
         renewed |= renews;
     }
-    // Without a key, the retry of a delete cannot tell whether an earlier attempt has done it.
-    client->in_doubt &=
-        client->key[0] == '\0' && reply->status == 404 && strcmp(request->method, "DELETE") == 0;
+    // Without a stored outcome, the retry of a delete cannot tell whether an earlier attempt has
+    // done it. A user who may write nowhere gets none.
+    client->in_doubt &= (client->key[0] == '\0' || is_about_access(request)) &&
+                        reply->status == 404 && strcmp(request->method, "DELETE") == 0;
     return is_done(reply);
 }
 
@@ -368,10 +433,9 @@ static bool send_until_known(struct client *client, const struct request *reques
 // released even if the enclosing locks are lost.
 static bool is_fenced(const struct request *request)
 {
-    const char *tokens = getenv("CURLEW_FENCE");
-    bool own = names_entry(request) && strncmp(request->target, "/v1/locks/", 10) == 0;
+    bool own = names_entry(request) && begins(request, "/v1/locks/");
 
-    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
+    return fence_tokens() != NULL && request_changes(request) && !own;
 }
 
 bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply)
@@ -382,18 +446,17 @@ bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], stru
     return true;
 }
 
-// Sets client->fence by comparing the cluster's id with the start of $CURLEW_LOCK. Returns false if
-// the request for the id fails.
+// Sets client->fence. Returns false if the request for the cluster's id fails.
 static bool resolve_fence(struct client *client, struct reply *reply)
 {
-    const char *lock = getenv("CURLEW_LOCK");
     char id[CLUSTER_ID_MAX];
 
     if (client->fence != FENCE_UNKNOWN)
         return true;
     if (!client_read_cluster_id(client, id, reply))
         return false;
-    client->fence = lock != NULL && strncmp(lock, id, strlen(id)) == 0 ? FENCE_OURS : FENCE_OTHER;
+    client->fence =
+        fence_applies(client->settings, client->options.cluster, id) ? FENCE_OURS : FENCE_OTHER;
     return true;
 }
 
@@ -416,7 +479,7 @@ bool client_send(struct client *client, const struct request *request, struct re
         return send_until_known(client, request, reply);
     if (!resolve_fence(client, reply))
         return false;
-    snprintf(header, sizeof header, "Curlew-Lock: %s", getenv("CURLEW_FENCE"));
+    snprintf(header, sizeof header, "Curlew-Lock: %s", fence_tokens());
     if (client->fence == FENCE_OURS)
         add_header(&fenced, header);
     return send_until_known(client, &fenced, reply);

@@ -2,7 +2,8 @@
 // Sends requests to the cluster. The client tries the nodes in order, repeatedly, until one reports
 // the outcome or the timeout expires. Most changes carry a random Idempotency-Key (see takes_key),
 // so they are applied only once however often they are sent. After a 401 the client rereads the
-// token, and after a 429 it pauses. Then it repeats the request.
+// token, and after a 429 it pauses. Then it repeats the request. A reply that is not Curlew's, or
+// not whole, is never an outcome (cli/client/reply_check.h).
 #pragma once
 
 #include <stdbool.h>
@@ -13,6 +14,7 @@ enum { KEY_MAX = 33, CLUSTER_ID_MAX = 33 };
 enum { RESTORE_JUMP = 1 << 19 }; // detects a restore, which sets the zxid to Unix time * 2^20
 
 struct client_options {
+    const char *cluster;     // the name after @; NULL: none
     unsigned wait_ms;        // timeout for a request, including all retries
     unsigned node_ms;        // timeout for one node while others remain; 0: the default
     bool retry_connect;      // keep retrying even if no node accepts a connection

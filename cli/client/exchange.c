@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "cli/client/reply_check.h"
 #include "config.h"
 
 enum {
@@ -34,6 +35,7 @@ struct transfer {
     struct exchange *exchange;
     const struct request *request;
     struct reply *reply;
+    struct reply_check check;
     uint64_t heard_ns; // time of the last activity
     uint64_t silence_ns;
     const atomic_bool *stop;
@@ -82,6 +84,9 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
     struct reply *reply = transfer->reply;
     size_t length = size * count;
 
+    if (!transfer->check.own)
+        return 0; // a foreign page is of no use, and may be endless
+    reply_check_body(&transfer->check, data, length);
     if (transfer->request->sink != NULL && is_good(transfer->exchange->curl)) {
         reply->delivered = true;
         return transfer->request->sink(transfer->request->context, data, length) ? length : 0;
@@ -111,6 +116,7 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     transfer->heard_ns = clock_monotonic_ns();
     if (transfer->request->silence_ms != 0)
         transfer->silence_ns = transfer->request->silence_ms * 1000000ull;
+    reply_check_header(&transfer->check, line, size * count);
     take_value(line, size * count, "etag:", reply->etag, sizeof reply->etag);
     take_value(line, size * count, "x-zxid:", reply->zxid, sizeof reply->zxid);
     take_value(line, size * count, "curlew-not-kept:", reply->not_kept, sizeof reply->not_kept);
@@ -267,6 +273,26 @@ static void set_callbacks(CURL *curl, struct transfer *transfer)
 
 // ---- Running a transfer -------------------------------------------------------------------------
 
+// Applies the verdict of cli/client/reply_check.h. `status` is what the status line said, or 0.
+static void check_reply(const struct transfer *transfer, long status)
+{
+    struct reply *reply = transfer->reply;
+    bool has_body = strcmp(transfer->request->method, "HEAD") != 0;
+
+    reply->proxied = transfer->check.proxied;
+    if (status != 0 && !transfer->check.own && transfer->check.head_ended) {
+        reply->foreign = status;
+        reply->status = reply_check_is_refusal(status) ? status : 0;
+        reply->whole = false;
+        snprintf(reply->trouble, TROUBLE_MAX,
+                 "the reply has HTTP status %ld and is not from Curlew", status);
+    } else if (reply->whole && !reply_check_is_whole(&transfer->check, has_body)) {
+        reply->status = reply->delivered ? status : 0;
+        reply->whole = false;
+        snprintf(reply->trouble, TROUBLE_MAX, "the reply is incomplete");
+    }
+}
+
 static void note_end(struct transfer *transfer, CURLcode code)
 {
     struct reply *reply = transfer->reply;
@@ -298,8 +324,12 @@ static void note_end(struct transfer *transfer, CURLcode code)
     else if (code != CURLE_OK)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",
                  exchange->error[0] != '\0' ? exchange->error : curl_easy_strerror(code));
+    long status = reply->status;
     if (code != CURLE_OK && !reply->delivered)
         reply->status = 0; // a partial reply counts as no reply
+    check_reply(transfer, status);
+    if (reply->status == 0)
+        buffer_clear(&reply->body);
     *buffer_reserve(&reply->body, 1) = '\0';
 }
 

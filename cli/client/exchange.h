@@ -21,8 +21,8 @@ struct request {
     size_t length;
     const char *key;                          // Idempotency-Key to reuse; NULL: generate one
     const char *headers[REQUEST_HEADERS_MAX]; // such as "If-Match: *"; NULL-terminated
-    // If set, receives the body of a 2xx reply as it arrives, instead of reply.body. It returns
-    // false to end the transfer.
+    // If set, receives the body of a 2xx reply of Curlew as it arrives, instead of reply.body. It
+    // returns false to end the transfer.
     bool (*sink)(void *context, const void *data, size_t length);
     void *context;
     bool secret;         // --curl must not print the body
@@ -32,7 +32,8 @@ struct request {
 
 struct reply {
     const char *node;   // the node's URL
-    long status;        // 0: there was no reply
+    long status;        // 0: no reply, a truncated one, or a foreign one that is no refusal
+    long foreign;       // the status of a reply that is not from Curlew; 0: none
     struct buffer body; // empty if a sink took it; followed by a NUL
     char etag[ETAG_MAX];
     char zxid[ZXID_MAX];    // the header X-Zxid; "": none
@@ -42,6 +43,7 @@ struct reply {
     bool resent;        // libcurl sent it again, because a reused connection ended without a reply
     bool delivered;     // a sink took some of the reply
     bool whole;         // the reply was complete
+    bool proxied;       // a proxy has added headers
     bool misconfigured; // the URL or a certificate caused the failure
     char trouble[TROUBLE_MAX]; // why the reply is missing or incomplete
 };

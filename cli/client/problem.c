@@ -49,11 +49,8 @@ enum status problem_status(const struct client *client, const struct request *re
                            const struct reply *reply)
 {
     enum error error = error_by_slug(problem_slug(reply).text);
-    bool unknown = error < ERROR_COUNT ? error_entry(error)->outcome == OUTCOME_UNKNOWN
-                                       : reply->status == 500 || reply->status == 504;
 
-    if (request_changes(request) &&
-        (client->in_doubt || reply->delivered || (unknown && reply->status >= 500)))
+    if (request_changes(request) && (client->in_doubt || reply->delivered))
         return STATUS_UNKNOWN;
     return status_of_http(error < ERROR_COUNT ? error_entry(error)->status : reply->status);
 }
@@ -110,14 +107,17 @@ static void report_cause(const struct settings *settings, const struct reply *re
 
     if (reply->delivered)
         fprintf(stderr, "curlew: the reply was cut off: %s%s\n", reply->trouble, end);
+    else if (reply->foreign != 0 && (reply->status != 0 || settings->node_count == 1))
+        fprintf(stderr, "curlew: %s: %s; check the URL and the proxy%s\n", node, reply->trouble,
+                end);
     else if (reply->status == 0 && settings->node_count == 1)
         fprintf(stderr, "curlew: %s does not answer: %s%s\n", node, reply->trouble, end);
     else if (reply->status == 0)
         fprintf(stderr, "curlew: none of %u nodes answers; %s: %s%s\n", settings->node_count, node,
                 reply->trouble, end);
     else if (detail[0] == '\0')
-        fprintf(stderr, "curlew: the reply has HTTP status %ld and is not from Curlew%s\n",
-                reply->status, end);
+        fprintf(stderr, "curlew: %s has ended its reply with HTTP status %ld and no result%s\n",
+                node, reply->status, end);
     else
         fprintf(stderr, "curlew: %s%s\n", detail, end);
 }
@@ -153,7 +153,7 @@ enum status problem_report(const struct client *client, const struct request *re
 {
     enum status status = problem_status(client, request, reply);
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
-    bool answered = reply->status != 0 && !reply->delivered;
+    bool answered = reply->status != 0 && !reply->delivered && reply->foreign == 0;
 
     if (answered && json && problem != NULL) {
         fprintf(stderr, "%.*s\n", (int)reply->body.length, (const char *)reply->body.data);
@@ -161,7 +161,8 @@ enum status problem_report(const struct client *client, const struct request *re
         report_cause(client->settings, reply, problem, "");
         if (answered && verbose)
             fprintf(stderr, "curlew: %s, HTTP status %ld, outcome %s, request %s\n",
-                    json_text(problem, "code"), reply->status, json_text(problem, "outcome"),
+                    json_text(problem, "code"), reply->status,
+                    status == STATUS_UNKNOWN ? "unknown" : json_text(problem, "outcome"),
                     json_text(problem, "request_id"));
     }
     report_settings(client->settings, reply, problem);

@@ -24,6 +24,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/memory.h"
+#include "cli/client/fence.h"
 #include "cli/jobs/descendants.h"
 #include "cli/jobs/foreground.h"
 
@@ -32,8 +33,8 @@ enum {
     NO_PROGRAM = 127,
     SIGNALLED = 128,
     CHECK_INTERVAL_MS = 250,
-    CLUSTER_ID_LENGTH = 32, // a lock's name begins with the cluster id
 };
+enum { LOCK, LOCK_URL, FENCE, VARIABLES };
 #define MS_NS         1000000ull
 #define KILL_DELAY_NS (2000 * MS_NS) // between SIGTERM and SIGKILL once the lock is lost
 #define LINGERING_NS  (1000 * MS_NS) // wait before reporting processes that outlive the command
@@ -44,10 +45,10 @@ struct run {
     const struct lock_entry *entry;
     uint64_t timeout_ns;
     struct descendants descendants;
-    atomic_bool *cut;          // the second guard has killed the command; in shared memory
-    int gate[2];               // pipe: a byte starts the command, and end of file kills it
-    pid_t second;              // pid of the second guard; 0: there is none
-    struct buffer lock, fence; // CURLEW_LOCK and CURLEW_FENCE, as NAME=VALUE strings
+    atomic_bool *cut;                   // the second guard has killed the command; in shared memory
+    int gate[2];                        // pipe: a byte starts the command, and end of file kills it
+    pid_t second;                       // pid of the second guard; 0: there is none
+    struct buffer variables[VARIABLES]; // for the command, as NAME=VALUE strings
     struct foreground foreground;
     int status;          // the command's wait status, once it has ended
     uint64_t ended_ns;   // when the command ended; 0: it is running
@@ -100,19 +101,22 @@ void guarded_die(int number)
 
 // ---- The environment ----------------------------------------------------------------------------
 
-// Builds CURLEW_FENCE: the tokens of the enclosing locks, then ours. The service limits their
-// number. Tokens of another cluster are dropped, because this cluster would treat them as lost
-// locks.
-static void make_fence(const struct lock_entry *entry, const char *lock, struct buffer *into)
+// Builds the variables of cli/client/fence.h. CURLEW_FENCE has the tokens of the enclosing locks,
+// then ours. The service limits their number. Tokens of another cluster are dropped, because this
+// cluster would treat them as lost locks.
+static void make_variables(struct run *run, const struct call *call, const char *lock)
 {
-    const char *outer = getenv("CURLEW_FENCE"), *outer_lock = getenv("CURLEW_LOCK");
-    bool same = outer_lock != NULL && strncmp(outer_lock, lock, CLUSTER_ID_LENGTH) == 0;
+    const char *outer = fence_tokens(), *cluster = call->cluster;
 
-    buffer_text(into, "CURLEW_FENCE=");
-    if (same && outer != NULL && outer[0] != '\0')
-        buffer_printf(into, "%s,", outer);
-    buffer_printf(into, "%" PRIu64, lock_entry_token(entry));
-    buffer_u8(into, '\0');
+    buffer_printf(&run->variables[LOCK], "CURLEW_LOCK=%s", lock);
+    buffer_text(&run->variables[LOCK_URL], "CURLEW_LOCK_URL=");
+    fence_describe(&call->settings, cluster, &run->variables[LOCK_URL]);
+    buffer_text(&run->variables[FENCE], "CURLEW_FENCE=");
+    if (outer != NULL && fence_applies(&call->settings, cluster, lock))
+        buffer_printf(&run->variables[FENCE], "%s,", outer);
+    buffer_printf(&run->variables[FENCE], "%" PRIu64, lock_entry_token(run->entry));
+    for (size_t i = 0; i < VARIABLES; i++)
+        buffer_u8(&run->variables[i], '\0');
 }
 
 static bool is_named(const char *variable, const char *name)
@@ -120,23 +124,22 @@ static bool is_named(const char *variable, const char *name)
     return strncmp(variable, name, strlen(name)) == 0 && variable[strlen(name)] == '=';
 }
 
-// Returns this program's environment with CURLEW_LOCK and CURLEW_FENCE replaced, or removed if
-// NULL. The caller frees the array.
-static char **make_environment(char *lock, char *fence)
+// Returns this program's environment with the variables of a lock replaced, or removed if
+// `variables` is NULL. The caller frees the array.
+static char **make_environment(const struct buffer *variables)
 {
     size_t count = 0, kept = 0;
 
     while (environ[count] != NULL)
         count++;
-    char **made = memory_zalloc((count + 3) * sizeof *made);
+    char **made = memory_zalloc((count + VARIABLES + 1) * sizeof *made);
     for (size_t i = 0; i < count; i++) {
-        if (!is_named(environ[i], "CURLEW_LOCK") && !is_named(environ[i], "CURLEW_FENCE"))
+        if (!is_named(environ[i], "CURLEW_LOCK") && !is_named(environ[i], "CURLEW_LOCK_URL") &&
+            !is_named(environ[i], "CURLEW_FENCE"))
             made[kept++] = environ[i];
     }
-    if (lock != NULL)
-        made[kept++] = lock;
-    if (fence != NULL)
-        made[kept] = fence;
+    for (size_t i = 0; i < VARIABLES && variables != NULL; i++)
+        made[kept++] = (char *)variables[i].data;
     return made;
 }
 
@@ -198,12 +201,8 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
 {
     pid_t parent = getpid();
 
-    buffer_printf(&run->lock, "CURLEW_LOCK=%s", guarded->lock);
-    buffer_u8(&run->lock, '\0');
-    make_fence(run->entry, guarded->lock, &run->fence);
-    char **environment = guarded->free
-                             ? make_environment(NULL, NULL)
-                             : make_environment((char *)run->lock.data, (char *)run->fence.data);
+    make_variables(run, guarded->call, guarded->lock);
+    char **environment = make_environment(guarded->free ? NULL : run->variables);
     pid_t child = fork();
     if (child == 0)
         exec_child(guarded, run, parent, environment, mask);
@@ -220,8 +219,8 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
 static void take_over(struct run *run)
 {
     run->descendants.head = run->descendants.group;
-    run->descendants.marks[0] = (const char *)run->lock.data;
-    run->descendants.marks[1] = (const char *)run->fence.data;
+    run->descendants.marks[0] = (const char *)run->variables[LOCK].data;
+    run->descendants.marks[1] = (const char *)run->variables[FENCE].data;
 }
 
 // The second guard. It closes all files, so that it does not keep the command's pipes or connection
@@ -490,8 +489,8 @@ int guarded_run(const struct guarded *guarded, struct lock_entry *entry, int64_t
     int status = begun ? final_status(&run) : GUARDED_FAILED;
     if (run.cut != MAP_FAILED)
         munmap(run.cut, sizeof *run.cut);
-    buffer_deinit(&run.lock);
-    buffer_deinit(&run.fence);
+    for (size_t i = 0; i < VARIABLES; i++)
+        buffer_deinit(&run.variables[i]);
     descendants_deinit(&run.descendants);
     foreground_deinit(&run.foreground);
     return status;

@@ -13,9 +13,10 @@ enum {
 };
 
 struct guarded {
-    char *const *command; // NULL-terminated
-    const char *lock;     // cluster id and path, passed to the command in CURLEW_LOCK
-    bool free;            // the command gets neither token nor connection, so it may start daemons
+    const struct call *call; // names the cluster
+    char *const *command;    // NULL-terminated
+    const char *lock;        // cluster id and path, passed to the command in CURLEW_LOCK
+    bool free; // the command gets neither token nor connection, so it may start daemons
 };
 
 // Sets `waited` to the signals that guarded_run waits for, including LOCK_ENTRY_SIGNAL but no

@@ -553,7 +553,7 @@ static void *take_kept(void *context)
         notify("too much of --keep has passed: another machine may have run the job");
         end_entry(entry, LOCK_ENTRY_FAILED);
     } else if (reply->status == 200 && reply->whole) {
-        take_hold(entry, strtoull((const char *)reply->body.data, NULL, 10));
+        take_hold(entry, strtoull(reply->zxid, NULL, 10)); // a cut body would look like a token
     } else if (reply->status / 100 == 2) {
         end_entry(entry, LOCK_ENTRY_LOST);
     } else if (error_of(reply) == ERROR_LOCK_HELD) {

@@ -1,30 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew backup: writes all data of the cluster to one file. The file gets its final name only when
-// it is complete.
+// its checksums have been verified.
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/subcommands/subcommands.h"
+#include "storage/durable/backup_check.h"
 
-enum { NAME_MAX_BYTES = 4096, SILENCE_MS = 60000 }; // a checkpoint may have to be written first
+enum {
+    NAME_MAX_BYTES = 4096,
+    SILENCE_MS = 60000, // a checkpoint may have to be written first
+    ATTEMPTS = 3,       // of a download that breaks off
+};
 
 struct destination {
     FILE *file;
     int error; // errno of a failed write; libcurl changes errno before it returns
+    struct backup_check *check;
+    bool damaged;
 };
 
 static bool take_bytes(void *context, const void *data, size_t length)
 {
     struct destination *destination = context;
 
+    destination->damaged = !backup_check_take(destination->check, data, length);
+    if (destination->damaged)
+        return false;
     if (fwrite(data, 1, length, destination->file) == length)
         return true;
     destination->error = errno;
     return false;
+}
+
+// Returns whether a whole backup has arrived. Otherwise `reply` has the reason.
+static bool download(struct client *client, const struct request *request, struct reply *reply)
+{
+    struct destination *destination = request->context;
+
+    destination->check = backup_check_new();
+    destination->damaged = false;
+    bool sent = client_send(client, request, reply);
+    bool whole = sent && backup_check_is_whole(destination->check);
+    backup_check_free(destination->check);
+    if (destination->damaged || (sent && !whole)) {
+        reply->delivered = true;
+        snprintf(reply->trouble, sizeof reply->trouble, "the backup from %s is %s", reply->node,
+                 destination->damaged ? "damaged" : "incomplete");
+    }
+    return whole;
+}
+
+// Empties the file for another attempt. Standard output cannot take back what it has got.
+static bool start_over(FILE *file)
+{
+    return file != stdout && !ferror(file) && fseek(file, 0, SEEK_SET) == 0 &&
+           ftruncate(fileno(file), 0) == 0;
 }
 
 // Downloads the backup and syncs the file. Ignores EINVAL, because a pipe cannot be synced.
@@ -38,7 +74,12 @@ static enum status save(struct call *call, const char *name, FILE *file)
                                     .silence_ms = SILENCE_MS};
     struct reply reply = {0};
 
-    bool whole = client_send(&call->client, &request, &reply);
+    bool whole = download(&call->client, &request, &reply);
+    for (unsigned tried = 1; !whole && reply.delivered && tried < ATTEMPTS && start_over(file);
+         tried++) {
+        client_next_node(&call->client);
+        whole = download(&call->client, &request, &reply);
+    }
     enum status status = whole || ferror(file) ? STATUS_DONE : call_fail(call, &request, &reply);
     reply_deinit(&reply);
     if (!ferror(file) && fflush(file) == 0 && (fsync(fileno(file)) == 0 || errno == EINVAL))
@@ -72,6 +113,17 @@ static FILE *open_part(const char *part)
     return NULL;
 }
 
+// Makes the new name durable. A directory that may not be read cannot be synced.
+static void sync_directory(char *name)
+{
+    int directory = open(dirname(name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (directory < 0)
+        return;
+    fsync(directory);
+    close(directory);
+}
+
 enum status subcommand_backup(struct call *call)
 {
     char part[NAME_MAX_BYTES];
@@ -98,6 +150,8 @@ enum status subcommand_backup(struct call *call)
         status = complain_of_file(name);
     if (status != STATUS_DONE)
         unlink(part);
+    else
+        sync_directory(part);
     fclose(file); // also releases the lock
     return status;
 }

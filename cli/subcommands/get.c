@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew get: prints the value of a znode, byte for byte.
+// curlew get: prints the value of a znode, byte for byte, once all of it has arrived.
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
@@ -14,11 +14,10 @@ enum status subcommand_get(struct call *call)
     target_path(&target, "/v1/znodes", call->operands.at[0]);
     if (!call->common.json)
         buffer_text(&target, "?raw");
-    struct request request = {.method = "GET",
-                              .target = target_text(&target),
-                              .sink = output_write,
-                              .context = &call->output};
+    const struct request request = {.method = "GET", .target = target_text(&target)};
     status = call_send(call, &request, &reply);
+    if (status == STATUS_DONE && reply.body.length > 0)
+        output_write(&call->output, reply.body.data, reply.body.length);
     output_end_line(&call->output);
     reply_deinit(&reply);
     buffer_deinit(&target);

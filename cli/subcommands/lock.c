@@ -303,6 +303,7 @@ static enum status run(struct lock *lock)
         begin_wait(lock, wait_ms, clock_monotonic_ns());
     struct json_object *value = describe(lock->guarded.command);
     lock->spec.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
+    lock->guarded.call = lock->call;
     lock->guarded.lock = lock->name;
     guarded_block(&lock->waited, &lock->before);
     do {

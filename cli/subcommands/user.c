@@ -85,19 +85,39 @@ static bool is_as_wanted(struct json_object *user, struct json_object *body)
     return same;
 }
 
+// Gives the user the token of the body, unless it has that token already.
+static enum status confirm_token(struct call *call, struct json_object *body)
+{
+    struct json_object *token = json_object_new_object();
+    struct reply reply = {0};
+
+    json_add_text(token, "user", call->operands.at[0]);
+    json_add_text(token, "token", json_text(body, "token"));
+    const char *text = json_object_to_json_string_ext(token, JSON_C_TO_STRING_PLAIN);
+    const struct request request = {.method = "POST",
+                                    .target = "/v1/tokens",
+                                    .body = text,
+                                    .length = strlen(text),
+                                    .secret = true};
+    enum status status = call_send(call, &request, &reply);
+    json_object_put(token);
+    reply_deinit(&reply);
+    return status == STATUS_DONE ? STATUS_DONE : STATUS_UNKNOWN; // the user exists
+}
+
 // Writes the user. The request has no Idempotency-Key, so if its reply is lost, the retry fails its
-// precondition. That counts as success if the user has the wanted state. A body with a token is
-// then sent once more, to make sure that the token is stored.
+// precondition. That counts as success if the user has the wanted state. Another client may have
+// written that state, so the token is confirmed.
 static enum status set(struct call *call, const char *target, struct json_object *body,
                        const struct found *before)
 {
     const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
-    struct request request = {.method = "PUT",
-                              .target = target,
-                              .body = text,
-                              .length = strlen(text),
-                              .headers = {before->condition},
-                              .secret = true};
+    const struct request request = {.method = "PUT",
+                                    .target = target,
+                                    .body = text,
+                                    .length = strlen(text),
+                                    .headers = {before->condition},
+                                    .secret = true};
     struct reply reply = {0};
     struct found now = {0};
     enum status status = STATUS_DONE;
@@ -112,8 +132,7 @@ static enum status set(struct call *call, const char *target, struct json_object
                           "another client has changed user %s in the meantime; that change is kept",
                           call->operands.at[0]);
     } else if (!done && !json_is_null(body, "token")) {
-        request.headers[0] = now.condition;
-        status = call_send(call, &request, &reply);
+        status = confirm_token(call, body);
     }
     json_object_put(now.user);
     reply_deinit(&reply);

@@ -14,8 +14,9 @@ def node_that_replies(reply):
         def do_GET(self):  # noqa: N802 http.server names it
             status, answer = reply(self.path)
             body = json.dumps(answer).encode()
-            self.send_response(status)
+            self.send_response_only(status)
             self.send_header('Content-Length', str(len(body)))
+            self.send_header('X-Zxid', '1')
             self.end_headers()
             self.wfile.write(body)
 

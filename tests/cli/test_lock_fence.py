@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes under `curlew lock` carry the lock's token only if the id of the cluster matches, so that id must be right."""
+"""Writes under `curlew lock` carry the lock's token, unless it is certain that they go to another cluster."""
 import json
 import subprocess
 
 import pytest
 
 from harness.cluster import Cluster
-from harness.command import Curlew
+from harness.command import Curlew, root_token
 from harness.node import binary
 from harness.pace import patience
 from harness.wait import wait_until
@@ -51,3 +51,41 @@ def test_a_lock_that_waits_through_a_restore_has_the_new_name(node, tmp_path):
     subprocess.run([binary(), 'restore', tmp_path / 'backup', '--data-dir', node.directory], capture_output=True, check=True)
     node.start()
     assert waiting.communicate(timeout=patience(30))[0].decode() == f'{cluster_id(curlew)}/job\n'
+
+
+def variables_of_a_lock(curlew, *words):
+    printed = curlew(*words, '--', 'env').splitlines()
+    return dict(line.split('=', 1) for line in printed if line.startswith(('CURLEW_LOCK', 'CURLEW_FENCE')))
+
+
+@pytest.mark.parametrize('cluster', [[], ['@site']], ids=['same address', 'same name'])
+def test_a_late_write_is_refused_after_a_restore(node, start, tmp_path, cluster):
+    config = tmp_path / '.config/curlew/config'
+    config.parent.mkdir(parents=True)
+    config.write_text(f'[site]\nurl = {node.listen}\n')
+    node.start()
+    curlew = Curlew(node.listen, home=tmp_path)
+    curlew('backup', tmp_path / 'backup')
+    variables = variables_of_a_lock(curlew, *cluster, 'lock', '/job')
+    node.terminate()
+    node.directory = tmp_path / 'restored'
+    subprocess.run([binary(), 'restore', tmp_path / 'backup', '--data-dir', node.directory], capture_output=True, check=True)
+    if cluster:
+        config.write_text(f'[site]\nurl = 127.0.0.1:{start(directory=node.directory).port}\n')
+    else:
+        node.start()
+    curlew.environ.update(variables)
+    assert curlew.run(*cluster, 'put', '/result', 'late').returncode == 2
+    assert curlew.run(*cluster, 'get', '/result').returncode == 1
+
+
+def test_a_token_without_the_name_of_its_lock_is_sent(curlew, top):
+    curlew.environ['CURLEW_FENCE'] = variables_of_a_lock(curlew, 'lock', f'{top}/lock')['CURLEW_FENCE']
+    assert curlew.run('put', f'{top}/value', 'late').returncode == 2
+
+
+def test_the_address_of_a_lock_has_no_password(daemon, top, tmp_path):
+    (tmp_path / 'token').write_text(root_token(daemon))
+    curlew = Curlew(f'http://name:password@127.0.0.1:{daemon.port}', home=tmp_path)
+    curlew.environ['CURLEW_TOKEN_FILE'] = str(tmp_path / 'token')
+    assert variables_of_a_lock(curlew, 'lock', top)['CURLEW_LOCK_URL'] == f'127.0.0.1:{daemon.port}'

@@ -14,6 +14,7 @@ from harness.certificates import make_authority, make_certificate
 from harness.command import Curlew
 from harness.needs import need_prefix
 from harness.wait import wait_until
+from .meddler import meddler
 from .relay import Relay
 from .terminal import at_terminal
 
@@ -50,14 +51,14 @@ def test_a_node_without_space_is_skipped(daemon, top, tmp_path):
 
 
 def test_a_write_fails_without_retries_if_no_node_has_space(daemon, top, tmp_path):
-    relays = [Relay(daemon.port), Relay(daemon.port)]
-    for relay in relays:
-        relay.refuses, relay.refusal = b'PUT /v1/znodes', 507  # refuses only once, so a retry would succeed
-    try:
-        assert Curlew(*(relay.url for relay in relays), home=tmp_path).run('put', top, 'x').returncode == 69
-    finally:
-        for relay in relays:
-            relay.close()
+    def full_at_first(request):  # so a retry would succeed
+        if request.is_new:
+            request.wfile.write(b'HTTP/1.1 507 Full\r\nX-Zxid: 1\r\n\r\n')
+        else:
+            request.forward()
+
+    with meddler(daemon, full_at_first) as first, meddler(daemon, full_at_first) as second:
+        assert Curlew(first, second, home=tmp_path).run('put', top, 'x').returncode == 69
 
 
 def test_a_write_whose_answer_is_lost_is_retried_and_applied_once(daemon, api, swallower, top, tmp_path):
@@ -83,7 +84,7 @@ def test_a_truncated_answer_to_a_write_is_an_unknown_outcome(tmp_path):
         sent = b''
         while not sent.endswith(b'xyz'):
             sent += client.recv(65536)
-        client.sendall(b'HTTP/1.1 201 Created\r\nContent-Length: 100\r\n\r\n{')
+        client.sendall(b'HTTP/1.1 201 Created\r\nX-Zxid: 1\r\nContent-Length: 100\r\n\r\n{')
         client.close()
         assert b'Idempotency-Key' in process.communicate()[1] and process.returncode == 75
 
@@ -144,6 +145,7 @@ def tell_clusters():
                 def do_GET(self):  # noqa: N802 http.server names it
                     self.send_response(200)
                     self.send_header('Content-Length', str(len(self.body)))
+                    self.send_header('X-Zxid', '1')
                     self.end_headers()
                     self.wfile.write(self.body)
 

@@ -51,9 +51,10 @@ def test_a_reply_that_is_lost_on_a_reused_connection_is_noticed(curlew, relays, 
 
 
 @pytest.mark.parametrize('what', ['token', 'user'])
-def test_a_delete_without_a_key_does_not_deny_its_own_effect(site, closed, what):
+def test_a_repeated_delete_does_not_deny_its_own_effect(site, closed, what):
     words = ['--revoke', site.root('token', '-l', 'web').split('\t')[0]] if what == 'token' else ['--delete']
     site.relay.loses_answers = True
     site.root.environ['CURLEW_URL'] = f'{site.relay.url},127.0.0.1:{closed.port}'
-    ended = site.root.run(what, *words, 'web')
-    assert ended.returncode == 75 and 'may have been applied' in ended.stderr
+    site.root(what, *words, 'web')
+    site.relay.loses_answers = False
+    assert site.curlew.run('get', '/').returncode == 77
