@@ -28,5 +28,7 @@ base_libbase_a_SOURCES = \
 	base/timestamp.c base/timestamp.h \
 	base/utf8.c base/utf8.h \
 	base/credentials/loader.c base/credentials/loader.h \
+	base/credentials/secret_text.c base/credentials/secret_text.h \
 	base/credentials/small_file.c base/credentials/small_file.h \
+	base/credentials/tls.c base/credentials/tls.h \
 	base/credentials/tls.c base/credentials/tls.h

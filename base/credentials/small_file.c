@@ -20,11 +20,15 @@ static const char *last_error(void)
 {
     const char *text = strerrordesc_np(errno);
 
+    if (errno == EACCES)
+        return "Permission denied; let this user read the file and enter its directories";
     return text != NULL ? text : "Unknown error";
 }
 
 static const char *check(const struct stat *status)
 {
+    if (S_ISDIR(status->st_mode))
+        return SMALL_FILE_DIRECTORY;
     if (!S_ISREG(status->st_mode))
         return "it is not a regular file";
     return status->st_size > BYTES_MAX ? "it is larger than 16 MiB" : NULL;

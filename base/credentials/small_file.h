@@ -6,6 +6,10 @@
 #include <stddef.h>
 #include <sys/stat.h>
 
+#define SMALL_FILE_DIRECTORY                                                                       \
+    "it is a directory, not a regular file; name the file itself, and check the source of a "      \
+    "bind mount, because Docker creates a directory if that is missing"
+
 struct small_file {
     const char *path;    // borrowed
     const char *problem; // why it could not be read, for a message that names the file; or NULL

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/credentials/secret_text.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -43,20 +44,9 @@ struct root_token {
 
 bool token_text_valid(const char *text, size_t length)
 {
-    static const char others[] = "-._~+/=";
-    bool seen[256] = {false};
-    unsigned variety = 0;
-
-    for (size_t i = 0; i < length; i++) {
-        unsigned char byte = (unsigned char)text[i];
-        bool letter = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z');
-        if (!letter && !(byte >= '0' && byte <= '9') &&
-            memchr(others, byte, sizeof others - 1) == NULL)
-            return false;
-        variety += !seen[byte];
-        seen[byte] = true;
-    }
-    return length >= TOKEN_TEXT_MIN && length <= TOKEN_TEXT_MAX && variety >= TOKEN_TEXT_VARIETY;
+    return length >= TOKEN_TEXT_MIN && length <= TOKEN_TEXT_MAX &&
+           secret_text_has_token_form(text, length) &&
+           secret_text_variety(text, length) >= TOKEN_TEXT_VARIETY;
 }
 
 static void make_text(uint16_t node, struct text *text)
@@ -108,17 +98,20 @@ uint64_t root_token_generation(const struct root_token *token)
 
 // ---- The operator's file -----------------------------------------------------------------------
 
-static const char *parse(const struct small_file *file, struct text *text)
+// Sets *doubt if the token can be used, but may not be the one that was meant.
+static const char *parse(const struct small_file *file, struct text *text, const char **doubt)
 {
-    size_t length = file->length;
+    struct secret_token found;
 
-    while (length > 0 && strchr(" \t\r\n", file->bytes[length - 1]) != NULL)
-        length--;
-    if (!token_text_valid(file->bytes, length))
+    const char *problem = secret_text_token(file->bytes, file->length, &found);
+    if (problem != NULL || found.has_more)
+        return problem != NULL ? problem : found.doubt;
+    if (!token_text_valid(found.value.text, found.value.length))
         return "it must be one line of 32 to 200 letters, digits and -._~+/=, ten of them "
                "different";
-    memcpy(text->bytes, file->bytes, length);
-    text->length = length;
+    memcpy(text->bytes, found.value.text, found.value.length);
+    text->length = found.value.length;
+    *doubt = found.doubt;
     return NULL;
 }
 
@@ -127,15 +120,19 @@ static enum error take_given(void *context, const struct small_file files[LOADER
 {
     struct root_token *token = context;
     struct text text = {.length = 0};
-    char quoted[LOG_QUOTED_MAX];
+    char quoted[LOG_QUOTED_MAX], reason[LOG_QUOTED_MAX];
+    const char *doubt = NULL;
 
     const char *problem = small_file_secret_problem(&files[0]);
     if (problem == NULL)
-        problem = parse(&files[0], &text);
+        problem = parse(&files[0], &text, &doubt);
     if (problem != NULL)
         return failure_set(failure, ERROR_IO,
                            "the root token in %s cannot be used: %s (this process runs as user %u)",
-                           files[0].path, problem, (unsigned)geteuid());
+                           secret_text_shown(files[0].path), problem, (unsigned)geteuid());
+    if (doubt != NULL)
+        log_write(LOG_WARNING, "the root token may not be the one that was meant",
+                  "file=%s reason=%s", log_quote(quoted, files[0].path), log_quote(reason, doubt));
     pthread_mutex_lock(&token->lock);
     bool is_new = !is_equal(&text, &token->given);
     token->given = text;
