@@ -85,7 +85,8 @@ struct node_status {
     char reason[NODE_REASON_MAX]; // why it does not serve, for people; empty when serving
     size_t tolerates;             // how many more voters may fail without stopping the cluster
     size_t voters;
-    size_t member_count; // spares included
+    char secret_warning[2 * NODE_REASON_MAX]; // about this node's --peer-secret; empty: none
+    size_t member_count;                      // spares included
     struct member_status members[PAXOS_NODES_MAX];
 };
 

@@ -7,55 +7,106 @@
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/credentials/secret_text.h"
+#include "base/log.h"
 #include "base/memory.h"
 
-struct line {
-    const char *text;
-    size_t length;
-};
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+enum { VARIETY_MIN = 5 }; // a line with fewer different characters can be guessed
 
 struct secret {
     char text[SECRET_FILE_MAX]; // the content of the file
     size_t count;
-    struct line lines[SECRET_LINES_MAX];
+    struct secret_span lines[SECRET_LINES_MAX];
+    unsigned guessable; // number of the first accepted line that is no secret; 0: none
+    unsigned decorated; // number of the first line with more than its secret in it; 0: none
 };
 
 // ---- The file ----------------------------------------------------------------------------------
 
-// These functions return an error message, or NULL on success.
-static const char *add_line(struct secret *secret, const char *text, size_t length)
+static bool has_control(struct secret_span line)
 {
-    while (length > 0 && memchr(" \t\r", text[length - 1], 3) != NULL)
-        length--;
-    if (length == 0)
-        return NULL;
-    for (size_t i = 0; i < length; i++) {
-        if ((unsigned char)text[i] < ' ')
-            return "it is not text: use a line of letters and digits";
+    for (size_t i = 0; i < line.length; i++) {
+        if ((unsigned char)line.text[i] < ' ')
+            return true;
     }
-    if (length < SECRET_BYTES_MIN)
-        return "a secret in it is shorter than 16 characters";
-    if (secret->count == SECRET_LINES_MAX)
-        return "it has more than 8 secrets";
-    secret->lines[secret->count++] = (struct line){text, length};
+    return false;
+}
+
+static struct secret_span without_mark(struct secret_span line)
+{
+    bool has = line.length >= 3 && memcmp(line.text, BYTE_ORDER_MARK, 3) == 0;
+
+    return has ? (struct secret_span){line.text + 3, line.length - 3} : line;
+}
+
+// Releases up to 0.3.0 take each whole line as a secret, even a comment, and present the first. If
+// they accept all lines, so must this node, because its cluster may depend on any of them.
+static bool comments_count(struct secret_reader reader)
+{
+    struct secret_line line;
+
+    while (secret_text_next(&reader, &line)) {
+        if (has_control(line.whole) || line.whole.length < SECRET_BYTES_MIN)
+            return false;
+    }
+    return true;
+}
+
+// Returns an error message, or NULL if the line is a secret.
+static const char *check_line(const struct secret_line *line, bool after_wrapped)
+{
+    if (line->kind == SECRET_PLACEHOLDER)
+        return "it has a placeholder or a name without a value; fill in the secret";
+    if (line->kind == SECRET_BINARY || line->whole.text[line->whole.length - 1] == '\0')
+        return SECRET_TEXT_BINARY;
+    if (line->value.length < SECRET_BYTES_MIN && after_wrapped)
+        return SECRET_TEXT_WRAPPED;
+    if (line->value.length < SECRET_BYTES_MIN)
+        return "a secret in it is shorter than 16 characters; use only the output of "
+               "`head -c 32 /dev/urandom | base64`";
+    if (secret_text_variety(line->value.text, line->value.length) < VARIETY_MIN)
+        return "a secret in it can be guessed; use the output of "
+               "`head -c 32 /dev/urandom | base64`";
     return NULL;
 }
 
+static bool is_comment(const struct secret_line *line)
+{
+    return line->kind == SECRET_COMMENT ||
+           (line->kind == SECRET_VALUE && line->whole.length < SECRET_BYTES_MIN &&
+            strchr("#;", line->value.text[0]) != NULL);
+}
+
+// A secret is its whole line in every file, so that a new comment does not change it. Returns an
+// error message, or NULL.
 static const char *add_lines(struct secret *secret, size_t length)
 {
-    const char *at = secret->text, *problem = NULL;
+    struct secret_reader reader = {.rest = {secret->text, length}};
+    bool all_count = comments_count(reader), after_wrapped = false;
+    struct secret_line line;
 
-    while (length > 0 && problem == NULL) {
-        const char *newline = memchr(at, '\n', length);
-        size_t line = newline != NULL ? (size_t)(newline - at) : length;
-        problem = add_line(secret, at, line);
-        line += newline != NULL;
-        at += line;
-        length -= line;
+    while (secret_text_next(&reader, &line)) {
+        if (!all_count && is_comment(&line))
+            continue;
+        const char *problem = check_line(&line, after_wrapped);
+        if (problem != NULL && !all_count)
+            return problem;
+        if (secret->count == SECRET_LINES_MAX)
+            return "it has more than 8 secrets or other lines; keep only the secrets in use";
+        struct secret_span taken = has_control(line.whole) ? line.value : line.whole;
+        secret->lines[secret->count++] = taken;
+        if (problem != NULL || line.kind == SECRET_COMMENT)
+            secret->guessable = secret->guessable != 0 ? secret->guessable : line.number;
+        else if (secret->decorated == 0 && without_mark(taken).length != line.value.length)
+            secret->decorated = line.number;
+        after_wrapped = secret_text_is_wrapped(&line);
     }
-    return problem == NULL && secret->count == 0 ? "it is empty" : problem;
+    return secret->count == 0 ? "it is empty, or has only comments; save the secret in it" : NULL;
 }
 
 const char *secret_parse(const char *text, size_t length, struct secret **secret)
@@ -63,6 +114,8 @@ const char *secret_parse(const char *text, size_t length, struct secret **secret
     *secret = NULL;
     if (length > SECRET_FILE_MAX)
         return "it is longer than 4096 bytes";
+    if (secret_text_is_wide(text, length) && memchr(text, '\0', length) != NULL)
+        return SECRET_TEXT_WIDE;
     struct secret *made = memory_zalloc(sizeof *made);
     memcpy(made->text, text, length);
     const char *problem = add_lines(made, length);
@@ -73,17 +126,46 @@ const char *secret_parse(const char *text, size_t length, struct secret **secret
     return problem;
 }
 
+unsigned secret_guessable_line(const struct secret *secret)
+{
+    return secret != NULL ? secret->guessable : 0;
+}
+
+static void warn(const struct secret *secret, const char *path)
+{
+    char quoted[LOG_QUOTED_MAX];
+
+    if (secret->guessable != 0)
+        log_write(LOG_WARNING, "a line of the peer secret can be guessed",
+                  "file=%s line=%u effect=\"%s\" action=\"%s\"", log_quote(quoted, path),
+                  secret->guessable,
+                  "this comment or placeholder counts as a secret, so any machine that reaches the "
+                  "peer port can join",
+                  SECRET_REMEDY);
+    if (secret->decorated != 0)
+        log_write(LOG_WARNING, "a line of the peer secret has more than the secret",
+                  "file=%s line=%u effect=\"%s\" action=\"%s\"", log_quote(quoted, path),
+                  secret->decorated,
+                  "its indentation, name, quotes or comment count as a part of the secret, so all "
+                  "nodes need exactly this line",
+                  SECRET_REMEDY);
+}
+
 static enum error take_file(void *context, const struct small_file files[LOADER_PATHS],
                             struct failure *failure)
 {
+    struct secret **secret = context;
     const char *problem = small_file_secret_problem(&files[0]);
 
     if (problem == NULL)
-        problem = secret_parse(files[0].bytes, files[0].length, context);
-    if (problem == NULL)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "the peer secret in %s cannot be used: %s", files[0].path,
-                       problem);
+        problem = secret_parse(files[0].bytes, files[0].length, secret);
+    if (problem != NULL)
+        return failure_set(
+            failure, ERROR_IO,
+            "the peer secret in %s cannot be used: %s (this process runs as user %u)",
+            secret_text_shown(files[0].path), problem, (unsigned)geteuid());
+    warn(*secret, files[0].path);
+    return ERROR_OK;
 }
 
 enum error secret_read(const char *path, struct loader *loader, struct secret **secret,
@@ -105,7 +187,8 @@ void secret_free(struct secret *secret)
 
 // ---- Proofs ------------------------------------------------------------------------------------
 
-static void seal(const struct line *key, const struct buffer *statement, uint8_t proof[PROOF_BYTES])
+static void seal(const struct secret_span *key, const struct buffer *statement,
+                 uint8_t proof[PROOF_BYTES])
 {
     int wrong = gnutls_hmac_fast(GNUTLS_MAC_SHA256, key->text, key->length, statement->data,
                                  statement->length, proof);
@@ -130,19 +213,28 @@ void secret_prove(const struct secret *secret, enum prover prover, const struct 
     buffer_deinit(&statement);
 }
 
+// Accepts each line with and without a byte order mark, because an editor keeps the mark at the top
+// of the file when lines move.
 bool secret_is_proved(const struct secret *secret, enum prover prover,
                       const struct introduction *theirs, const uint8_t nonce[NONCE_BYTES],
                       const uint8_t proof[PROOF_BYTES])
 {
     struct buffer statement = {0};
     uint8_t right[PROOF_BYTES];
+    char marked[3 + SECRET_FILE_MAX] = BYTE_ORDER_MARK;
     bool proved = false;
 
     state(&statement, prover, nonce, theirs);
     for (size_t i = 0; i < secret->count; i++) {
-        seal(&secret->lines[i], &statement, right);
-        proved |= gnutls_memcmp(right, proof, sizeof right) == 0;
+        const struct secret_span line = without_mark(secret->lines[i]);
+        const struct secret_span keys[] = {line, {marked, 3 + line.length}};
+        memcpy(marked + 3, line.text, line.length);
+        for (size_t k = 0; k < 2; k++) {
+            seal(&keys[k], &statement, right);
+            proved |= gnutls_memcmp(right, proof, sizeof right) == 0;
+        }
     }
+    gnutls_memset(marked, 0, sizeof marked);
     buffer_deinit(&statement);
     return proved;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "paxos/net/secret.h"
 
 enum {
     // A peer that is silent for this long is not ready; probes notice within a second.
@@ -416,4 +417,9 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
         explain_first_switch(facts, status->reason);
     status->serving = status->reason[0] == '\0';
     fill_members(facts, loop, status);
+    if (facts->guessable_line != 0)
+        snprintf(status->secret_warning, sizeof status->secret_warning,
+                 "line %u of the file in --peer-secret counts as a secret but can be guessed, so "
+                 "any machine that reaches the peer port can join; " SECRET_REMEDY,
+                 facts->guessable_line);
 }

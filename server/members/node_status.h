@@ -26,6 +26,7 @@ struct node_facts {
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
+    unsigned guessable_line; // see secret_guessable_line
     uint64_t now_ns;
 };
 

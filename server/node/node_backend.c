@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "paxos/net/secret.h"
 #include "server/host/no_space.h"
 #include "server/node/node_parts.h"
 
@@ -132,6 +133,7 @@ struct node_facts node_facts(struct node *node)
                                .format = replica_format(node->replica),
                                .release = release_of(node),
                                .name = node->options->name,
+                               .guessable_line = secret_guessable_line(node->peer_secret),
                                .now_ns = clock_monotonic_ns()};
 
     registration_members(node->registration, &facts.members);

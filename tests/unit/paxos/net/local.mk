@@ -21,3 +21,6 @@ tests_unit_paxos_net_test_tls_SOURCES = tests/unit/paxos/net/test_tls.c \
 	tests/unit/paxos/net/certificates.c tests/unit/paxos/net/certificates.h \
 	tests/unit/paxos/net/fake_peer.c tests/unit/paxos/net/fake_peer.h $(PEERS_FIXTURE)
 tests_unit_paxos_net_test_tls_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/paxos/net/test_secret_forms
+tests_unit_paxos_net_test_secret_forms_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
