@@ -31,4 +31,4 @@ base_libbase_a_SOURCES = \
 	base/credentials/secret_text.c base/credentials/secret_text.h \
 	base/credentials/small_file.c base/credentials/small_file.h \
 	base/credentials/tls.c base/credentials/tls.h \
-	base/credentials/tls.c base/credentials/tls.h
+	base/credentials/tls_files.c base/credentials/tls_files.h

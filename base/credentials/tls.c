@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 
 #include "base/assert.h"
+#include "base/credentials/tls_files.h"
 #include "base/log.h"
 #include "base/memory.h"
 
@@ -166,6 +167,8 @@ static enum error check_apart(const struct small_file *files, struct failure *fa
 
     if (apart == NULL)
         return ERROR_OK;
+    if (files[APART].problem != NULL)
+        return tls_files_check_authority(&files[APART], failure);
     ASSERT(gnutls_x509_trust_list_init(&list, 0) == 0);
     int found = find_descent(list, files);
     gnutls_x509_trust_list_deinit(list, 1);
@@ -180,32 +183,55 @@ static enum error check_apart(const struct small_file *files, struct failure *fa
                        authority, apart);
 }
 
+static enum error set_pair(struct credentials *credentials, const struct small_file *certificate,
+                           const struct small_file *key, struct failure *failure)
+{
+    gnutls_datum_t chain = text_of(certificate);
+    const gnutls_datum_t secret = text_of(key);
+    struct buffer reordered = {0};
+
+    if (certificate->problem != NULL || key->problem != NULL)
+        return tls_files_check_pair(certificate, key, failure);
+    tls_files_reorder(certificate, key, &reordered);
+    if (reordered.length > 0)
+        chain = (gnutls_datum_t){.data = reordered.data, .size = (unsigned)reordered.length};
+    int wrong = gnutls_certificate_set_x509_key_mem(credentials->gnutls, &chain, &secret,
+                                                    GNUTLS_X509_FMT_PEM);
+    buffer_deinit(&reordered);
+    if (wrong >= 0)
+        return ERROR_OK;
+    if (tls_files_check_pair(certificate, key, failure) != ERROR_OK)
+        return ERROR_IO;
+    return failure_set(failure, ERROR_IO, "the certificate %s with the key %s cannot be used: %s",
+                       certificate->path, key->path, gnutls_strerror(wrong));
+}
+
+static enum error set_authority(struct credentials *credentials, const struct small_file *file,
+                                struct failure *failure)
+{
+    const gnutls_datum_t text = text_of(file);
+
+    if (file->problem != NULL)
+        return tls_files_check_authority(file, failure);
+    int trusted =
+        gnutls_certificate_set_x509_trust_mem(credentials->gnutls, &text, GNUTLS_X509_FMT_PEM);
+    if (trusted > 0)
+        return ERROR_OK;
+    if (tls_files_check_authority(file, failure) != ERROR_OK)
+        return ERROR_IO;
+    return failure_set(failure, ERROR_IO, "the authority's certificates in %s cannot be used: %s",
+                       file->path, trusted < 0 ? gnutls_strerror(trusted) : "there are none");
+}
+
 static enum error fill(struct credentials *credentials, const struct small_file *files,
                        struct failure *failure)
 {
-    const gnutls_datum_t certificate = text_of(&files[CERTIFICATE]), key = text_of(&files[KEY]),
-                         authority = text_of(&files[AUTHORITY]);
+    enum error error = set_pair(credentials, &files[CERTIFICATE], &files[KEY], failure);
 
-    for (size_t i = 0; i < LOADER_PATHS; i++) {
-        if (files[i].problem != NULL)
-            return failure_set(failure, ERROR_IO, "%s cannot be read: %s", files[i].path,
-                               files[i].problem);
-    }
-    int wrong = gnutls_certificate_set_x509_key_mem(credentials->gnutls, &certificate, &key,
-                                                    GNUTLS_X509_FMT_PEM);
-    if (wrong < 0)
-        return failure_set(failure, ERROR_IO,
-                           "the certificate %s with the key %s cannot be used: %s",
-                           files[CERTIFICATE].path, files[KEY].path, gnutls_strerror(wrong));
-    if (files[AUTHORITY].path == NULL)
-        return ERROR_OK;
-    int trusted =
-        gnutls_certificate_set_x509_trust_mem(credentials->gnutls, &authority, GNUTLS_X509_FMT_PEM);
-    if (trusted > 0)
-        return check_apart(files, failure);
-    return failure_set(failure, ERROR_IO, "the authority's certificates in %s cannot be used: %s",
-                       files[AUTHORITY].path,
-                       trusted < 0 ? gnutls_strerror(trusted) : "there are none");
+    if (error != ERROR_OK || files[AUTHORITY].path == NULL)
+        return error;
+    error = set_authority(credentials, &files[AUTHORITY], failure);
+    return error == ERROR_OK ? check_apart(files, failure) : error;
 }
 
 static enum error take_files(void *argument, const struct small_file files[LOADER_PATHS],

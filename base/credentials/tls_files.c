@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header.
+#include "base/credentials/tls_files.h"
+
+#include <gnutls/gnutls.h>
+#include <gnutls/pkcs12.h>
+#include <gnutls/x509.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/credentials/secret_text.h"
+
+enum { KEY_ID_MAX = 64 };
+
+static gnutls_datum_t bytes_of(const struct small_file *file)
+{
+    return (gnutls_datum_t){.data = (unsigned char *)file->bytes, .size = (unsigned)file->length};
+}
+
+static bool has(const struct small_file *file, const char *text)
+{
+    return memmem(file->bytes, file->length, text, strlen(text)) != NULL;
+}
+
+// ---- Parsing -----------------------------------------------------------------------------------
+
+struct chain {
+    gnutls_x509_crt_t *certificates;
+    unsigned count; // 0: the file has none, or a damaged one
+};
+
+static struct chain chain_read(const struct small_file *file, gnutls_x509_crt_fmt_t format)
+{
+    const gnutls_datum_t bytes = bytes_of(file);
+    struct chain chain = {0};
+
+    if (gnutls_x509_crt_list_import2(&chain.certificates, &chain.count, &bytes, format, 0) < 0)
+        return (struct chain){0};
+    return chain;
+}
+
+static void chain_deinit(struct chain *chain)
+{
+    for (unsigned i = 0; i < chain->count; i++)
+        gnutls_x509_crt_deinit(chain->certificates[i]);
+    gnutls_free(chain->certificates);
+}
+
+static bool has_certificate(const struct small_file *file, gnutls_x509_crt_fmt_t format)
+{
+    struct chain chain = chain_read(file, format);
+    bool found = chain.count > 0;
+
+    chain_deinit(&chain);
+    return found;
+}
+
+struct key_id {
+    unsigned char bytes[KEY_ID_MAX];
+    size_t length; // 0: the file has no key that can be read
+};
+
+static struct key_id read_key(const struct small_file *file, gnutls_x509_crt_fmt_t format)
+{
+    const gnutls_datum_t bytes = bytes_of(file);
+    struct key_id id = {.length = KEY_ID_MAX};
+    gnutls_x509_privkey_t key;
+
+    ASSERT(gnutls_x509_privkey_init(&key) == 0);
+    if (gnutls_x509_privkey_import2(key, &bytes, format, NULL, 0) < 0 ||
+        gnutls_x509_privkey_get_key_id(key, 0, id.bytes, &id.length) < 0)
+        id.length = 0;
+    gnutls_x509_privkey_deinit(key);
+    return id;
+}
+
+// Returns the position of the key's certificate, or the length of the chain if it has none.
+static unsigned find_own(const struct chain *chain, const struct small_file *key)
+{
+    const struct key_id wanted = read_key(key, GNUTLS_X509_FMT_PEM);
+
+    for (unsigned i = 0; i < chain->count; i++) {
+        struct key_id id = {.length = KEY_ID_MAX};
+        if (gnutls_x509_crt_get_key_id(chain->certificates[i], 0, id.bytes, &id.length) == 0 &&
+            id.length == wanted.length && memcmp(id.bytes, wanted.bytes, id.length) == 0)
+            return i;
+    }
+    return chain->count;
+}
+
+static bool is_pkcs12(const struct small_file *file)
+{
+    const gnutls_datum_t bytes = bytes_of(file);
+    gnutls_pkcs12_t store;
+
+    ASSERT(gnutls_pkcs12_init(&store) == 0);
+    bool is = gnutls_pkcs12_import(store, &bytes, GNUTLS_X509_FMT_DER, 0) == 0;
+    gnutls_pkcs12_deinit(store);
+    return is;
+}
+
+// ---- What a file is instead --------------------------------------------------------------------
+
+static const struct {
+    const char *sign, *problem;
+} signs[] = {
+    {"-----\\n", "it has \\n in place of its line ends; restore them with `printf %b`"},
+    {"LS0tLS1CRUdJTi", "it is PEM that was encoded once more; decode it with `base64 -d`"},
+    {"CERTIFICATE REQUEST-----",
+     "it is a request for a certificate (CSR); use the certificate that the authority returns"},
+    {"BEGIN PKCS7-----", "it is PKCS#7; convert it with `openssl pkcs7 -print_certs -in FILE`"},
+    {"BEGIN OPENSSH ", "it is an SSH key; use the files that were made for TLS"},
+    {"PuTTY-User-Key", "it is an SSH key; use the files that were made for TLS"},
+    {"ssh-rsa ", "it is an SSH key; use the files that were made for TLS"},
+    {"ssh-ed25519 ", "it is an SSH key; use the files that were made for TLS"},
+    {"ecdsa-sha2-", "it is an SSH key; use the files that were made for TLS"},
+    {"PUBLIC KEY-----", "it is a public key; TLS needs the certificate and its private key"},
+};
+
+// Returns what the file is, if it has a form that is of no use in any role. Otherwise NULL.
+static const char *foreign_form(const struct small_file *file)
+{
+    if (strspn(file->bytes, " \t\r\n") == file->length)
+        return "it is empty; check the step that writes it";
+    if (secret_text_is_wide(file->bytes, file->length))
+        return SECRET_TEXT_WIDE;
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+        if (has(file, signs[i].sign))
+            return signs[i].problem;
+    }
+    if (has(file, "-----BEGIN"))
+        return NULL;
+    if (file->length >= 4 && memcmp(file->bytes, "\xfe\xed\xfe\xed", 4) == 0)
+        return "it is a Java key store; convert it to PKCS#12 with `keytool -importkeystore`, and "
+               "that to PEM with `openssl pkcs12 -nodes -in FILE`";
+    if (is_pkcs12(file))
+        return "it is a PKCS#12 store; convert it to PEM with `openssl pkcs12 -nodes -in FILE`";
+    if (has_certificate(file, GNUTLS_X509_FMT_DER))
+        return "it is a certificate in DER; convert it with `openssl x509 -inform der -in FILE`";
+    if (read_key(file, GNUTLS_X509_FMT_DER).length > 0)
+        return "it is a key in DER; convert it with `openssl pkey -inform der -in FILE`";
+    return "it is not PEM; use a file with a line that begins with -----BEGIN";
+}
+
+#define DAMAGED "its PEM block is damaged, cut off or of another kind; copy the file again"
+
+static const char *certificate_problem(const struct small_file *file)
+{
+    if (has_certificate(file, GNUTLS_X509_FMT_PEM))
+        return NULL;
+    if (has(file, "PRIVATE KEY-----") && !has(file, "CERTIFICATE-----") && !has(file, "OPENSSH"))
+        return "it is a private key; name the file that has BEGIN CERTIFICATE";
+    const char *form = foreign_form(file);
+    return form != NULL ? form : DAMAGED;
+}
+
+static const char *key_problem(const struct small_file *file)
+{
+    if (has(file, "BEGIN ENCRYPTED ") || has(file, "Proc-Type: 4,ENCRYPTED"))
+        return "it has a passphrase; save a copy without one with `openssl pkey -in FILE`, and let "
+               "only this user read it";
+    if (read_key(file, GNUTLS_X509_FMT_PEM).length > 0)
+        return NULL;
+    if (has(file, "CERTIFICATE-----") && !has(file, "PRIVATE KEY-----"))
+        return "it is a certificate without a key; name the file that has PRIVATE KEY";
+    const char *form = foreign_form(file);
+    return form != NULL ? form : DAMAGED;
+}
+
+// ---- Checks ------------------------------------------------------------------------------------
+
+static enum error check(const struct small_file *file, const char *role,
+                        const char *(*problem_of)(const struct small_file *file),
+                        struct failure *failure)
+{
+    if (file->problem != NULL)
+        return failure_set(failure, ERROR_IO,
+                           "the %s %s cannot be read: %s (this process runs as user %u)", role,
+                           secret_text_shown(file->path), file->problem, (unsigned)geteuid());
+    const char *problem = problem_of(file);
+    if (problem == NULL)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_IO, "the %s %s cannot be used: %s", role, file->path,
+                       problem);
+}
+
+static enum error check_match(const struct small_file *certificate, const struct small_file *key,
+                              struct failure *failure)
+{
+    struct chain chain = chain_read(certificate, GNUTLS_X509_FMT_PEM);
+    unsigned own = find_own(&chain, key), count = chain.count;
+
+    chain_deinit(&chain);
+    if (own == 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_IO, "the certificate %s with the key %s cannot be used: %s",
+                       certificate->path, key->path,
+                       own < count ? "the key's certificate is not the first; move it to the top"
+                                   : "they do not match; use the key that the certificate was "
+                                     "made for");
+}
+
+enum error tls_files_check_pair(const struct small_file *certificate, const struct small_file *key,
+                                struct failure *failure)
+{
+    if (certificate->problem == NULL && key->problem == NULL &&
+        !has(certificate, "CERTIFICATE-----") && has(certificate, "PRIVATE KEY-----") &&
+        has(key, "CERTIFICATE-----") && !has(key, "PRIVATE KEY-----"))
+        return failure_set(failure, ERROR_IO,
+                           "the certificate %s and the key %s are swapped; exchange the two names",
+                           certificate->path, key->path);
+    enum error error = check(certificate, "certificate", certificate_problem, failure);
+    if (error == ERROR_OK)
+        error = check(key, "key", key_problem, failure);
+    return error == ERROR_OK ? check_match(certificate, key, failure) : error;
+}
+
+enum error tls_files_check_authority(const struct small_file *authority, struct failure *failure)
+{
+    return check(authority, "authority's certificates in", certificate_problem, failure);
+}
+
+static void append(struct buffer *text, gnutls_x509_crt_t certificate)
+{
+    gnutls_datum_t pem;
+
+    if (gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_PEM, &pem) < 0)
+        return;
+    buffer_append(text, pem.data, pem.size);
+    gnutls_free(pem.data);
+}
+
+// GnuTLS sorts the certificates that follow the first.
+void tls_files_reorder(const struct small_file *certificate, const struct small_file *key,
+                       struct buffer *chain)
+{
+    struct chain found = chain_read(certificate, GNUTLS_X509_FMT_PEM);
+    unsigned own = found.count > 1 ? find_own(&found, key) : 0;
+
+    for (unsigned i = 0; own > 0 && own < found.count && i < found.count; i++)
+        append(chain, found.certificates[(own + found.count - i) % found.count]);
+    chain_deinit(&found);
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Explains why the files for TLS cannot be used: what a file is instead, and the step that helps.
+// Call the checks only after a TLS library has refused the files, so that they refuse nothing more.
+#pragma once
+
+#include "base/bytes.h"
+#include "base/credentials/small_file.h"
+#include "base/failure.h"
+
+// These return OK if they find no fault. Errors: IO, with a message that names the file.
+enum error tls_files_check_pair(const struct small_file *certificate, const struct small_file *key,
+                                struct failure *failure);
+enum error tls_files_check_authority(const struct small_file *authority, struct failure *failure);
+
+// If the certificate for `key` is in the file but not its first, appends the certificates to
+// `chain` as PEM, with that one first. Otherwise appends nothing.
+void tls_files_reorder(const struct small_file *certificate, const struct small_file *key,
+                       struct buffer *chain);
