@@ -71,7 +71,6 @@ curlew_SOURCES = \
 	cli/subcommands/whoami.c \
 	cli/text/arguments.c cli/text/arguments.h \
 	cli/text/json.c cli/text/json.h \
-	cli/text/lines.h \
 	cli/text/notify.c cli/text/notify.h \
 	cli/text/output.c cli/text/output.h \
 	cli/text/process.c cli/text/process.h \

@@ -75,6 +75,8 @@ void curl_line_print(const struct settings *settings, const char *node,
         print_option("--key", settings->key, to);
     if (settings->token != NULL)
         fputs(" -H \"Authorization: Bearer $CURLEW_TOKEN\"", to);
+    else if (strcmp(settings_full_url(settings, node), node) != 0)
+        fputs(" -u \"$CURLEW_USER:$CURLEW_TOKEN\"", to);
     for (unsigned i = 0; i < REQUEST_HEADERS_MAX && request->headers[i] != NULL; i++)
         print_option("-H", request->headers[i], to);
     if (request->body != NULL)

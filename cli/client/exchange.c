@@ -324,6 +324,9 @@ static void note_end(struct transfer *transfer, CURLcode code)
     else if (code != CURLE_OK)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",
                  exchange->error[0] != '\0' ? exchange->error : curl_easy_strerror(code));
+    if (code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM ||
+        code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION)
+        settings_explain_tls(exchange->settings, reply->trouble, TROUBLE_MAX);
     long status = reply->status;
     if (code != CURLE_OK && !reply->delivered)
         reply->status = 0; // a partial reply counts as no reply
@@ -351,7 +354,8 @@ void exchange_run(struct exchange *exchange, const struct request *request,
     reply->node = attempt->node;
     exchange->error[0] = '\0';
     exchange->resent = false;
-    buffer_printf(&url, "%s%s", attempt->node, request->target);
+    buffer_printf(&url, "%s%s", settings_full_url(exchange->settings, attempt->node),
+                  request->target);
     buffer_u8(&url, '\0');
     curl_easy_reset(exchange->curl);
     curl_easy_setopt(exchange->curl, CURLOPT_URL, (const char *)url.data);

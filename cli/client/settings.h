@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "base/failure.h"
 #include "cli/client/token_source.h"
@@ -11,7 +12,9 @@
 enum { SETTINGS_NODES_MAX = 16 };
 
 struct settings {
-    char *nodes[SETTINGS_NODES_MAX]; // URLs without a trailing slash, in the order to try
+    // URLs in the order to try, without a trailing slash and without "user:password@".
+    char *nodes[SETTINGS_NODES_MAX];
+    char *full_urls[SETTINGS_NODES_MAX]; // the same, with "user:password@"; never print them
     unsigned node_count;
     char *authority;   // PEM file of the trusted CAs; NULL: the system's
     char *certificate; // client certificate, and its key below (PEM files); NULL: none
@@ -21,10 +24,16 @@ struct settings {
     bool confirm;                // ask at a terminal before each change
 };
 
-// Loads the settings of the cluster `name`, or those of the environment if it is NULL.
+// Loads the settings of the cluster `name`, or those of the environment if it is NULL. Warns on
+// standard error of settings that work, but may not be what was meant.
 // Errors, with a text in `failure`: USAGE; UNAUTHENTICATED if only the token is missing, and its
 // source may have one later.
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure);
+// Returns the URL for requests to `node`, which is one of the pointers in `nodes`.
+const char *settings_full_url(const struct settings *settings, const char *node);
+// After a failed TLS handshake, reads the files for TLS. If one has a fault, describes it in `into`
+// and returns true.
+bool settings_explain_tls(const struct settings *settings, char *into, size_t size);
 // Sets `token` from the source. Returns whether there is one.
 bool settings_take_token(struct settings *settings);
 // Prints "@NAME", one per line, for each cluster whose name starts with `begin`.

@@ -6,19 +6,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/credentials/secret_text.h"
+#include "base/credentials/small_file.h"
 #include "base/memory.h"
-#include "cli/text/lines.h"
 
-enum { LINES_MAX = 100, COMMAND_MAX_S = 10, OUTPUT = 3 };
+enum { TEXT_MAX = 64 << 10, COMMAND_MAX_S = 10, OUTPUT = 3 };
 #define BETWEEN_READS_NS 1000000000ull
 
 struct token_source {
@@ -76,40 +79,83 @@ struct failure token_source_failure(struct token_source *source)
 
 // ---- Reading ------------------------------------------------------------------------------------
 
-static enum error take_token(struct token_source *source, FILE *from, struct failure *failure)
+// Returns whether the complete lines of the text contain the token.
+static bool is_enough(const char *text, size_t length)
 {
-    const char *name =
-        source->origin == TOKEN_COMMAND ? "the output of the token-command" : source->name;
-    char line[SECRET_MAX_BYTES] = "";
-    const char *token = line;
+    const char *end = memrchr(text, '\n', length);
+    struct secret_token token;
 
-    for (unsigned i = 0;
-         i < LINES_MAX && line_is_blank(token) && fgets(line, sizeof line, from) != NULL; i++)
-        token = line_trim(line);
-    if (line_is_blank(token))
-        return failure_set(failure, ERROR_USAGE, "there is no token in %s", name);
-    if (strncmp(token, "\xff\xfe", 2) == 0 || strncmp(token, "\xfe\xff", 2) == 0)
+    return end != NULL && secret_text_token(text, (size_t)(end - text), &token) == NULL &&
+           strchr("#;", token.value.text[0]) == NULL;
+}
+
+// Stops after the token, because the writer of a pipe may keep it open. Returns NULL, or a problem.
+static const char *read_text(int descriptor, char text[TEXT_MAX], size_t *length)
+{
+    for (*length = 0; *length < TEXT_MAX && !is_enough(text, *length);) {
+        ssize_t got = read(descriptor, text + *length, TEXT_MAX - *length);
+        if (got == 0 || (got < 0 && errno == EAGAIN))
+            break;
+        if (got < 0 && errno != EINTR)
+            return errno == EISDIR ? SMALL_FILE_DIRECTORY : strerror(errno);
+        *length += got > 0 ? (size_t)got : 0;
+    }
+    return NULL;
+}
+
+static enum error take_text(struct token_source *source, const char *name, const char *text,
+                            size_t length, struct failure *failure)
+{
+    struct secret_token token;
+
+    if (secret_text_is_wide(text, length))
         return failure_set(failure, ERROR_USAGE, "%s is UTF-16; save it as UTF-8", name);
-    snprintf(source->token, sizeof source->token, "%s", token);
-    explicit_bzero(line, sizeof line);
+    const char *problem = secret_text_token(text, length, &token);
+    if (problem == NULL && (token.value.length >= SECRET_MAX_BYTES ||
+                            token.value.text + token.value.length == text + TEXT_MAX))
+        problem = "its line is longer than 1023 bytes; save only the token";
+    if (problem != NULL)
+        return failure_set(failure, ERROR_USAGE, "there is no token in %s: %s", name, problem);
+    snprintf(source->token, sizeof source->token, "%.*s", (int)token.value.length,
+             token.value.text);
+    if (token.doubt != NULL)
+        failure_set(&source->failure, ERROR_USAGE, "check %s: %s", name, token.doubt);
     return ERROR_OK;
 }
 
-// Reads the token from the descriptor, and closes it. For -1, fails with the current errno.
+// For the descriptor -1, fails with the current errno.
+static enum error take_token(struct token_source *source, int descriptor, struct failure *failure)
+{
+    const char *name =
+        source->origin == TOKEN_COMMAND ? "the output of the token-command" : source->name;
+    const char *problem = descriptor < 0 ? strerror(errno) : NULL;
+    size_t length = 0;
+
+    if (problem != NULL && secret_text_is_pasted(name))
+        return failure_set(failure, ERROR_USAGE,
+                           "the token file cannot be read (%s), and its name looks like a token; "
+                           "save the token in a file, and name that file",
+                           problem);
+    char *text = memory_alloc(TEXT_MAX);
+    if (problem == NULL)
+        problem = read_text(descriptor, text, &length);
+    enum error error = problem == NULL
+                           ? take_text(source, name, text, length, failure)
+                           : failure_set(failure, ERROR_USAGE,
+                                         "the token cannot be read from %s: %s", name, problem);
+    explicit_bzero(text, length);
+    free(text);
+    return error;
+}
+
+// Like take_token, but closes the descriptor.
 static enum error read_descriptor(struct token_source *source, int descriptor,
                                   struct failure *failure)
 {
-    FILE *file = descriptor >= 0 ? fdopen(descriptor, "r") : NULL;
+    enum error error = take_token(source, descriptor, failure);
 
-    if (file == NULL && strncmp(source->name, "clw_", 4) == 0) // never print a token
-        return failure_set(failure, ERROR_USAGE,
-                           "the token file's name looks like a token; save the token in a file, "
-                           "and name that file");
-    if (file == NULL)
-        return failure_set(failure, ERROR_USAGE, "the token cannot be read from %s: %s",
-                           source->name, strerror(errno));
-    enum error error = take_token(source, file, failure);
-    fclose(file);
+    if (descriptor >= 0)
+        close(descriptor);
     return error;
 }
 
@@ -120,20 +166,29 @@ static bool is_special(const char *name)
     return stat(name, &file) == 0 && !S_ISREG(file.st_mode);
 }
 
+// Messages name only the command's program, because its arguments may contain a password.
 static enum error read_command(struct token_source *source, struct failure *failure)
 {
-    FILE *output = popen(source->name, "re");
+    const char *command = source->name;
+    char program[NAME_MAX];
 
+    snprintf(program, sizeof program, "%.*s", (int)strcspn(command, " \t="), command);
+    // The shell would print it.
+    if (strncmp(command, "clw_", 4) == 0 && secret_text_is_pasted(command))
+        return failure_set(failure, ERROR_USAGE,
+                           "the token-command looks like a token; save the token in a file, and "
+                           "name that file as token-file");
+    FILE *output = popen(command, "re");
     if (output == NULL)
-        return failure_set(failure, ERROR_USAGE, "`%s` cannot be run: %s", source->name,
+        return failure_set(failure, ERROR_USAGE, "the token-command cannot be run: %s",
                            strerror(errno));
-    enum error error = take_token(source, output, failure);
+    enum error error = take_token(source, fileno(output), failure);
     int status = pclose(output);
     if (!WIFEXITED(status) || WEXITSTATUS(status) == 0)
         return error;
     source->token[0] = '\0';
     return failure_set(failure, ERROR_USAGE, "the token-command `%s` exited with status %d",
-                       source->name, WEXITSTATUS(status));
+                       secret_text_shown(program), WEXITSTATUS(status));
 }
 
 enum error token_source_read(struct token_source *source, struct failure *failure)
@@ -179,7 +234,7 @@ static _Noreturn void supervise(const char *command, const int ends[2])
     if (sigtimedwait(&signals, NULL, &limit) != SIGCHLD)
         kill(-child, SIGKILL);
     waitpid(child, &status, 0);
-    for (int i = 0; status != 0 && i < LINES_MAX; i++) {
+    for (int i = 0; status != 0 && i < TEXT_MAX / SECRET_MAX_BYTES; i++) {
         if (read(OUTPUT, discarded, sizeof discarded) <= 0)
             break;
     }

@@ -24,7 +24,8 @@ enum error token_source_read(struct token_source *source, struct failure *failur
 bool token_source_renew(struct token_source *source, uint64_t since_ns);
 // Copies the newest token; "" if there is none yet.
 void token_source_copy(struct token_source *source, char into[SECRET_MAX_BYTES]);
-// Returns why the last token_source_renew found no token. The text is empty if it found one.
+// Returns a likely cause for a refused token: the last token_source_renew found none, or the text
+// that was read is doubtful. Otherwise the text is empty.
 struct failure token_source_failure(struct token_source *source);
 
 enum token_origin {
