@@ -9,6 +9,7 @@ curlew_SOURCES = \
 	cli/client/exchange.c cli/client/exchange.h \
 	cli/client/fence.c cli/client/fence.h \
 	cli/client/grants.c cli/client/grants.h \
+	cli/client/long_path.c cli/client/long_path.h \
 	cli/client/outage.c cli/client/outage.h \
 	cli/client/pages.c cli/client/pages.h \
 	cli/client/problem.c cli/client/problem.h \

@@ -1,7 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew get: prints the value of a znode, byte for byte, once all of it has arrived.
+#include "cli/client/long_path.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
+
+// Reports the failure, unless the path is too long for a URL and a multi can read the value.
+static enum status recover(struct call *call, const struct request *request, struct reply *reply)
+{
+    struct buffer value = {0};
+
+    if (!long_path_is_needed(reply) ||
+        !long_path_send(&call->client, long_path_op("get", call->operands.at[0]), reply))
+        return call_fail(call, request, reply);
+    struct json_object *znode = json_read(reply->body.data, reply->body.length);
+    if (call->common.json)
+        json_print(znode);
+    else if (json_value(znode, &value) && value.length > 0)
+        output_write(&call->output, value.data, value.length);
+    json_object_put(znode);
+    buffer_deinit(&value);
+    return STATUS_DONE;
+}
 
 enum status subcommand_get(struct call *call)
 {
@@ -15,8 +34,10 @@ enum status subcommand_get(struct call *call)
     if (!call->common.json)
         buffer_text(&target, "?raw");
     const struct request request = {.method = "GET", .target = target_text(&target)};
-    status = call_send(call, &request, &reply);
-    if (status == STATUS_DONE && reply.body.length > 0)
+    status = STATUS_DONE;
+    if (!client_send(&call->client, &request, &reply))
+        status = recover(call, &request, &reply);
+    else if (reply.body.length > 0)
         output_write(&call->output, reply.body.data, reply.body.length);
     output_end_line(&call->output);
     reply_deinit(&reply);

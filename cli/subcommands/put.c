@@ -8,35 +8,53 @@
 #include <unistd.h>
 
 #include "cli/text/source.h"
+#include "cli/client/long_path.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
-#define NEW "If-None-Match: *"
-
 enum { ANY_VERSION = -1, ATTEMPTS = 100, INPUT_MS = 200 };
+enum { ANY_STATE = -1, NEW = -2 }; // conditions in place of an mzxid
 
 // At a terminal, reports whether the znode was created or changed, because a typo in the path
 // creates a new znode.
 static void report_result(const struct call *call, const struct reply *reply)
 {
     struct json_object *written = json_read(reply->body.data, reply->body.length);
+    struct json_object *stat = json_member(written, "stat");
 
     if (call->common.json)
         json_print(written);
-    else if (isatty(STDERR_FILENO) && reply->status == 201)
+    else if (isatty(STDERR_FILENO) && json_number(stat, "czxid") == json_number(stat, "mzxid"))
         fprintf(stderr, "created %s\n", json_text(written, "path"));
     else if (isatty(STDERR_FILENO))
         fprintf(stderr, "changed %s, now at version %" PRId64 "\n", json_text(written, "path"),
-                json_number(json_member(written, "stat"), "version"));
+                json_number(stat, "version"));
     json_object_put(written);
 }
 
-// `condition` is a header, or NULL.
-static bool write_value(struct call *call, int64_t version, const char *condition,
+static bool write_in_multi(struct call *call, int64_t version, int64_t mzxid,
+                           const struct buffer *value, struct reply *reply)
+{
+    struct json_object *op = long_path_op(mzxid == NEW ? "create" : "put", call->operands.at[0]);
+
+    json_add_value(op, value);
+    json_add_flag(op, "parents");
+    if (version != ANY_VERSION)
+        json_add_number(op, "version", version);
+    if (mzxid >= 0)
+        json_add_number(op, "mzxid", mzxid);
+    return long_path_send(&call->client, op, reply);
+}
+
+// `mzxid` is the one that the znode must have, or ANY_STATE, or NEW.
+static bool write_value(struct call *call, int64_t version, int64_t mzxid,
                         const struct buffer *value, struct reply *reply)
 {
+    char condition[ETAG_MAX] = "If-None-Match: *";
     struct buffer target = {0};
 
+    if (mzxid >= 0)
+        snprintf(condition, sizeof condition, "If-Match: \"%" PRId64 "\"", mzxid);
     target_path(&target, "/v1/znodes", call->operands.at[0]);
     buffer_text(&target, "?parents");
     if (version != ANY_VERSION)
@@ -45,41 +63,35 @@ static bool write_value(struct call *call, int64_t version, const char *conditio
                               .target = target_text(&target),
                               .body = value->data != NULL ? (const void *)value->data : "",
                               .length = value->length,
-                              .headers = {condition}};
+                              .headers = {mzxid != ANY_STATE ? condition : NULL}};
     bool written = client_send(&call->client, &request, reply);
     buffer_deinit(&target);
-    return written;
+    return long_path_is_needed(reply) ? write_in_multi(call, version, mzxid, value, reply)
+                                      : written;
 }
 
 // For a write without a value: refuses if the znode has a value, and otherwise sets a precondition
 // that keeps the write from erasing one.
-static enum status find_precondition(struct call *call, char *condition, size_t size)
+static enum status find_precondition(struct call *call, int64_t *mzxid)
 {
     const char *path = call->operands.at[0];
-    struct buffer target = {0};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
 
-    target_path(&target, "/v1/znodes", path);
-    buffer_text(&target, "?view=stat");
-    const struct request request = {.method = "GET", .target = target_text(&target)};
-    bool exists = client_send(&call->client, &request, &reply);
+    bool exists = long_path_stat(&call->client, path, &reply);
     struct json_object *found = json_read(reply.body.data, reply.body.length);
     struct json_object *stat = json_member(found, "stat");
     if (!exists && reply.status != 404)
-        status = call_fail(call, &request, &reply);
+        status = call_fail(call, &(struct request){.method = "GET"}, &reply);
     else if (json_number(stat, "dataLength") > 0)
         status = complain(STATUS_USAGE,
                           "the value is missing, and %s has one: is a variable not set? Give '' to "
                           "empty it. Nothing was changed",
                           brief(path).text);
-    else if (exists)
-        snprintf(condition, size, "If-Match: \"%" PRId64 "\"", json_number(stat, "mzxid"));
     else
-        snprintf(condition, size, NEW);
+        *mzxid = exists ? json_number(stat, "mzxid") : NEW;
     json_object_put(found);
     reply_deinit(&reply);
-    buffer_deinit(&target);
     return status;
 }
 
@@ -88,23 +100,22 @@ static enum status find_precondition(struct call *call, char *condition, size_t 
 static enum status put(struct call *call, int64_t version, bool create, const struct buffer *value)
 {
     bool guarded = call->operands.count == 1 && !create;
-    char condition[ETAG_MAX] = NEW;
+    int64_t mzxid = create ? NEW : ANY_STATE;
     struct reply reply = {0};
 
-    enum status status =
-        guarded ? find_precondition(call, condition, sizeof condition) : STATUS_DONE;
+    enum status status = guarded ? find_precondition(call, &mzxid) : STATUS_DONE;
     if (status != STATUS_DONE)
         return status;
     if (!call_permits(call, false, "set %s to %zu byte%s", call->operands.at[0], value->length,
                       value->length == 1 ? "" : "s"))
         return call_declined(call);
     for (unsigned attempt = 1;
-         status == STATUS_DONE &&
-         !write_value(call, version, guarded || create ? condition : NULL, value, &reply);
-         attempt++) {
-        bool changed = strcmp(problem_slug(&reply).text, "precondition-failed") == 0;
+         status == STATUS_DONE && !write_value(call, version, mzxid, value, &reply); attempt++) {
+        const struct problem_slug slug = problem_slug(&reply);
+        bool changed =
+            strcmp(slug.text, "precondition-failed") == 0 || strcmp(slug.text, "node-exists") == 0;
         status = guarded && changed && attempt < ATTEMPTS
-                     ? find_precondition(call, condition, sizeof condition)
+                     ? find_precondition(call, &mzxid)
                      : call_fail(call, &(struct request){.method = "PUT"}, &reply);
     }
     if (status == STATUS_DONE)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/long_path.h"
 #include "cli/client/pages.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
@@ -19,6 +20,7 @@ struct extent {
     int64_t count;
     int64_t children; // includes those that were not listed
     int64_t bytes;    // that a history needs for their deletion
+    bool too_long;    // the path does not fit into a URL
 };
 
 static void count_item(void *context, struct json_object *item)
@@ -33,6 +35,29 @@ static void count_item(void *context, struct json_object *item)
         extent->bytes += CHANGE_BYTES + (int64_t)strlen(json_text(item, "path")) + length;
 }
 
+static bool note_length(void *context, const struct reply *reply)
+{
+    struct extent *extent = context;
+
+    extent->too_long = extent->count == 0 && long_path_is_needed(reply);
+    return extent->too_long;
+}
+
+// Counts only the znode and its children.
+static enum status count_top(struct call *call, const char *path, struct extent *extent)
+{
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+
+    if (!long_path_stat(&call->client, path, &reply))
+        status = call_fail(call, &(struct request){.method = "GET"}, &reply);
+    struct json_object *found = json_read(reply.body.data, reply.body.length);
+    count_item(extent, found);
+    json_object_put(found);
+    reply_deinit(&reply);
+    return status;
+}
+
 // Counts the znodes of the subtree, including its top. Stops at about COUNTED_MAX, which is enough
 // for a prompt.
 static enum status count_znodes(struct call *call, const char *path, struct extent *extent)
@@ -45,10 +70,11 @@ static enum status count_znodes(struct call *call, const char *path, struct exte
                           .member = "nodes",
                           .item = count_item,
                           .context = extent,
-                          .most = COUNTED_MAX};
+                          .most = COUNTED_MAX,
+                          .explains = note_length};
     enum status status = pages_read(call, &pages);
     buffer_deinit(&target);
-    return status;
+    return extent->too_long ? count_top(call, path, extent) : status;
 }
 
 // Returns the cluster's format, or 0 if the request fails.
@@ -96,22 +122,41 @@ static enum status permit(struct call *call, const char *path)
     return permitted ? STATUS_DONE : STATUS_NO;
 }
 
+// Deletes up to *piece znodes. Lowers that number if the node's --max-transaction-nodes refuses it.
+static enum status delete_piece(struct call *call, const char *path, int64_t version, int *piece,
+                                struct reply *reply)
+{
+    struct request request = {.method = "DELETE"};
+    struct buffer target = {0};
+    bool done;
+
+    for (;; *piece /= 2) {
+        target_path(&target, "/v1/znodes", path);
+        buffer_printf(&target, "?recursive&limit=%d", *piece);
+        if (version != ANY_VERSION)
+            buffer_printf(&target, "&version=%" PRId64, version);
+        request.target = target_text(&target);
+        done = client_send(&call->client, &request, reply);
+        if (done || *piece == 1 || call->client.in_doubt ||
+            strcmp(problem_slug(reply).text, "bad-query") != 0)
+            break;
+    }
+    enum status status = done ? STATUS_DONE : call_fail(call, &request, reply);
+    buffer_deinit(&target);
+    return status;
+}
+
 // Deletes a subtree that is too large for one transaction in several, leaves first.
 static enum status delete_in_pieces(struct call *call, const char *path, int64_t version)
 {
-    struct buffer target = {0};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
     int64_t count = 0, first = 0, pieces = 0;
+    int piece = PIECE;
     bool more = true;
 
-    target_path(&target, "/v1/znodes", path);
-    buffer_printf(&target, "?recursive&limit=%d", PIECE);
-    if (version != ANY_VERSION)
-        buffer_printf(&target, "&version=%" PRId64, version);
-    struct request request = {.method = "DELETE", .target = target_text(&target)};
     while (more && status == STATUS_DONE) {
-        status = call_send(call, &request, &reply);
+        status = delete_piece(call, path, version, &piece, &reply);
         struct json_object *deleted = json_read(reply.body.data, reply.body.length);
         more = json_flag(deleted, "more");
         count += json_number(deleted, "deleted");
@@ -126,24 +171,18 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     else
         problem_report_not_kept(&reply);
     reply_deinit(&reply);
-    buffer_deinit(&target);
     return status;
 }
 
 static int64_t children_of(struct call *call, const char *path)
 {
-    struct buffer target = {0};
     struct reply reply = {0};
 
-    target_path(&target, "/v1/znodes", path);
-    buffer_text(&target, "?view=stat");
-    struct request request = {.method = "GET", .target = target_text(&target)};
-    client_send(&call->client, &request, &reply);
+    long_path_stat(&call->client, path, &reply);
     struct json_object *found = json_read(reply.body.data, reply.body.length);
     int64_t children = json_number(json_member(found, "stat"), "numChildren");
     json_object_put(found);
     reply_deinit(&reply);
-    buffer_deinit(&target);
     return children;
 }
 
@@ -158,7 +197,8 @@ static enum status explain(struct call *call, const struct request *request, con
         return call_fail(call, request, reply);
     int64_t children = children_of(call, path);
     fprintf(stderr, "curlew: %s has %" PRId64 " %s, nothing was deleted; `rm -r` deletes %s too\n",
-            path, children, children == 1 ? "child" : "children", children == 1 ? "it" : "them");
+            brief(path).text, children, children == 1 ? "child" : "children",
+            children == 1 ? "it" : "them");
     return STATUS_CONFLICT;
 }
 
@@ -175,8 +215,17 @@ static enum status delete_znode(struct call *call, int64_t version, bool recursi
     if (version != ANY_VERSION)
         buffer_printf(&target, "%cversion=%" PRId64, recursive ? '&' : '?', version);
     struct request request = {.method = "DELETE", .target = target_text(&target)};
-    if (client_send(&call->client, &request, &reply))
+    bool done = client_send(&call->client, &request, &reply);
+    if (long_path_is_needed(&reply) && !recursive) {
+        struct json_object *op = long_path_op("delete", path);
+        if (version != ANY_VERSION)
+            json_add_number(op, "version", version);
+        done = long_path_send(&call->client, op, &reply);
+    }
+    if (done)
         problem_report_not_kept(&reply);
+    else if (long_path_is_needed(&reply) && recursive)
+        status = long_path_delete_tree(call, path, version);
     else
         status = explain(call, &request, path, version, &reply);
     reply_deinit(&reply);
@@ -198,8 +247,10 @@ enum status subcommand_rm(struct call *call)
     if (!call_begin(call, rows, 1, 1, &status))
         return status;
     const char *path = call->operands.at[0];
-    if (call_asks(call, recursive))
+    if (call->common.dry_run || (recursive && call_asks(call, true)))
         status = permit(call, path);
+    else if (!call_permits(call, false, "delete %s", path))
+        status = STATUS_NO;
     if (status != STATUS_DONE || call->common.dry_run)
         return call->common.dry_run && status == STATUS_NO ? STATUS_DONE : status;
     return delete_znode(call, version, recursive);
