@@ -36,6 +36,7 @@ curlew_SOURCES = \
 	cli/jobs/kept_file.c cli/jobs/kept_file.h \
 	cli/jobs/lock_entry.c cli/jobs/lock_entry.h \
 	cli/jobs/membership.c cli/jobs/membership.h \
+	cli/jobs/overdue.c cli/jobs/overdue.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \
 	cli/subcommands/changes.c cli/subcommands/changes.h \

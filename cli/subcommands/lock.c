@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "cli/jobs/foreground.h"
 #include "cli/jobs/guarded.h"
+#include "cli/jobs/overdue.h"
 #include "cli/subcommands/who.h"
 #include "cli/subcommands/subcommands.h"
 
@@ -302,6 +303,10 @@ static enum status run(struct lock *lock)
     else
         begin_wait(lock, wait_ms, clock_monotonic_ns());
     struct json_object *value = describe(lock->guarded.command);
+    if (lock->spec.keep_ms != 0) {
+        overdue_remove(&lock->call->client, lock->spec.path);
+        overdue_mark(value, lock->spec.keep_ms);
+    }
     lock->spec.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
     lock->guarded.call = lock->call;
     lock->guarded.lock = lock->name;
