@@ -35,6 +35,7 @@ enum {
     CHECK_INTERVAL_MS = 250,
 };
 enum { LOCK, LOCK_URL, FENCE, VARIABLES };
+#define SECOND_NAME   "lock-guard"
 #define MS_NS         1000000ull
 #define KILL_DELAY_NS (2000 * MS_NS) // between SIGTERM and SIGKILL once the lock is lost
 #define LINGERING_NS  (1000 * MS_NS) // wait before reporting processes that outlive the command
@@ -223,6 +224,21 @@ static void take_over(struct run *run)
     run->descendants.marks[1] = (const char *)run->variables[FENCE].data;
 }
 
+// Gives this process a name and a command line without "curlew", so that a kill by name does not
+// end both guards. The command line is the memory of the arguments, which ends with the command's.
+static void rename_guard(char *const *command)
+{
+    char *begin = program_invocation_name, *end = begin;
+
+    prctl(PR_SET_NAME, SECOND_NAME);
+    for (; *command != NULL; command++) {
+        if (*command + strlen(*command) > end)
+            end = *command + strlen(*command);
+    }
+    memset(begin, 0, (size_t)(end - begin));
+    snprintf(begin, (size_t)(end - begin), "%s", SECOND_NAME);
+}
+
 // The second guard. It closes all files, so that it does not keep the command's pipes or connection
 // open. It has its own session, so signals for this program's group or terminal do not reach it.
 //
@@ -263,13 +279,15 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
     _exit(0);
 }
 
-static bool start_second_guard(struct run *run)
+static bool start_second_guard(struct run *run, char *const *command)
 {
     pid_t first = getpid();
 
     run->second = fork();
-    if (run->second == 0)
+    if (run->second == 0) {
+        rename_guard(command);
         run_second_guard(run, first);
+    }
     if (run->second > 0)
         descendants_spare(&run->descendants, run->second);
     return run->second > 0;
@@ -293,7 +311,7 @@ static bool begin(const struct guarded *guarded, struct run *run, const sigset_t
     run->foreground.group = run->descendants.group;
     if (run->descendants.group > 0)
         foreground_lend(&run->foreground);
-    bool begun = run->descendants.group > 0 && start_second_guard(run);
+    bool begun = run->descendants.group > 0 && start_second_guard(run, guarded->command);
     close(run->gate[0]);
     close(run->gate[1]);
     return begun;
