@@ -143,7 +143,11 @@ void problem_report_retry(const struct settings *settings, const struct reply *r
 {
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
 
-    report_cause(settings, reply, problem, "; trying again until the cluster answers");
+    report_cause(settings, reply, problem,
+                 reply->status == 401 || reply->status == 403
+                     ? "; this is a refusal, not an outage: check the token and its grants; trying "
+                       "again until the cluster answers differently"
+                     : "; trying again until the cluster answers");
     report_settings(settings, reply, problem);
     json_object_put(problem);
 }

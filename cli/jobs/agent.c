@@ -37,7 +37,7 @@ struct memo {
 };
 
 // Why the agent has no value to pass on, although the cluster replies.
-enum lack { LACKS_NOTHING, LACKS_ZNODE, LACKS_LINES, LACKS_FIRST_MEMBER };
+enum lack { LACKS_NOTHING, LACKS_ZNODE, LACKS_OWN_VALUE, LACKS_LINES, LACKS_FIRST_MEMBER };
 
 struct agent {
     struct call *call;
@@ -48,8 +48,11 @@ struct agent {
     struct buffer value;
     enum lack lack; // the last one reported
     bool had_value;
-    bool usable;   // the value exists and has enough lines
-    bool troubled; // a request has failed since the last good reply
+    bool had_text;       // the last usable value was not empty
+    bool is_parent;      // the znode of the last reply was created only to hold children
+    int64_t parent_zxid; // the creation of the last such znode
+    bool usable;         // the value exists and has enough lines
+    bool troubled;       // a request has failed since the last good reply
 
     // These times are on the clock of now_ms.
     int64_t change_at; // when the new value is due; NEVER: there is none
@@ -145,8 +148,22 @@ static bool run_command(struct agent *agent, const struct buffer *text)
     return status == 0;
 }
 
+// Unless the command succeeds for the old text, `owed` stays set: it may have loaded the new one.
+static void restore_old(struct agent *agent, const struct kept_file *file)
+{
+    bool applies = agent->options.apply_old;
+
+    if (!kept_file_write(file, &file->old))
+        return;
+    notify("restored the previous contents of %s; %s", file->name,
+           applies ? "running the command for them"
+                   : "to run the command for them too, add --apply-old");
+    if (applies)
+        agent->owed = !run_command(agent, &file->old);
+}
+
 // Writes the text and runs the command. If the command fails, restores the old text, if there was
-// one. `owed` then stays set, because the command may have loaded the new text.
+// one.
 static bool update_open_file(struct agent *agent, const struct kept_file *file,
                              const struct buffer *text)
 {
@@ -157,10 +174,11 @@ static bool update_open_file(struct agent *agent, const struct kept_file *file,
         return true;
     if (changes && !kept_file_write(file, text))
         return false;
-    agent->owed = !run_command(agent, text);
-    if (agent->owed && changes && file->has_old && kept_file_write(file, &file->old))
-        notify("restored the previous contents of %s", file->name);
-    return !agent->owed;
+    bool done = run_command(agent, text);
+    agent->owed = !done;
+    if (!done && changes && file->has_old)
+        restore_old(agent, file);
+    return done;
 }
 
 enum result { DONE, FAILED, POSTPONED };
@@ -288,6 +306,11 @@ static void report_lack(struct agent *agent, enum lack lack)
         return;
     if (lack == LACKS_ZNODE)
         notify("%s does not exist; waiting for it", path);
+    else if (lack == LACKS_OWN_VALUE)
+        notify(
+            "%s was created again as a parent, without a value; waiting for one. To use an "
+            "empty value, put ''",
+            path);
     else if (lack == LACKS_LINES)
         notify("%s has fewer than %" PRId64 " lines (--least); waiting for more", path,
                agent->options.least);
@@ -295,9 +318,10 @@ static void report_lack(struct agent *agent, enum lack lack)
         notify("%s has no members yet", path);
     else
         notify("%s %s now", path,
-               agent->lack == LACKS_ZNODE   ? "exists"
-               : agent->lack == LACKS_LINES ? "has enough lines"
-                                            : "has members");
+               agent->lack == LACKS_ZNODE       ? "exists"
+               : agent->lack == LACKS_OWN_VALUE ? "has a value"
+               : agent->lack == LACKS_LINES     ? "has enough lines"
+                                                : "has members");
     agent->lack = lack;
 }
 
@@ -307,7 +331,9 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
     bool exists = reply->status == 200, few = exists && count_lines(&reply->body) < options->least;
     bool empty_group = options->group && reply->body.length == 0;
 
-    if (!exists || few)
+    if (agent->is_parent)
+        report_lack(agent, LACKS_OWN_VALUE);
+    else if (!exists || few)
         report_lack(agent, exists ? LACKS_LINES : LACKS_ZNODE);
     else if (!empty_group || first)
         report_lack(agent, empty_group ? LACKS_FIRST_MEMBER : LACKS_NOTHING);
@@ -319,7 +345,9 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
         agent->hold_until = now + DOUBT_MS;
     }
     agent->had_value |= exists;
-    agent->usable = exists && !few;
+    agent->usable = exists && !few && !agent->is_parent;
+    if (agent->usable)
+        agent->had_text = reply->body.length > 0;
     buffer_clear(&agent->value);
     buffer_append(&agent->value, reply->body.data, reply->body.length);
     schedule_change(agent, now);
@@ -399,14 +427,33 @@ static bool poll_value(struct agent *agent, struct reply *reply)
     return ask(agent, false, reply);
 }
 
-// Sets *empty_parent if the first value is empty and the znode has children. Returns false if the
-// request fails; `reply` then holds the failure.
+// Decides whether an empty value may replace a text. It may not if the znode was deleted, and a
+// write below it has created it again. A znode that has changed since the value was read is not
+// used either; the next poll returns its new state.
+static void judge_empty(struct agent *agent, struct reply *reply, struct json_object *stat)
+{
+    int64_t created = json_number(stat, "czxid");
+
+    if (stat == NULL || json_number(stat, "dataLength") > 0) {
+        reply->status = 204;
+        return;
+    }
+    agent->is_parent = json_number(stat, "version") == 0 &&
+                       (json_number(stat, "numChildren") > 0 || created == agent->parent_zxid);
+    if (agent->is_parent)
+        agent->parent_zxid = created;
+}
+
+// Examines the znode of an empty value. Sets *empty_parent if that is the first value and the znode
+// has children. Returns false if the request fails; `reply` then holds the failure.
 static bool check_parent(struct agent *agent, struct reply *reply, bool *empty_parent)
 {
     struct buffer target = {0};
     struct reply other = {0};
 
-    if (agent->had_value || agent->options.group || reply->status != 200 || reply->body.length > 0)
+    agent->is_parent = false;
+    if ((agent->had_value && !agent->had_text) || agent->options.group || reply->status != 200 ||
+        reply->body.length > 0)
         return true;
     target_path(&target, "/v1/znodes", agent->options.path);
     buffer_text(&target, "?view=stat");
@@ -420,7 +467,10 @@ static bool check_parent(struct agent *agent, struct reply *reply, bool *empty_p
         return false;
     }
     struct json_object *znode = json_read(other.body.data, other.body.length);
-    *empty_parent = json_number(json_member(znode, "stat"), "numChildren") > 0;
+    if (agent->had_value)
+        judge_empty(agent, reply, json_member(znode, "stat"));
+    else
+        *empty_parent = json_number(json_member(znode, "stat"), "numChildren") > 0;
     json_object_put(znode);
     reply_deinit(&other);
     return true;

@@ -14,6 +14,7 @@ struct agent_options {
     int64_t settle_ms;    // an update waits until the value has not changed for this long
     int64_t spread_ms;    // and then for a random part of this time
     int64_t least;        // a value with fewer lines is not used
+    bool apply_old;       // after a failed command, run it again for the restored text
 };
 
 // Runs the loop. Returns only after a failure that retrying cannot fix (see cli/client/outage.h),

@@ -29,6 +29,7 @@ const struct subcommand subcommands[] = {
      "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
      "refused for a znode that has children and an empty value.\n"
      "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
+     "If CMD fails, FILE is restored. If CMD restarts a service, add --apply-old.\n"
      "At its start, watch waits for the cluster without a limit, unless you give\n"
      "--wait or standard error is a terminal.\n",
      subcommand_watch},

@@ -71,6 +71,8 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
 
     if (!is_agent && (options->settle_ms != 0 || options->spread_ms != 0 || options->least != 0))
         return "--settle, --spread and --least need --into or a command";
+    if (options->apply_old && (into == NULL || options->command[0] == NULL))
+        return "--apply-old needs --into and a command";
     if (options->settle_ms > DELAY_MAX_MS || options->spread_ms > DELAY_MAX_MS)
         return "--settle and --spread can be at most 1d";
     if (options->least < 0)
@@ -101,6 +103,8 @@ enum status subcommand_watch(struct call *call)
          "delay each update by a random part of this time"},
         {0, "least", ARGUMENT_NUMBER, &options.least, "N",
          "ignore a value with fewer than N lines or members"},
+        {0, "apply-old", ARGUMENT_FLAG, &options.apply_old, NULL,
+         "if CMD fails, run it again for the previous contents of FILE"},
         {0},
     };
     enum status status;
