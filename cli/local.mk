@@ -15,6 +15,7 @@ curlew_SOURCES = \
 	cli/client/problem.c cli/client/problem.h \
 	cli/client/reply_check.c cli/client/reply_check.h \
 	cli/client/settings.c cli/client/settings.h \
+	cli/client/slips.c cli/client/slips.h \
 	cli/client/stream.c cli/client/stream.h \
 	cli/client/target.c cli/client/target.h \
 	cli/client/token_source.c cli/client/token_source.h \

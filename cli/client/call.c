@@ -98,6 +98,13 @@ bool call_parse(struct call *call, const struct argument *rows, int least, int m
     return end == ARGUMENTS_OK;
 }
 
+static void report_slip(struct call *call)
+{
+    if (call->slip.text[0] != '\0')
+        notify("%s", call->slip.text);
+    call->slip.text[0] = '\0';
+}
+
 bool call_prepare(struct call *call)
 {
     const struct common *common = &call->common;
@@ -114,7 +121,11 @@ bool call_prepare(struct call *call)
         .agent = is_agent(call),
         .show_requests = common->show_requests};
     client_init(&call->client, &call->settings, &options);
-    return true;
+    call->slip =
+        slips_find(call->subcommand->name, &call->operands, call->after_dashes, &call->client);
+    if (call->slip.refused || common->dry_run)
+        report_slip(call);
+    return !call->slip.refused;
 }
 
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
@@ -170,12 +181,19 @@ enum status call_fetch(struct call *call, const char *method, const char *target
     return status;
 }
 
+// A background job would be stopped by a prompt, and a script with other input expects none.
+static bool asks_for_slip(const struct call *call)
+{
+    return call->slip.text[0] != '\0' && tcgetpgrp(STDIN_FILENO) == getpgrp();
+}
+
 // Opens the terminal for a prompt; returns NULL if there is to be no prompt. Prompts do not use
 // standard input, which may be a pipe with data. If standard error is not a terminal, as in scripts
 // that capture it, only the setting `confirm` causes a prompt.
 static FILE *open_terminal(const struct call *call, bool ask)
 {
-    bool asks = call->settings.confirm || (ask && isatty(STDERR_FILENO) == 1);
+    bool asks =
+        call->settings.confirm || ((ask || asks_for_slip(call)) && isatty(STDERR_FILENO) == 1);
 
     if (!asks || call->common.yes)
         return NULL;
@@ -207,6 +225,10 @@ bool call_permits(struct call *call, bool ask, const char *format, ...)
     char line[LINE_BYTES];
     va_list arguments;
 
+    // Completion adds slashes to paths, so a prompt that comes anyway needs no warning.
+    if (to != NULL && ask)
+        call->slip.text[0] = '\0';
+    report_slip(call);
     if (to == NULL)
         return true;
     fputs(dry ? "would " : "curlew: ", to);

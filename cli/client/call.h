@@ -9,6 +9,7 @@
 #include "cli/text/output.h"
 #include "cli/client/problem.h"
 #include "cli/client/settings.h"
+#include "cli/client/slips.h"
 
 struct call {
     const struct subcommand *subcommand;
@@ -22,6 +23,7 @@ struct call {
     int after_dashes;      // how many of the operands follow `--`
     uint64_t began_ns;     // when the program started, or the user last answered a prompt
     int64_t start_most_ms; // a subcommand's own limit for call_start_left_ms
+    struct slip slip;      // found by call_prepare, and not reported yet
 };
 
 // Parses the arguments (see arguments_take) and sets up the client. If it returns false, the
@@ -29,7 +31,7 @@ struct call {
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status);
 // The two halves of call_begin, for a subcommand that checks its arguments before it waits for a
-// token. If call_prepare fails, return STATUS_USAGE.
+// token. If call_prepare fails, as for a slip that it refuses, return STATUS_USAGE.
 bool call_parse(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status);
 bool call_prepare(struct call *call);
@@ -55,7 +57,7 @@ enum status call_fail(const struct call *call, const struct request *request,
 
 // Returns whether to make the change that `format` describes, such as "delete /a". A dry run prints
 // it and returns false. Prompts at a terminal if `ask` or the setting `confirm` is set, unless
-// --yes was given.
+// --yes was given. A slip causes a warning and, if a person waits at the terminal, a prompt.
 bool call_permits(struct call *call, bool ask, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 // Returns whether call_permits would print or prompt.

@@ -577,6 +577,20 @@ void settings_list(const char *begin)
     buffer_deinit(&config.text);
 }
 
+bool settings_has(const char *name)
+{
+    struct config config;
+    bool found = false;
+
+    config_read(&config);
+    for (char *line; !found && (line = config_next(&config)) != NULL;) {
+        const char *section = line[0] == '[' ? section_of(line) : NULL;
+        found = section != NULL && strcmp(section, name) == 0;
+    }
+    buffer_deinit(&config.text);
+    return found;
+}
+
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure)
 {
     *settings = (struct settings){0};

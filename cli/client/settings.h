@@ -38,4 +38,6 @@ bool settings_explain_tls(const struct settings *settings, char *into, size_t si
 bool settings_take_token(struct settings *settings);
 // Prints "@NAME", one per line, for each cluster whose name starts with `begin`.
 void settings_list(const char *begin);
+// Returns whether the file has a section for the cluster `name`.
+bool settings_has(const char *name);
 void settings_deinit(struct settings *settings);

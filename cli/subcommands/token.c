@@ -62,6 +62,19 @@ static enum status revoke(struct call *call, const char *id, const char *user)
     return status;
 }
 
+// With `token $UNSET >web.token`, an administrator gets a token for themselves.
+static void report_owner(const struct reply *reply, int64_t ttl_ms)
+{
+    struct json_object *made = json_read(reply->body.data, reply->body.length);
+    char time[CELL_MAX] = "";
+
+    if (ttl_ms >= 0)
+        output_duration(ttl_ms, time);
+    notify("no USER is named, so this token is for you, user %s; it %s%s", json_text(made, "user"),
+           ttl_ms >= 0 ? "expires in " : "never expires", time);
+    json_object_put(made);
+}
+
 static enum status make(struct call *call, const char *user, const char *label, int64_t ttl_ms)
 {
     struct json_object *body = json_object_new_object();
@@ -87,6 +100,8 @@ static enum status make(struct call *call, const char *user, const char *label, 
     enum status status = call_send(call, &request, &reply);
     if (status == STATUS_DONE)
         puts(token);
+    if (status == STATUS_DONE && user == NULL)
+        report_owner(&reply, ttl_ms);
     json_object_put(body);
     reply_deinit(&reply);
     return status;
