@@ -31,6 +31,9 @@ static void add_row(struct table *table, struct json_object *node)
 {
     struct json_object *stat = json_member(node, "stat");
 
+    if (json_flag(node, "denied"))
+        notify("you may not read %s, so its details are shown as 0",
+               brief(json_text(node, "path")).text);
     table_text(table, name_of(node));
     table_bytes(table, json_number(stat, "dataLength"));
     table_number(table, json_number(stat, "version"));

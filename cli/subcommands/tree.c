@@ -15,7 +15,9 @@ enum { INDENT = 2, PIPED_BYTES_MAX = 100 };
 struct drawing {
     const struct call *call;
     bool values;
-    int top; // depth of the first znode; -1 before it is printed
+    int top;        // depth of the first znode; -1 before it is printed
+    int64_t denied; // znodes that the user may not read
+    struct brief first_denied;
 };
 
 static int depth_of(const char *path)
@@ -57,6 +59,15 @@ static void print_value(struct json_object *node, int used)
     buffer_deinit(&value);
 }
 
+// A pipe gets only the name, because scripts read it.
+static void note_denied(struct drawing *drawing, const char *path)
+{
+    if (drawing->call->output.terminal)
+        fputs(" (denied)", stdout);
+    else if (drawing->denied++ == 0)
+        drawing->first_denied = brief(path);
+}
+
 static void draw(void *context, struct json_object *node)
 {
     struct drawing *drawing = context;
@@ -75,7 +86,9 @@ static void draw(void *context, struct json_object *node)
         name++;
     }
     output_text(name, strlen(name));
-    if (drawing->values)
+    if (json_flag(node, "denied"))
+        note_denied(drawing, path);
+    else if (drawing->values)
         print_value(node, indent + output_width(name, strlen(name)));
     putchar('\n');
 }
@@ -102,6 +115,11 @@ enum status subcommand_tree(struct call *call)
     struct pages pages = {
         .target = target_text(&target), .member = "nodes", .item = draw, .context = &drawing};
     status = pages_read(call, &pages);
+    if (drawing.denied == 1)
+        notify("you may not read %s, so only its name is shown", drawing.first_denied.text);
+    else if (drawing.denied > 1)
+        notify("you may not read %s and %" PRId64 " more, so only their names are shown",
+               drawing.first_denied.text, drawing.denied - 1);
     buffer_deinit(&target);
     return status;
 }

@@ -104,3 +104,12 @@ def test_a_token_without_a_user_names_its_owner_and_its_end(site):
         ended = site.curlew.run('token', *words)
         assert said in ended.stderr and ended.stdout.startswith(b'clw_') and ended.stdout.count(b'\n') == 1 and 'clw_' not in ended.stderr
     assert site.root.run('token', 'web').stderr == ''
+
+
+def test_a_denied_znode_does_not_look_like_an_empty_one(site, top):
+    site.root('put', f'{top}/hidden', 'secret')
+    site.root('user', 'web', '/=read', f'{top}/hidden=none')
+    ended = site.curlew.run('tree', '-d', top)
+    assert (ended.returncode, ended.stdout.decode()) == (0, f'{top}\n  hidden\n') and f'may not read {top}/hidden' in ended.stderr
+    assert at_terminal(site.curlew.environ, 'tree', '-d', top) == (0, f'{top}\n  hidden (denied)\n')
+    assert f'may not read {top}/hidden' in site.curlew.run('ls', '-l', top).stderr
