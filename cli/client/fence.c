@@ -15,13 +15,9 @@ const char *fence_tokens(void)
     return tokens != NULL && tokens[0] != '\0' ? tokens : NULL;
 }
 
-// Returns the URL without its scheme, user and password.
 static const char *address_of(const char *url)
 {
-    const char *address = strstr(url, "://") + 3;
-    const char *at = memrchr(address, '@', strcspn(address, "/"));
-
-    return at != NULL ? at + 1 : address;
+    return strstr(url, "://") + 3;
 }
 
 static bool is_listed(const char *list, const char *prefix, const char *word)

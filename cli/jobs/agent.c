@@ -377,8 +377,7 @@ static void take_answer(struct agent *agent, const struct reply *reply)
 
 static bool is_answer(const struct reply *reply)
 {
-    return reply->zxid[0] != '\0' && reply->whole &&
-           (reply->status == 200 || reply->status == 204 || reply->status == 404);
+    return reply->status == 200 || reply->status == 204 || reply->status == 404;
 }
 
 // Makes the next request read the value again, because the cluster may have been replaced by then.
