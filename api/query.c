@@ -213,22 +213,14 @@ static enum error parse_number(const struct parameter *parameter, const char *te
                        parameter->name, text, parameter->least, parameter->most);
 }
 
-// Parses a number and a unit (ms, s, m or h). At most nine digits are allowed, so the result cannot
-// overflow.
-static bool parse_duration_ms(const char *text, int64_t *value)
-{
-    return strspn(text, "0123456789") <= 9 &&
-           text_amount(text, text_milliseconds, (uint64_t *)value);
-}
-
 static enum error parse_duration(const struct parameter *parameter, const char *text,
                                  int64_t *value, struct problem *problem)
 {
-    if (!parse_duration_ms(text, value))
-        return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"%s\" is \"%s\"; it must be a duration with its unit, such as 500ms, "
-                           "30s, 5m or 1h",
-                           parameter->name, text);
+    const char *wanted = text_duration(text, value);
+
+    if (wanted != NULL)
+        return problem_set(problem, ERROR_BAD_QUERY, "\"%s\" is \"%.100s\"; it must be %s",
+                           parameter->name, text, wanted);
     if (*value >= parameter->least && *value <= parameter->most)
         return ERROR_OK;
     if (*value < parameter->least)
@@ -246,13 +238,13 @@ static enum error parse_position(const struct parameter *parameter, const char *
 
     if (event_id_parse(text, &query->since))
         return ERROR_OK;
-    if (parse_duration_ms(text, ago_ms) && *ago_ms >= parameter->least &&
+    if (text_duration(text, ago_ms) == NULL && *ago_ms >= parameter->least &&
         *ago_ms <= parameter->most)
         return ERROR_OK;
     return problem_set(
         problem, ERROR_BAD_QUERY,
         "\"%s\" is \"%s\"; it must be a zxid or an event ID. /v1/watch and /v1/history also take a "
-        "duration from 1ms to 8784h, in ms, s, m or h: for one day, use 24h",
+        "duration from 1ms to 366d, such as 90s, 1h30m or 7d",
         parameter->name, text);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Helpers for typed input: amounts with a unit, and misspelt names.
+// Helpers for typed input: amounts with a unit, durations, and misspelt names.
 #pragma once
 
 #include <stdbool.h>
@@ -12,10 +12,13 @@ struct text_unit {
     uint64_t factor;
 };
 
-extern const struct text_unit text_milliseconds[]; // ms, s, m and h
-
-// Parses decimal digits followed by one of `units`, such as "5m", and stores number times factor in
+// Parses decimal digits followed by one of `units`, such as "5K", and stores number times factor in
 // *amount. Returns false for any other text, or if the product overflows.
 bool text_amount(const char *text, const struct text_unit *units, uint64_t *amount);
+// Parses a duration: one or more numbers, each with a unit that is shorter than the one before, as
+// in "500ms", "1.5h", "1m0s", "7d" or "1h 30min". Returns NULL and sets *ms, or else returns what
+// the text must be, as the end of a sentence that begins with "it must be". After an overflow,
+// *ms is INT64_MAX.
+const char *text_duration(const char *text, int64_t *ms);
 // Returns the Levenshtein distance between the first 64 bytes of two names.
 size_t text_distance(const char *a, const char *b);

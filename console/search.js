@@ -6,7 +6,7 @@ const PAUSE_MS = 60; // between a key and the request
 const HITS_MAX = 300;
 const SHOWN = 50;
 const PAGES_MAX = 200; // per search: four seconds of the node's time
-const UNITS = {s: 1e3, m: 6e4, h: 36e5, d: 864e5};
+const UNITS = {'w(eeks?)?': 6048e5, 'd(ays?)?': 864e5, 'h(r|ours?)?': 36e5, 'm(in|inutes?)?': 6e4, 's(ec|econds?)?': 1e3, 'ms(ec)?': 1};
 const SCREENS = {Tree: '#/', 'What changed?': '#/', Sessions: '#sessions', Locks: '#locks', Groups: '#groups', Events: '#events', Cluster: '#cluster'};
 
 const lower = (text) => text.toLowerCase();
@@ -19,11 +19,26 @@ function addressIn(text) {
 	return hash ?? (kind && `#${['groups', 'locks', 'sessions'].includes(kind) ? kind : ''}${path.replace(/\/+$/, '') || '/'}`);
 }
 
+// Returns the milliseconds of a duration such as '1h30m', or NaN. The rules are those of text_duration in base/text.h.
+function milliseconds(text) {
+	let sum = 0, previous = Infinity;
+	const rest = text.replace(/(\d*\.\d+|\d+)([a-z]+)/gy, (_, number, name) => {
+		const unit = Object.entries(UNITS).find(([names, ms]) => ms < previous && new RegExp(`^${names}$`).test(name))?.[1] ?? NaN;
+		const [whole, fraction = ''] = number.split('.');
+		const part = fraction * unit / 10 ** fraction.length;
+		sum += Number.isInteger(part) ? whole * unit + part : NaN;
+		previous = unit;
+		return '';
+	});
+	return rest ? NaN : sum;
+}
+
 // 'limits prod below:/config since:1d' is {words: ['limits', 'prod'], phrase, top: '/config', after: a time}.
 function parse(text) {
 	const wish = {top: '/', after: 0};
-	const phrase = text.replace(/(?:^|\s)(?:below:\/?(\S*)|since:(\d+)([smhd])(?!\S))/g, (_, top, number, unit) => {
-		if (unit) wish.after = now() - number * UNITS[unit];
+	const phrase = text.replace(/(?:^|\s)(?:below:\/?(\S*)|since:(\S+))/g, (all, top, since) => {
+		if (since && Number.isNaN(milliseconds(since))) return all;
+		if (since) wish.after = now() - milliseconds(since);
 		else wish.top = '/' + top.replace(/\/+$/, '');
 		return '';
 	}).trim();

@@ -83,16 +83,33 @@ static void print_names(const struct table *table)
 
 // ---- Values -------------------------------------------------------------------------------------
 
+// Like text_duration, but a whole number without a unit is seconds. A fraction needs its unit,
+// because `undo --to 12.30` more likely means a time of day.
+static const char *read_duration(const char *text, int64_t *ms)
+{
+    static const struct text_unit seconds[] = {{"", 1000}, {NULL, 0}};
+    uint64_t bare;
+
+    if (!text_amount(text, seconds, &bare) || bare > INT64_MAX)
+        return text_duration(text, ms);
+    *ms = (int64_t)bare;
+    return NULL;
+}
+
 int64_t duration_parse(const char *text)
 {
-    static const struct text_unit units[] = {{"", 1000},   {"ms", 1},      {"s", 1000},
-                                             {"m", 60000}, {"h", 3600000}, {"d", 86400000},
-                                             {NULL, 0}};
-    uint64_t ms;
+    int64_t ms;
 
-    if (!text_amount(text, units, &ms) || strtoll(text, NULL, 10) > INT64_MAX / 86400000)
-        return -1;
-    return (int64_t)ms;
+    return read_duration(text, &ms) == NULL ? ms : -1;
+}
+
+static bool set_duration(const struct argument *row, const char *text)
+{
+    const char *wanted = read_duration(text, row->into);
+
+    if (wanted != NULL)
+        fprintf(stderr, "curlew: --%s is \"%s\"; it must be %s\n", row->name, text, wanted);
+    return wanted == NULL;
 }
 
 static bool number_parse(const char *text, int64_t *number)
@@ -119,13 +136,7 @@ static bool set_value(const struct argument *row, const char *text)
         fprintf(stderr, "curlew: --%s is \"%s\"; it must be a number\n", row->name, text);
         return false;
     case ARGUMENT_DURATION:
-        *(int64_t *)row->into = duration_parse(text);
-        if (*(int64_t *)row->into >= 0)
-            return true;
-        fprintf(stderr,
-                "curlew: --%s is \"%s\"; it must be a time such as 500ms, 10s, 5m, 1h or 7d\n",
-                row->name, text);
-        return false;
+        return set_duration(row, text);
     }
     UNREACHABLE();
 }

@@ -24,7 +24,7 @@ enum option_type {
     OPTION_LIST,     // struct option_list
     OPTION_COUNT,    // uint64_t
     OPTION_BYTES,    // uint64_t; "64MiB", "1GiB", "4096"
-    OPTION_DURATION, // uint64_t, milliseconds; "500ms", "10s", "5m", "1h"
+    OPTION_DURATION, // uint64_t, milliseconds; "500ms", "1.5s", "1h30m", "7d"
     OPTION_FLAG,     // bool, no value
 };
 
@@ -243,23 +243,31 @@ static const struct text_unit byte_units[] = {
     {"G", GIB}, {"GiB", GIB}, {"T", 1024 * GIB}, {"TiB", 1024 * GIB}, {NULL, 0}};
 static const struct text_unit count_units[] = {{"", 1}, {NULL, 0}};
 
-static const struct {
-    const struct text_unit *units;
-    const char *example;
-} numbers[] = {
-    [OPTION_COUNT] = {count_units, "a number"},
-    [OPTION_BYTES] = {byte_units, "a size such as 64MiB"},
-    [OPTION_DURATION] = {text_milliseconds, "a duration such as 500ms, 10s, 5m or 1h"},
-};
+// Returns NULL, or else what the text must be.
+static const char *parse_number(enum option_type type, const char *text, uint64_t *number)
+{
+    int64_t ms = 0;
+
+    if (type == OPTION_COUNT)
+        return text_amount(text, count_units, number) ? NULL : "a number";
+    if (type == OPTION_BYTES)
+        return text_amount(text, byte_units, number)
+                   ? NULL
+                   : "a size such as 64MiB: a whole number of bytes, KiB, MiB, GiB or TiB";
+    const char *wanted = text_duration(text, &ms);
+    *number = (uint64_t)ms;
+    return ms == INT64_MAX ? NULL : wanted; // the caller names the range
+}
 
 static enum error set_number(const struct option_row *row, const char *source, const char *text,
                              uint64_t *field, struct failure *failure)
 {
     uint64_t number;
+    const char *wanted = parse_number(row->type, text, &number);
 
-    if (!text_amount(text, numbers[row->type].units, &number))
-        return failure_set(failure, ERROR_USAGE, "%s is \"%s\"; it must be %s", source, text,
-                           numbers[row->type].example);
+    if (wanted != NULL)
+        return failure_set(failure, ERROR_USAGE, "%s is \"%.200s\"; it must be %s", source, text,
+                           wanted);
     if (number < row->minimum || number > row->maximum)
         return failure_set(
             failure, ERROR_USAGE, "%s is \"%s\"; it must be between %" PRIu64 " and %" PRIu64 "%s",
@@ -595,8 +603,8 @@ void options_help(FILE *to)
         "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
         "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
         "the environment; both are read at each start. In a variable, separate the values\n"
-        "of a repeatable option with commas. TIME needs a unit: ms, s, m or h. BYTES may\n"
-        "have one: KiB, MiB, GiB or TiB.\n\n",
+        "of a repeatable option with commas. TIME needs a unit, as in 500ms, 1.5s, 1h30m\n"
+        "or 7d. BYTES may have one: KiB, MiB, GiB or TiB.\n\n",
         to);
     for (size_t i = 0; i < ROW_COUNT; i++)
         print_row(to, &rows[i]);

@@ -115,7 +115,7 @@ static void time_to_live_has_bounds(void **state)
 {
     (void)state;
     assert_refused("ttl=0ms", QUERIES_POST, "at least 1ms");
-    assert_refused("ttl=1099511627776ms", QUERIES_POST, "a duration with its unit");
+    assert_refused("ttl=1099511627776ms", QUERIES_POST, "can be at most");
     assert_refused("ttl=999999999h", QUERIES_POST, "can be at most");
 }
 

@@ -22,3 +22,6 @@ tests_unit_base_test_log_json_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/base/test_log_queue
 tests_unit_base_test_log_queue_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/base/test_duration
+tests_unit_base_test_duration_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)

@@ -128,15 +128,16 @@ static void amount_is_digits_and_a_unit(void **state)
                                       "0x5s",
                                       "18446744073709551616ms",
                                       "18446744073709552s"};
+    static const struct text_unit units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {NULL, 0}};
     uint64_t ms;
 
     (void)state;
-    assert_true(text_amount("010m", text_milliseconds, &ms));
+    assert_true(text_amount("010m", units, &ms));
     assert_int_equal(ms, 600000);
-    assert_true(text_amount("18446744073709551615ms", text_milliseconds, &ms));
+    assert_true(text_amount("18446744073709551615ms", units, &ms));
     assert_int_equal(ms, UINT64_MAX);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        assert_false(text_amount(bad[i], text_milliseconds, &ms));
+        assert_false(text_amount(bad[i], units, &ms));
 }
 
 static void distance_counts_edits(void **state)

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The API, the daemon and the command read durations by the same rules."""
+from urllib.parse import quote
+
+import pytest
+
+from harness.client import expect
+from harness.command import Curlew
+from .helpers import run
+
+
+@pytest.fixture
+def curlew(daemon, tmp_path):
+    return Curlew(f'http://127.0.0.1:{daemon.port}', home=tmp_path)
+
+
+@pytest.mark.parametrize('text, ms', [('90.5s', 90500), ('1h0m0s', 3600000), ('1h 30min', 5400000), ('7d', 604800000)])
+def test_a_duration_means_the_same_everywhere(api, curlew, text, ms):
+    taken = api.request('POST', f'/v1/locks/l{ms}?ttl={quote(text)}', b'', {'Accept': 'application/json'})
+    assert expect(taken, 200).json['ttl_ms'] == ms
+    assert run('--way-back', text, '--version').returncode == 0
+    assert f'ttl={ms}ms' in curlew.run('lock', '--keep', text, '--curl', f'/k{ms}', '--', 'true').stderr
+
+
+@pytest.mark.parametrize('text, wanted', [('0.5ms', 'whole number of milliseconds'), ('1h30', 'with its unit'), ('1.5', 'with its unit')])
+def test_a_wrong_duration_gets_the_same_reason_everywhere(api, curlew, text, wanted):
+    assert wanted in expect(api.request('POST', f'/v1/znodes/t?ttl={text}', b''), 400).json['detail']
+    for ended in run('--way-back', text), curlew.run('get', '/', '--wait', text):
+        assert ended.returncode == 64 and wanted in ended.stderr
+
+
+@pytest.mark.parametrize('text, sent', [('90', 'since=90000ms'), ('1m0.5s', 'since=60500ms'), ('12d0.5s', 'since=1036801s')])
+def test_the_command_sends_only_what_old_nodes_know(curlew, text, sent):
+    assert sent in curlew.run('log', '/', '--since', text, '--curl').stderr
