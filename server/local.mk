@@ -33,10 +33,15 @@ server_libserver_a_SOURCES = \
 	server/catchup/transfer.c server/catchup/transfer.h \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
 	server/config/client_url.c server/config/client_url.h \
+	server/config/debris.c server/config/debris.h \
+	server/config/guesses.c server/config/guesses.h \
 	server/config/limits.c server/config/limits.h \
 	server/config/names.c server/config/names.h \
 	server/config/options.c server/config/options.h \
+	server/config/paths.c server/config/paths.h \
 	server/config/peer_list.c server/config/peer_list.h \
+	server/config/protocols.c \
+	server/config/risks.c server/config/risks.h \
 	server/host/database_space.c server/host/database_space.h \
 	server/host/fatal.c server/host/fatal.h \
 	server/host/memory_limit.c server/host/memory_limit.h \

@@ -16,10 +16,12 @@
 #include "config.h"
 #include "server/backup/check.h"
 #include "server/host/fatal.h"
+#include "server/config/debris.h"
 #include "server/config/limits.h"
 #include "server/host/no_space.h"
 #include "server/node/node.h"
 #include "server/config/options.h"
+#include "server/config/risks.h"
 #include "server/tools/task.h"
 
 enum { EXIT_CANNOT_START = 78 };
@@ -120,7 +122,10 @@ static int run(struct options *options)
     log_start();
     log_write(LOG_INFO, "starting", "version=%s pid=%d", PACKAGE_VERSION, getpid());
     options_log(options);
-    enum error error = limits_fit(options, &failure);
+    risks_log(options);
+    enum error error = options_check_paths(options, false, &failure);
+    if (error == ERROR_OK)
+        error = limits_fit(options, &failure);
     if (error == ERROR_OK)
         error = node_start(options, &signals.node, &failure);
     if (error != ERROR_OK) {
@@ -147,7 +152,7 @@ int main(int argc, char **argv)
 
     if (task_take(&argc, &argv, &task, &failure) != ERROR_OK ||
         options_parse(argc, argv, &options, &failure) != ERROR_OK) {
-        fprintf(stderr, "curlewd: %s\n", failure.text);
+        debris_print(&failure);
         return EXIT_USAGE;
     }
     if (options.help) {

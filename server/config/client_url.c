@@ -32,7 +32,8 @@ enum error client_url_check(const char *url, struct failure *failure)
     return failure_set(failure, ERROR_USAGE,
                        "--client-url is \"%.300s\"; it must be a URL such as "
                        "https://n1.example:2181, with at most %d bytes and without a user or query",
-                       url, NODE_URL_MAX - 1);
+                       strchr(url, '@') != NULL ? "(not shown: it may have a password)" : url,
+                       NODE_URL_MAX - 1);
 }
 
 static bool is_every_address(const char *host)

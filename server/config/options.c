@@ -5,7 +5,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,12 +14,17 @@
 #include "base/text.h"
 #include "edge/door/listen_address.h"
 #include "server/config/client_url.h"
+#include "server/config/debris.h"
+#include "server/config/guesses.h"
 #include "server/config/names.h"
+#include "server/config/paths.h"
 #include "server/config/peer_list.h"
 #include "storage/state/session.h"
 
 enum option_type {
     OPTION_TEXT,     // const char *
+    OPTION_INPUT,    // const char *; a file with keys or secrets
+    OPTION_OUTPUT,   // const char *; a path that is created if it is missing
     OPTION_LIST,     // struct option_list
     OPTION_COUNT,    // uint64_t
     OPTION_BYTES,    // uint64_t; "64MiB", "1GiB", "4096"
@@ -48,19 +52,20 @@ struct option_row {
     }
 
 static const struct option_row rows[] = {
-    ROW("data-dir", OPTION_TEXT, data_dir, "./data", 0, 0, "DIR",
+    ROW("data-dir", OPTION_OUTPUT, data_dir, "./data", 0, 0, "DIR",
         "directory for the journal and the checkpoints; keep nothing else in it"),
-    ROW("live-dir", OPTION_TEXT, live_dir, "", 0, 0, "DIR",
+    ROW("live-dir", OPTION_OUTPUT, live_dir, "", 0, 0, "DIR",
         "directory for the database, which is rebuilt at each start; each node needs its own; "
         "default: live/ in the data directory"),
     ROW("listen", OPTION_TEXT, listen, "127.0.0.1:2181", 0, 0, "ADDR:PORT",
         "address for clients; *:PORT listens on all addresses, and port 0 picks a free port. With "
         "a name, the node listens on up to 8 of its addresses; with localhost, only on loopback"),
-    ROW("tls-certificate", OPTION_TEXT, tls_certificate, "", 0, 0, "FILE",
+    ROW("tls-certificate", OPTION_INPUT, tls_certificate, "", 0, 0, "FILE",
         "PEM certificate, with its chain, for TLS on the client port; clients on other machines "
         "must then use TLS"),
-    ROW("tls-key", OPTION_TEXT, tls_key, "", 0, 0, "FILE", "PEM private key for --tls-certificate"),
-    ROW("tls-authority", OPTION_TEXT, tls_authority, "", 0, 0, "FILE",
+    ROW("tls-key", OPTION_INPUT, tls_key, "", 0, 0, "FILE",
+        "PEM private key for --tls-certificate"),
+    ROW("tls-authority", OPTION_INPUT, tls_authority, "", 0, 0, "FILE",
         "PEM certificates of the CA whose client certificates identify users; must not be the CA "
         "of the nodes"),
     ROW("access", OPTION_TEXT, access, "", 0, 0, "open|closed",
@@ -73,10 +78,10 @@ static const struct option_row rows[] = {
     ROW("client-url", OPTION_TEXT, client_url, "", 0, 0, "URL",
         "URL of this node that /v1/cluster gives to clients; default: from --listen or, if that is "
         "all addresses, from --published, which in a cluster must name this node's host"),
-    ROW("root-token-file", OPTION_TEXT, root_token_file, "", 0, 0, "FILE",
+    ROW("root-token-file", OPTION_INPUT, root_token_file, "", 0, 0, "FILE",
         "file with a root token for all nodes, in addition to the one that 'curlewd token' prints; "
         "reloaded when it changes"),
-    ROW("audit", OPTION_TEXT, audit, "", 0, 0, "FILE",
+    ROW("audit", OPTION_OUTPUT, audit, "", 0, 0, "FILE",
         "audit log with one line of JSON for each change and each refused request; - is standard "
         "output. If the file is moved, a new one is created"),
     ROW("id", OPTION_COUNT, id, "0", 0, 65535, "N",
@@ -95,13 +100,13 @@ static const struct option_row rows[] = {
         "address at which other nodes reach this node; without PORT, 2190. A node that is not in "
         "--peers joins that cluster. Without --peers, other nodes can join only if this is set; "
         "default: this node's entry in --peers, or else the host name"),
-    ROW("peer-certificate", OPTION_TEXT, peer_certificate, "", 0, 0, "FILE",
+    ROW("peer-certificate", OPTION_INPUT, peer_certificate, "", 0, 0, "FILE",
         "PEM certificate of this node, for TLS between nodes"),
-    ROW("peer-key", OPTION_TEXT, peer_key, "", 0, 0, "FILE",
+    ROW("peer-key", OPTION_INPUT, peer_key, "", 0, 0, "FILE",
         "PEM private key for --peer-certificate"),
-    ROW("peer-authority", OPTION_TEXT, peer_authority, "", 0, 0, "FILE",
+    ROW("peer-authority", OPTION_INPUT, peer_authority, "", 0, 0, "FILE",
         "PEM certificates of the CA that signs the nodes' certificates"),
-    ROW("peer-secret", OPTION_TEXT, peer_secret, "", 0, 0, "FILE",
+    ROW("peer-secret", OPTION_INPUT, peer_secret, "", 0, 0, "FILE",
         "file with a secret of at least 16 characters with which nodes authenticate each other; a "
         "node uses the first line and accepts any line"),
     ROW("heartbeat", OPTION_DURATION, heartbeat_ms, "100ms", 10, 10000, "TIME",
@@ -212,29 +217,32 @@ static const struct option_row *find_row(const char *name, size_t length)
     return NULL;
 }
 
-// Returns the option whose name is closest to `name`, or NULL if none is close. `name` is spelt as
-// on the command line, without the leading dashes.
+// Returns the option that an unknown name probably means, or NULL.
 static const struct option_row *nearest_row(const char *name)
 {
-    const struct option_row *nearest = &rows[0];
+    const char *names[ROW_COUNT + 1] = {0};
 
-    for (size_t i = 1; i < ROW_COUNT; i++) {
-        if (text_distance(name, rows[i].name) < text_distance(name, nearest->name))
-            nearest = &rows[i];
-    }
-    return text_distance(name, nearest->name) > 1 + strlen(nearest->name) / 3 ? NULL : nearest;
+    for (size_t i = 0; i < ROW_COUNT; i++)
+        names[i] = rows[i].name;
+    const char *meant = guess_option(name, names);
+    return meant != NULL ? find_row(meant, strlen(meant)) : NULL;
 }
 
+// The message contains only the name, because the value may be a secret.
 static enum error unknown_option(const char *argument, struct failure *failure)
 {
-    char name[NAME_MAX_BYTES + 1];
+    char name[NAME_MAX_BYTES];
+    int length = (int)strcspn(argument + 2, "= \t\r\n");
 
-    snprintf(name, sizeof name, "%s", argument + strspn(argument, "-"));
-    name[strcspn(name, "=")] = '\0';
+    snprintf(name, sizeof name, "%.*s", length, argument + 2);
     const struct option_row *nearest = nearest_row(name);
     if (nearest == NULL)
-        return failure_set(failure, ERROR_USAGE, "unknown option %s; --help lists them", argument);
-    return failure_set(failure, ERROR_USAGE, "unknown option %s: did you mean --%s?", argument,
+        return failure_set(failure, ERROR_USAGE, "unknown option --%s; --help lists them", name);
+    if (strcmp(nearest->name, name) == 0)
+        return failure_set(failure, ERROR_USAGE,
+                           "--%s has a blank or line end in the same argument; write %s", name,
+                           nearest->value != NULL ? "= before its value" : "it without");
+    return failure_set(failure, ERROR_USAGE, "unknown option --%s: did you mean --%s?", name,
                        nearest->name);
 }
 
@@ -322,6 +330,8 @@ static enum error set_value(struct options *options, const struct option_row *ro
     options->texts[row - rows] = text;
     switch (row->type) {
     case OPTION_TEXT:
+    case OPTION_INPUT:
+    case OPTION_OUTPUT:
         *(const char **)field = text;
         return ERROR_OK;
     case OPTION_LIST:
@@ -346,6 +356,16 @@ static void environment_name(const struct option_row *row, char into[NAME_MAX_BY
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
+// Writes the name under which the option was given: that of its variable, or "--name".
+static void given_name(const struct options *options, const struct option_row *row,
+                       char into[NAME_MAX_BYTES])
+{
+    if (options->sources[row - rows] == OPTION_ENVIRONMENT)
+        environment_name(row, into);
+    else
+        snprintf(into, NAME_MAX_BYTES, "--%s", row->name);
+}
+
 // Sets an option to its default, and then to the value of its environment variable, if any.
 static enum error set_from_environment(struct options *options, const struct option_row *row,
                                        struct failure *failure)
@@ -361,19 +381,29 @@ static enum error set_from_environment(struct options *options, const struct opt
     return set_value(options, row, OPTION_ENVIRONMENT, name, text, failure);
 }
 
-// Parses "--name value" or "--name=value". Sets `*taken` to the number of arguments used.
+// Parses "--name value" or "--name=value". Sets `*taken` to the number of arguments used. `*last`
+// is the previous option, or NULL.
 static enum error set_from_argument(struct options *options, char **arguments, int *taken,
-                                    struct failure *failure)
+                                    const struct option_row **last, struct failure *failure)
 {
     const char *name = strcmp(arguments[0], "-h") == 0 ? "--help" : arguments[0];
     size_t length = strcspn(name, "=");
+    bool is_option = strncmp(name, "--", 2) == 0;
     char source[NAME_MAX_BYTES];
 
     *taken = 1;
-    if (strncmp(name, "--", 2) != 0)
+    if (!is_option && *last != NULL && (*last)->type == OPTION_INPUT)
         return failure_set(failure, ERROR_USAGE,
-                           "unexpected argument \"%s\"; options start with --", name);
-    const struct option_row *row = find_row(name + 2, length - 2);
+                           "unexpected argument after --%s; give the name of one file, not its "
+                           "content (the argument is not shown, because it may be a secret)",
+                           (*last)->name);
+    if (!is_option) {
+        int shown = strncmp(name, "clw_", 4) == 0 ? 4 : (int)length; // never a token or a value
+        return failure_set(failure, ERROR_USAGE,
+                           "unexpected argument \"%.*s%s\"; options start with --", shown, name,
+                           name[shown] != '\0' ? "..." : "");
+    }
+    const struct option_row *row = *last = find_row(name + 2, length - 2);
     if (row == NULL)
         return unknown_option(name, failure);
     snprintf(source, sizeof source, "--%s", row->name);
@@ -469,8 +499,9 @@ static enum error check_access(const struct options *options, struct failure *fa
                : ERROR_OK;
 }
 
-enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure)
+static enum error parse(int argc, char **argv, struct options *options, struct failure *failure)
 {
+    const struct option_row *last = NULL;
     enum log_level level;
     struct peer_list list;
     enum error error = ERROR_OK;
@@ -480,7 +511,7 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
     for (size_t i = 0; i < ROW_COUNT && error == ERROR_OK; i++)
         error = set_from_environment(options, &rows[i], failure);
     for (int i = 1; i < argc && error == ERROR_OK; i += taken)
-        error = set_from_argument(options, &argv[i], &taken, failure);
+        error = set_from_argument(options, &argv[i], &taken, &last, failure);
     if (error == ERROR_OK && !log_parse_level(options->log_level, &level))
         error = failure_set(failure, ERROR_USAGE,
                             "--log-level is \"%s\"; it must be debug, info, warning or error",
@@ -510,6 +541,55 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
     if (error == ERROR_OK)
         error = cluster_name_parse(options->cluster_name, &options->name, failure);
     return error == ERROR_OK ? peer_list_parse(options->peers, &list, failure) : error;
+}
+
+enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure)
+{
+    enum error error = parse(argc, argv, options, failure);
+    char name[NAME_MAX_BYTES];
+
+    // A message about a value begins with the name of its option or variable.
+    size_t length = error != ERROR_OK ? strcspn(failure->text, " :") : 0;
+    for (const struct option_row *row = rows; row < rows + ROW_COUNT && length > 2; row++) {
+        given_name(options, row, name);
+        bool meant = row == find_row(failure->text + 2, length - 2) ||
+                     (strlen(name) == length && strncmp(name, failure->text, length) == 0);
+        if (meant && options->texts[row - rows] != NULL)
+            debris_explain(name, options->texts[row - rows], failure);
+    }
+    return error;
+}
+
+// A node that no other node can reach does not read the files for them, except to compare the two
+// authorities.
+static bool is_unread(const struct options *options, const struct option_row *row)
+{
+    if (strcmp(row->name, "peer-authority") == 0 && options->tls_authority[0] != '\0')
+        return false;
+    return strncmp(row->name, "peer-", 5) == 0 && options->peers[0] == '\0' &&
+           options->peer_address[0] == '\0';
+}
+
+enum error options_check_paths(const struct options *options, bool only_directories,
+                               struct failure *failure)
+{
+    char name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
+    enum error error = ERROR_OK;
+
+    for (const struct option_row *row = rows; row < rows + ROW_COUNT && error == ERROR_OK; row++) {
+        const char *path = options->texts[row - rows];
+        given_name(options, row, name);
+        if (row->type == OPTION_OUTPUT && (!only_directories || strcmp(row->value, "DIR") == 0))
+            error = path_check_output(name, path, failure);
+        if (row->type == OPTION_INPUT && !only_directories)
+            error = path_check_input(name, path, failure);
+        if (error != ERROR_OK && is_unread(options, row)) {
+            log_write(LOG_WARNING, "an option for other nodes is wrong", "reason=%s",
+                      log_quote(quoted, failure->text));
+            error = ERROR_OK;
+        }
+    }
+    return error;
 }
 
 bool options_is_given(const struct options *options, const char *name)
@@ -613,49 +693,48 @@ void options_help(FILE *to)
 static void log_row(const struct options *options, const struct option_row *row)
 {
     enum option_source source = options->sources[row - rows];
-    char quoted[LOG_QUOTED_MAX], variable[NAME_MAX_BYTES];
+    const char *text = options->texts[row - rows];
+    char quoted[LOG_QUOTED_MAX], name[NAME_MAX_BYTES];
 
     if (source == OPTION_PRESET)
         return;
-    environment_name(row, variable);
-    log_write(LOG_INFO, "option", "name=--%s value=%s from=%s", row->name,
-              log_quote(quoted, options->texts[row - rows]),
-              source == OPTION_ENVIRONMENT ? variable : "command-line");
+    given_name(options, row, name);
+    if (row->type == OPTION_INPUT && !path_may_be_shown(text))
+        text = "(not shown)";
+    log_write(LOG_INFO, "option", "name=--%s value=%s from=%s", row->name, log_quote(quoted, text),
+              source == OPTION_ENVIRONMENT ? name : "command-line");
+    const char *debris = row->type == OPTION_TEXT ? debris_find(text) : NULL;
+    if (debris != NULL)
+        log_write(LOG_WARNING, "an odd value is used as it is", "reason=\"%s %s\"", name, debris);
 }
 
-// The command `curlew` reads these, and often shares an environment with the daemon.
-static bool is_client_variable(const char *variable)
-{
-    static const char *const names[] = {"URL", "TOKEN_FILE", "AUTHORITY", "CERTIFICATE",
-                                        "KEY", "LOCK",       "FENCE"};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(variable + sizeof PREFIX - 1, names[i]) == 0)
-            return true;
-    }
-    return false;
-}
-
-// An unknown variable is only a warning, because other programs set some too. For example,
-// Kubernetes sets them for a service named "curlew".
+// An unknown variable is only a warning, because other programs set some too. Its value is not
+// logged, because it may be a secret.
 static void warn_of_variable(const char *assignment)
 {
     char variable[NAME_MAX_BYTES], name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
     size_t length = strcspn(assignment, "=");
 
-    if (strncmp(assignment, PREFIX, sizeof PREFIX - 1) != 0 || length >= sizeof variable)
+    if (strncmp(assignment, PREFIX, sizeof PREFIX - 1) != 0)
         return;
     snprintf(variable, sizeof variable, "%.*s", (int)length, assignment);
     snprintf(name, sizeof name, "%s", variable + sizeof PREFIX - 1);
+    if (guess_is_for_others(name, assignment + length))
+        return;
     for (char *at = name; *at != '\0'; at++)
         *at = *at == '_' ? '-' : (char)tolower((unsigned char)*at);
     const struct option_row *nearest = nearest_row(name);
-    if (nearest == NULL || is_client_variable(variable))
+    if (nearest == NULL || nearest->type == OPTION_FLAG) {
+        log_write(LOG_WARNING, "unknown environment variable",
+                  "variable=%s action=\"it is ignored; curlewd --help lists the variables\"",
+                  log_quote(quoted, variable));
         return;
+    }
     environment_name(nearest, name);
     if (strcmp(name, variable) != 0)
-        log_write(LOG_WARNING, "unknown environment variable", "variable=%s nearest=%s",
-                  log_quote(quoted, variable), name);
+        log_write(LOG_WARNING, "unknown environment variable",
+                  "variable=%s nearest=%s action=\"it is ignored; set %s=%s\"",
+                  log_quote(quoted, variable), name, name, nearest->value);
 }
 
 void options_log(const struct options *options)
@@ -664,60 +743,4 @@ void options_log(const struct options *options)
         log_row(options, &rows[i]);
     for (char **variable = environ; *variable != NULL; variable++)
         warn_of_variable(*variable);
-}
-
-struct frontend_limits options_frontend_limits(const struct options *options)
-{
-    return (struct frontend_limits){
-        .connections = (uint32_t)options->max_connections,
-        .connections_per_address = (uint32_t)options->max_connections_per_address,
-        .memory_bytes = options->max_bodies_bytes,
-    };
-}
-
-// With two processors, a second worker only alternates with the first, and each handles fewer
-// requests per wake-up.
-static uint32_t zookeeper_workers(const struct options *options)
-{
-    cpu_set_t processors;
-    bool few =
-        sched_getaffinity(0, sizeof processors, &processors) == 0 && CPU_COUNT(&processors) <= 2;
-
-    return few && !options_is_given(options, "http-workers") ? 1 : (uint32_t)options->http_workers;
-}
-
-struct zookeeper_settings options_zookeeper_settings(const struct options *options)
-{
-    return (struct zookeeper_settings){
-        .workers = zookeeper_workers(options),
-        .work_max = (uint32_t)options->max_transaction_nodes,
-        .container_ms = options->container_retention_ms,
-        .timeout_least_ms = (uint32_t)options->zookeeper_timeout_min_ms,
-        .timeout_most_ms = (uint32_t)options->zookeeper_timeout_max_ms,
-        .needs_tls = options->tls_certificate[0] != '\0',
-    };
-}
-
-struct api_limits options_api_limits(const struct options *options)
-{
-    return (struct api_limits){
-        .workers = (uint32_t)options->http_workers,
-        .stream_workers = (uint32_t)options->stream_workers,
-        .url_bytes = (uint32_t)options->max_url_bytes,
-        .header_bytes = (uint32_t)options->max_header_bytes,
-        .body_bytes = (uint32_t)options->max_body_bytes,
-        .json_depth = (uint32_t)options->max_json_depth,
-        .multi_ops = (uint32_t)options->max_multi_ops,
-        .transaction_nodes = (uint32_t)options->max_transaction_nodes,
-        .container_retention_ms = options->container_retention_ms,
-        .list_items = (uint32_t)options->max_list_items,
-        .page_bytes = (uint32_t)options->max_page_bytes,
-        .request_timeout_ms = options->request_timeout_ms,
-        .idle_timeout_ms = options->idle_timeout_ms,
-        .wait_default_ms = options->wait_default_ms,
-        .wait_max_ms = options->wait_max_ms,
-        .key_retention_ms = options->key_retention_ms,
-        .key_capacity = (uint32_t)options->key_capacity,
-        .slow_request_ms = options->slow_request_ms,
-    };
 }

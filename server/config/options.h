@@ -99,8 +99,12 @@ void options_help(FILE *to);
 bool options_is_given(const struct options *options, const char *name);
 // Returns the path of the live directory. Ownership: the caller frees it.
 char *options_live_dir(const struct options *options);
-// Logs the value and source of each option that was set. Warns about each environment variable that
-// looks like a misspelt option.
+// Checks the options that name paths, as paths.h says. Call it before any of them is used.
+// Errors: IO, with a message.
+enum error options_check_paths(const struct options *options, bool only_directories,
+                               struct failure *failure);
+// Logs the value and source of each option that was set, but nothing that may be a secret. Warns
+// about each unknown environment variable that begins with CURLEW_.
 void options_log(const struct options *options);
 // Returns the mode that --console selects.
 enum console_mode options_console(const struct options *options);

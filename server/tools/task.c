@@ -13,11 +13,13 @@
 #include "edge/access/root_token.h"
 #include "server/backup/check.h"
 #include "server/backup/export.h"
+#include "server/config/debris.h"
 #include "server/tools/health.h"
 
 struct task_kind {
     const char *name;
     bool reads_backup;
+    bool creates_cluster;
     int (*run)(const struct task *task, const struct options *options);
 };
 
@@ -96,8 +98,9 @@ static int run_adopt(const struct task *task, const struct options *options)
 }
 
 static const struct task_kind kinds[] = {
-    {"health", false, run_health}, {"token", false, run_token},    {"check", true, run_check},
-    {"export", true, run_export},  {"restore", true, run_restore}, {"adopt", false, run_adopt},
+    {"health", false, false, run_health}, {"token", false, false, run_token},
+    {"check", true, false, run_check},    {"export", true, false, run_export},
+    {"restore", true, true, run_restore}, {"adopt", false, true, run_adopt},
 };
 
 static const struct task_kind *find_kind(const char *name)
@@ -249,5 +252,10 @@ enum error task_take(int *argc, char ***argv, struct task *task, struct failure 
 
 int task_run(const struct task *task, const struct options *options)
 {
-    return task->kind->run(task, options);
+    struct failure failure = {0};
+
+    if (!task->kind->creates_cluster || options_check_paths(options, true, &failure) == ERROR_OK)
+        return task->kind->run(task, options);
+    debris_print(&failure);
+    return EXIT_FAILURE;
 }

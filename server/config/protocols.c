@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Turns the options into the settings of the client protocols. options.h declares the functions.
+#include <sched.h>
+
+#include "server/config/options.h"
+
+struct frontend_limits options_frontend_limits(const struct options *options)
+{
+    return (struct frontend_limits){
+        .connections = (uint32_t)options->max_connections,
+        .connections_per_address = (uint32_t)options->max_connections_per_address,
+        .memory_bytes = options->max_bodies_bytes,
+    };
+}
+
+// With two processors, a second worker only alternates with the first, and each handles fewer
+// requests per wake-up.
+static uint32_t zookeeper_workers(const struct options *options)
+{
+    cpu_set_t processors;
+    bool few =
+        sched_getaffinity(0, sizeof processors, &processors) == 0 && CPU_COUNT(&processors) <= 2;
+
+    return few && !options_is_given(options, "http-workers") ? 1 : (uint32_t)options->http_workers;
+}
+
+struct zookeeper_settings options_zookeeper_settings(const struct options *options)
+{
+    return (struct zookeeper_settings){
+        .workers = zookeeper_workers(options),
+        .work_max = (uint32_t)options->max_transaction_nodes,
+        .container_ms = options->container_retention_ms,
+        .timeout_least_ms = (uint32_t)options->zookeeper_timeout_min_ms,
+        .timeout_most_ms = (uint32_t)options->zookeeper_timeout_max_ms,
+        .needs_tls = options->tls_certificate[0] != '\0',
+    };
+}
+
+struct api_limits options_api_limits(const struct options *options)
+{
+    return (struct api_limits){
+        .workers = (uint32_t)options->http_workers,
+        .stream_workers = (uint32_t)options->stream_workers,
+        .url_bytes = (uint32_t)options->max_url_bytes,
+        .header_bytes = (uint32_t)options->max_header_bytes,
+        .body_bytes = (uint32_t)options->max_body_bytes,
+        .json_depth = (uint32_t)options->max_json_depth,
+        .multi_ops = (uint32_t)options->max_multi_ops,
+        .transaction_nodes = (uint32_t)options->max_transaction_nodes,
+        .container_retention_ms = options->container_retention_ms,
+        .list_items = (uint32_t)options->max_list_items,
+        .page_bytes = (uint32_t)options->max_page_bytes,
+        .request_timeout_ms = options->request_timeout_ms,
+        .idle_timeout_ms = options->idle_timeout_ms,
+        .wait_default_ms = options->wait_default_ms,
+        .wait_max_ms = options->wait_max_ms,
+        .key_retention_ms = options->key_retention_ms,
+        .key_capacity = (uint32_t)options->key_capacity,
+        .slow_request_ms = options->slow_request_ms,
+    };
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Each of these settings has a legitimate use, so none stops the start.
+#include "server/config/risks.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "server/config/peer_list.h"
+
+// Judges by names, as the default of --access does.
+static bool has_reachable_peer_port(const struct options *options)
+{
+    struct failure ignored;
+    struct peer_list list;
+    struct host_port own;
+
+    if (host_port_parse(options->peer_address, strlen(options->peer_address), 1, &own))
+        return !host_is_loopback(own.host);
+    peer_list_parse(options->peers, &list, &ignored);
+    for (size_t i = 0; i < list.count; i++) {
+        if (!host_is_loopback(list.entries[i].host))
+            return true;
+    }
+    return false;
+}
+
+static bool is_switch(const char *text)
+{
+    static const char *const words[] = {"on", "off", "true", "false",  "yes",   "no",
+                                        "0",  "1",   "none", "stdout", "stderr"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcasecmp(text, words[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+void risks_log(const struct options *options)
+{
+    if (options->peer_secret[0] == '\0' && options->peer_certificate[0] == '\0' &&
+        has_reachable_peer_port(options))
+        log_write(LOG_WARNING,
+                  "the port for other nodes has neither secret nor certificate: any machine that "
+                  "reaches it can act as a node",
+                  "action=\"set --peer-secret or --peer-certificate on all nodes, or keep port "
+                  "and nodes in a private network\"");
+    if (is_switch(options->audit))
+        log_write(LOG_WARNING, "--audit names a file and is not a switch",
+                  "file=%s action=\"give a path, - for standard output, or nothing\"",
+                  options->audit);
+}
