@@ -15,6 +15,7 @@ server_libserver_a_SOURCES = \
 	server/backup/check.c server/backup/check.h \
 	server/backup/choice.c server/backup/choice.h \
 	server/backup/export.c server/backup/export.h \
+	server/backup/file_kind.c server/backup/file_kind.h \
 	server/backup/new_cluster.c server/backup/new_cluster.h \
 	server/backup/restore.c server/backup/restore.h \
 	server/backup/scratch.c server/backup/scratch.h \

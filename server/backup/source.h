@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opens a backup that the command line names: a file, or "-" for standard input. Standard input is
+// Opens a backup that the command line names: a file, or "-" for standard input. A pipe is
 // copied to an unlinked temporary file, because a checkpoint is read more than once.
 #pragma once
 
@@ -13,7 +13,8 @@ struct backup_source {
 };
 
 bool backup_is_directory(const char *name);
-// Opens the backup `name`. Errors: USAGE (including a directory), IO, DISK_FULL, with a message.
+// Opens the backup `name`. Errors: USAGE (including a directory), MISSING, IO, DISK_FULL, or
+// CORRUPT for another kind of file, with a message.
 // Ownership: call backup_source_close, even after an error.
 enum error backup_source_open(const char *name, struct backup_source *source,
                               struct failure *failure);
