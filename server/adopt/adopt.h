@@ -9,7 +9,7 @@
 enum { ADOPT_SERVERS_MAX = 16 };
 
 struct adopt_request {
-    const char *directories[ADOPT_SERVERS_MAX]; // the dataDir of each server
+    const char *directories[ADOPT_SERVERS_MAX]; // the dataDir of each server, or its version-2
     size_t count;
     const char *log_directories[ADOPT_SERVERS_MAX]; // in the same order
     size_t log_count;                               // 0 or `count`

@@ -5,14 +5,17 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/hash.h"
 #include "base/memory.h"
 #include "server/adopt/txn_log.h"
+#include "server/config/debris.h"
 
 int64_t file_number(const char *directory, const char *name)
 {
@@ -23,10 +26,11 @@ int64_t file_number(const char *directory, const char *name)
     free(path);
     if (file == NULL)
         return absent ? -1 : -2;
-    bool read = fgets(text, sizeof text, file) != NULL;
+    text[fread(text, 1, sizeof text - 1, file)] = '\0';
     fclose(file);
-    int64_t number = strtoll(text, &end, 10);
-    return read && end > text && number >= 0 ? number : -2;
+    const char *start = strncmp(text, "\ufeff", 3) == 0 ? text + 3 : text;
+    int64_t number = strtoll(start, &end, 10);
+    return end > start && number >= 0 ? number : -2;
 }
 
 // ---- Listing -----------------------------------------------------------------------------------
@@ -64,6 +68,32 @@ static void add(struct file_list *list, struct numbered_file file, uint64_t *fin
     list->files[list->count++] = file;
 }
 
+// Explains why `directory` has no version-2.
+static enum error refuse_directory(const char *directory, const char *setting, const char *prefix,
+                                   struct failure *failure)
+{
+    DIR *entries = opendir(directory);
+    struct dirent *entry;
+    bool has_files = false;
+    uint64_t zxid;
+
+    failure_set(failure, ERROR_MISSING, "%s has no version-2: name the %s of zoo.cfg", directory,
+                setting);
+    if (entries == NULL) {
+        debris_explain("the name", directory, failure);
+        return ERROR_MISSING;
+    }
+    while (!has_files && (entry = readdir(entries)) != NULL)
+        has_files = parse_name(entry->d_name, prefix, &zxid);
+    closedir(entries);
+    if (has_files)
+        failure_set(failure, ERROR_MISSING,
+                    "%s has the files of a version-2: give that directory the name version-2, and "
+                    "name its parent",
+                    directory);
+    return ERROR_MISSING;
+}
+
 static enum error list_files(const char *directory, const char *setting, const char *prefix,
                              struct file_list *list, uint64_t *fingerprint, struct failure *failure)
 {
@@ -80,8 +110,7 @@ static enum error list_files(const char *directory, const char *setting, const c
     }
     free(inner);
     if (entries == NULL && (code == ENOENT || code == ENOTDIR))
-        return failure_set(failure, ERROR_MISSING, "%s has no version-2: name the %s of zoo.cfg",
-                           directory, setting);
+        return refuse_directory(directory, setting, prefix, failure);
     if (entries == NULL)
         return failure_set(failure, ERROR_IO, "%s/version-2 cannot be read: %s", directory,
                            strerror(code));
@@ -91,14 +120,28 @@ static enum error list_files(const char *directory, const char *setting, const c
     return ERROR_OK;
 }
 
+// Returns the parent of a directory that is itself a version-2, or else a copy of `directory`.
+// Ownership: free.
+static char *above_version_2(const char *directory)
+{
+    char *copy = memory_string(directory), *inner = memory_format("%s/version-2", directory);
+    bool is_inner = strcmp(basename(copy), "version-2") == 0 && access(inner, F_OK) != 0;
+    char *above = memory_string(is_inner ? dirname(copy) : directory);
+
+    free(copy);
+    free(inner);
+    return above;
+}
+
 enum error server_files_list(const char *directory, const char *log_directory,
                              struct server_files *files, struct failure *failure)
 {
-    *files =
-        (struct server_files){.directory = directory,
-                              .log_directory = log_directory != NULL ? log_directory : directory,
-                              .number = file_number(directory, "myid"),
-                              .epoch = file_number(directory, "version-2/currentEpoch")};
+    *files = (struct server_files){
+        .directory = above_version_2(directory),
+        .log_directory = above_version_2(log_directory != NULL ? log_directory : directory)};
+    directory = files->directory;
+    files->number = file_number(directory, "myid");
+    files->epoch = file_number(directory, "version-2/currentEpoch");
     enum error error = list_files(directory, "dataDir", "snapshot.", &files->snapshots,
                                   &files->fingerprint, failure);
     if (error == ERROR_OK)
@@ -129,6 +172,8 @@ void server_files_deinit(struct server_files *files)
 {
     free_list(&files->snapshots);
     free_list(&files->logs);
+    free(files->directory);
+    free(files->log_directory);
 }
 
 enum error server_files_require_same(const struct server_files *files, struct failure *failure)
@@ -190,6 +235,11 @@ static enum error require_different(const struct server_files *servers, size_t i
 {
     const struct server_files *files = &servers[index];
 
+    if (files->number < -1)
+        return failure_set(failure, ERROR_MISSING,
+                           "%s/myid cannot be read or has no number: write the server's number "
+                           "into it, as plain text",
+                           files->directory);
     if (files->number < 0)
         return failure_set(failure, ERROR_MISSING,
                            "%s has no myid: each of several directories needs that file",

@@ -21,11 +21,11 @@ struct file_list {
 };
 
 struct server_files {
-    const char *directory;     // as given by the operator
-    const char *log_directory; // as given by the operator; by default `directory`
+    char *directory;     // the dataDir, even if the operator named its version-2
+    char *log_directory; // the dataLogDir; by default `directory`
     struct file_list snapshots;
     struct file_list logs; // at least one
-    int64_t number;        // from myid; -1: there is none
+    int64_t number;        // from myid; -1: there is none; -2: it has no number
     int64_t epoch;         // from currentEpoch; -1: the server was never in an ensemble
     uint64_t fingerprint;  // hash of the files' zxids, sizes and modification times
 };

@@ -66,9 +66,25 @@ static char *seen_by(long process, const char *path)
     return seen;
 }
 
+// Returns the value if this line of a zoo.cfg sets dataDir, or else NULL. As in all of Java's
+// properties, a colon or a blank may replace the equals sign, and the value may contain blanks.
+static const char *data_dir_in(char *line)
+{
+    static const char key[] = "dataDir";
+    size_t length = strlen(line);
+
+    while (length > 0 && strchr(" \t\r\n", line[length - 1]) != NULL)
+        line[--length] = '\0';
+    line += strspn(line, " \t");
+    if (strncmp(line, key, sizeof key - 1) != 0)
+        return NULL;
+    size_t separators = strspn(line + sizeof key - 1, " \t=:");
+    return separators > 0 ? line + sizeof key - 1 + separators : NULL;
+}
+
 static bool configures(long process, const char *configuration, const char *directory)
 {
-    char *path = seen_by(process, configuration), line[PATH_MAX], value[1024];
+    char *path = seen_by(process, configuration), line[PATH_MAX];
     struct stat status;
     FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
     bool found = false;
@@ -77,7 +93,8 @@ static bool configures(long process, const char *configuration, const char *dire
     if (file == NULL)
         return false;
     while (!found && fgets(line, sizeof line, file) != NULL) {
-        if (sscanf(line, " dataDir = %1023s", value) != 1)
+        const char *value = data_dir_in(line);
+        if (value == NULL)
             continue;
         path = seen_by(process, value);
         found = is_same_file(AT_FDCWD, path, directory);
