@@ -210,11 +210,22 @@ uint32_t request_multi_body_max(const struct request *request)
     return value + value / 3 + MULTI_SPARE_BYTES;
 }
 
+static bool is_multi(const struct request *request)
+{
+    return request->route != NULL && strcmp(request->route->pattern, "/v1/multi") == 0;
+}
+
 uint32_t request_body_max(const struct request *request)
 {
-    bool multi = request->route != NULL && strcmp(request->route->pattern, "/v1/multi") == 0;
+    return is_multi(request) ? request_multi_body_max(request)
+                             : request->service->limits.body_bytes;
+}
 
-    return multi ? request_multi_body_max(request) : request->service->limits.body_bytes;
+const char *request_body_advice(const struct request *request)
+{
+    return is_multi(request) ? "; if escapes such as \\u0416 enlarge the values, send them in "
+                               "base64, with \"encoding\":\"base64\""
+                             : "";
 }
 
 enum error request_append_body(struct request *request, const void *data, size_t length,
@@ -223,9 +234,10 @@ enum error request_append_body(struct request *request, const void *data, size_t
     uint32_t most = request_body_max(request);
 
     if (length > most - request->body.length)
-        return problem_set(problem, ERROR_BODY_TOO_LARGE,
-                           "the body has more than %u bytes, which is the limit (--max-body-bytes)",
-                           most);
+        return problem_set(
+            problem, ERROR_BODY_TOO_LARGE,
+            "the body has more than %u bytes, which is the limit (--max-body-bytes)%s", most,
+            request_body_advice(request));
     enum error error = take(request, length, request->body.length + length, problem);
     if (error != ERROR_OK)
         return error;

@@ -207,6 +207,8 @@ enum error request_hold_reply(struct request *request, struct problem *problem);
 // Returns the maximum body size for the request. For a multi it is large enough for the largest
 // value in base64.
 uint32_t request_body_max(const struct request *request);
+// Returns what to append to the message about a body above that limit; may be empty.
+const char *request_body_advice(const struct request *request);
 // Returns that limit for POST /v1/multi, whatever the route of this request is.
 uint32_t request_multi_body_max(const struct request *request);
 // Appends to the body within the limits. Errors: BODY_TOO_LARGE, OVERLOADED.

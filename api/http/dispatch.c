@@ -109,8 +109,8 @@ static enum error check_body(const struct request *request, const char *method,
     if (length > 0 && length > request_body_max(request))
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
                            "the body has %" PRIu64 " bytes, the limit is %" PRIu32
-                           " (--max-body-bytes)",
-                           length, request_body_max(request));
+                           " (--max-body-bytes)%s",
+                           length, request_body_max(request), request_body_advice(request));
     if (request->route->body && !request->has_body && request->method == METHOD_PUT)
         return problem_set(problem, ERROR_LENGTH_REQUIRED,
                            "the PUT has neither Content-Length nor Transfer-Encoding; to send an "

@@ -74,8 +74,15 @@ static void write_target(struct json_writer *json, const struct json_string_valu
                          const struct json_string_value *port)
 {
     struct buffer target = {0};
+    const char *colon = memchr(address->text, ':', address->length);
+    bool bare_ipv6 = port->length > 0 && colon != NULL && address->text[0] != '[' &&
+                     colon != memrchr(address->text, ':', address->length);
 
+    if (bare_ipv6)
+        buffer_u8(&target, '[');
     buffer_append(&target, address->text, address->length);
+    if (bare_ipv6)
+        buffer_u8(&target, ']');
     if (port->length > 0) {
         buffer_u8(&target, ':');
         buffer_append(&target, port->text, port->length);

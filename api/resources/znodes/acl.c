@@ -4,11 +4,13 @@
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
-#include "api/resources/access/access_op.h"
+#include "api/resources/body.h"
 #include "api/handlers.h"
 #include "api/resources/znodes/znode_write.h"
 #include "api/result.h"
 #include "api/submit.h"
+
+enum { ACL_VALUES_MAX = 256 }; // more entries do not fit into a list
 
 static void write_reply(struct request *request, struct acl acl, bool plain, int32_t aversion)
 {
@@ -58,7 +60,11 @@ static void finish_put(struct request *request)
 static enum error parse(const struct request *request, struct buffer *list, struct op *op,
                         struct problem *problem)
 {
-    static const struct body_form form = {{"acl"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
+    static const struct body_form form = {
+        {"acl"},
+        ACL_VALUES_MAX,
+        "the access list has too many entries: a list holds at most 900 bytes"};
+    _Static_assert(ACL_BYTES_MAX == 900, "the message names this limit");
     struct json_document *document = NULL;
     enum json_presence presence = JSON_ABSENT;
 
