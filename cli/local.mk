@@ -3,6 +3,7 @@
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/main.c \
+	cli/client/addresses.c cli/client/addresses.h \
 	cli/client/call.c cli/client/call.h \
 	cli/client/client.c cli/client/client.h \
 	cli/client/curl_line.c cli/client/curl_line.h \
@@ -13,6 +14,7 @@ curlew_SOURCES = \
 	cli/client/outage.c cli/client/outage.h \
 	cli/client/pages.c cli/client/pages.h \
 	cli/client/problem.c cli/client/problem.h \
+	cli/client/route.c cli/client/route.h \
 	cli/client/reply_check.c cli/client/reply_check.h \
 	cli/client/settings.c cli/client/settings.h \
 	cli/client/slips.c cli/client/slips.h \

@@ -133,6 +133,7 @@ static void attempt_node(struct client *client, const struct request *request, u
 {
     struct attempt attempt = {.node = client->settings->nodes[node],
                               .stop = client->options.stop,
+                              .reused_ms = client->options.node_ms,
                               .token = client->token,
                               .key = client->key[0] != '\0' ? client->key : NULL};
     bool misconfigured = reply->misconfigured;
@@ -331,8 +332,9 @@ static enum round ask_nodes(struct client *client, const struct request *request
         client->at = (first + i) % count;
         attempt_node(client, request, client->at, i + 1 < count,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
-        if (reply->status != 0 ||
-            (reply->arrived && (reply->foreign == 0 || reply->foreign >= 500)))
+        bool other_server = reply->foreign != 0 && reply->foreign < 500;
+        if (reply->status != 0 || (reply->arrived && !other_server) ||
+            exchange_awaits_name(client->exchange))
             round = ROUND_OPEN;
         full &= reply->status == 507;
         note_doubt(client, request, reply);

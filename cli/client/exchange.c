@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The connection stays open for the next request to the same node.
+// See the header. An exchange has at most one connection. It stays open after a complete reply, for
+// the next request to the same node.
 #include "cli/client/exchange.h"
 
 #include <curl/curl.h>
@@ -11,21 +12,31 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "cli/client/reply_check.h"
+#include "cli/client/route.h"
 #include "config.h"
 
 enum {
     REPLY_MAX = 64 << 20, // limit for a body in memory; a page of a list is much smaller
     KEEPALIVE_S = 5,      // detects a dead host while a reply is idle
     HEADER_MAX = 2048,
+    LOOKUP_MS = 200,     // an attempt waits for a lookup until that has run this long
+    TRUSTED_MS = 1000,   // a connection that is idle for longer may be dead
+    IDLE_MAX_MS = 60000, // limit for such a connection, if the attempt has `reused_ms`
 };
 
 struct exchange {
     const struct settings *settings;
     CURL *curl;
+    struct route routes[SETTINGS_NODES_MAX];
+    const struct route *connected; // where the open connection leads; NULL: do not reuse it
+    uint64_t idle_ns;              // when the last transfer ended
+    bool awaits_name;
     atomic_int socket; // -1: none
+    int rival;         // an older socket, while IPv6 and IPv4 race to connect; -1: none
     bool resent;       // the transfer has opened a socket after it sent its request
     char error[CURL_ERROR_SIZE];
 };
@@ -48,8 +59,10 @@ struct exchange *exchange_new(const struct settings *settings)
 
     curl_global_init(CURL_GLOBAL_DEFAULT);
     exchange->settings = settings;
-    exchange->curl = curl_easy_init();
     atomic_init(&exchange->socket, -1);
+    exchange->rival = -1;
+    for (unsigned i = 0; i < settings->node_count; i++)
+        route_init(&exchange->routes[i], settings->nodes[i]);
     return exchange;
 }
 
@@ -178,15 +191,38 @@ static void set_request(CURL *curl, const struct request *request)
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
 }
 
-static void set_limits(CURL *curl, const struct attempt *attempt)
+// Sets the options that are the same for all transfers. These defaults are kept on purpose:
+// - No timeout for the transfer or for TCP's retransmissions: watch_silence bounds every wait.
+// - No list of protocols: the settings accept only http and https, and no redirect is followed.
+// - The versions of TLS that the system allows, its SSLKEYLOGFILE, and the proxy variables of curl.
+// - The caches of connections and names: see choose_connection and cli/client/route.h.
+static void set_policy(CURL *curl)
 {
-    // Without this, libcurl ignores SIGPIPE during a transfer, and commands that start during one
-    // inherit that. This program must also end when the reader of its output exits.
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)attempt->connect_ms);
-    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
-    curl_easy_setopt(curl, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
-    curl_easy_setopt(curl, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S);
+    static const struct {
+        CURLoption option;
+        long value;
+    } rows[] = {
+        // With HTTP/2, a timeout ends only the stream, and the retry uses the same dead connection.
+        {CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1},
+        {CURLOPT_HTTP09_ALLOWED, 0},           // it would make a reply of any bytes
+        {CURLOPT_FOLLOWLOCATION, 0},           // nodes do not redirect; login pages do
+        {CURLOPT_NETRC, CURL_NETRC_IGNORED},   // credentials come only from the settings
+        {CURLOPT_PATH_AS_IS, 1},               // ".." must not lead to another znode
+        {CURLOPT_SUPPRESS_CONNECT_HEADERS, 1}, // a proxy's reply to CONNECT is not the node's
+        {CURLOPT_TCP_NODELAY, 1},              // a body follows its headers without a pause
+        {CURLOPT_TCP_KEEPALIVE, 1},            // also keeps the state of firewalls
+        {CURLOPT_TCP_KEEPIDLE, KEEPALIVE_S},
+        {CURLOPT_TCP_KEEPINTVL, KEEPALIVE_S},
+        // Otherwise libcurl ignores SIGPIPE during a transfer, and commands that start during one
+        // inherit that. This program must also end when the reader of its output exits.
+        {CURLOPT_NOSIGNAL, 1},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        curl_easy_setopt(curl, rows[i].option, rows[i].value);
+    // Without this header, a proxy may compress. With it, libcurl also unpacks if one still does.
+    curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "identity");
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "curlew/" PACKAGE_VERSION);
 }
 
 static void set_certificates(CURL *curl, const struct settings *settings)
@@ -202,27 +238,9 @@ static void set_certificates(CURL *curl, const struct settings *settings)
         curl_easy_setopt(curl, CURLOPT_SSLKEY, settings->key);
 }
 
-// Loopback addresses bypass proxies, because a proxy would connect to its own machine.
-static bool is_local(const char *url)
-{
-    const char *host = strstr(url, "://") + 3;
-
-    return strncmp(host, "127.", 4) == 0 || strncmp(host, "[::1]", 5) == 0 ||
-           (strcspn(host, ":/") == 9 && strncmp(host, "localhost", 9) == 0);
-}
-
 const char *exchange_proxy(const char *url)
 {
-    static const char *const variables[] = {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy",
-                                            "ALL_PROXY"};
-    bool secure = strncasecmp(url, "https", 5) == 0;
-
-    for (size_t i = 0; i < sizeof variables / sizeof variables[0] && !is_local(url); i++) {
-        const char *value = getenv(variables[i]);
-        if (value != NULL && value[0] != '\0' && (i > 2 || secure == (i > 0)))
-            return variables[i];
-    }
-    return NULL;
+    return route_proxy_variable(url);
 }
 
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
@@ -234,7 +252,8 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
     curl_easy_getinfo(exchange->curl, CURLINFO_REQUEST_SIZE, &sent);
     exchange->resent |= sent > 0;
     int opened = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-    atomic_store(&exchange->socket, opened);
+    if (opened >= 0)
+        exchange->rival = atomic_exchange(&exchange->socket, opened);
     return opened;
 }
 
@@ -245,7 +264,9 @@ static int close_socket(void *context, curl_socket_t opened)
     struct exchange *exchange = context;
     int last = opened;
 
-    atomic_compare_exchange_strong(&exchange->socket, &last, -1);
+    if (atomic_compare_exchange_strong(&exchange->socket, &last, exchange->rival) ||
+        opened == exchange->rival)
+        exchange->rival = -1;
     shutdown(opened, SHUT_RDWR);
     return close(opened);
 }
@@ -336,39 +357,132 @@ static void note_end(struct transfer *transfer, CURLcode code)
     *buffer_reserve(&reply->body, 1) = '\0';
 }
 
+// Corrects what libcurl reports about a proxy.
+static void note_proxy(const struct exchange *exchange, struct reply *reply)
+{
+    static const char invalid[] = "Unsupported proxy";
+    long tunnel_status = 0;
+    curl_off_t secured_us = 0;
+
+    // CONNECT counts as a request that was sent. But none goes to the node before TLS is set up.
+    curl_easy_getinfo(exchange->curl, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+    curl_easy_getinfo(exchange->curl, CURLINFO_APPCONNECT_TIME_T, &secured_us);
+    if (tunnel_status != 0 && secured_us == 0 && !exchange->resent && reply->status == 0)
+        reply->arrived = false;
+    // This message quotes the proxy's URL, including its password.
+    if (strncmp(exchange->error, invalid, strlen(invalid)) == 0)
+        snprintf(reply->trouble, TROUBLE_MAX,
+                 "the proxy's URL is not valid; write it as http://HOST:PORT");
+}
+
+// Closes the open connection unless this attempt can use it, and returns whether it stays. A
+// firewall that has lost its state drops the packets of all old connections. So an attempt gets a
+// new one after a failure, and after a pause unless it would notice the silence in time.
+static bool choose_connection(struct exchange *exchange, const struct route *route,
+                              const struct attempt *attempt)
+{
+    uint64_t idle_ms = (clock_monotonic_ns() - exchange->idle_ns) / 1000000;
+
+    if (exchange->connected == route &&
+        idle_ms < (attempt->reused_ms != 0 ? IDLE_MAX_MS : TRUSTED_MS)) {
+        curl_easy_reset(exchange->curl);
+        return exchange_socket(exchange) >= 0;
+    }
+    curl_easy_cleanup(exchange->curl);
+    exchange->curl = curl_easy_init();
+    return false;
+}
+
+static void run_transfer(struct transfer *transfer, const struct attempt *attempt,
+                         struct route *route, struct curl_slist *addresses)
+{
+    struct exchange *exchange = transfer->exchange;
+    const struct request *request = transfer->request;
+    bool usual = request->silence_ms == 0 || request->prompt;
+    unsigned silence_ms = usual ? attempt->silence_ms : request->silence_ms;
+    struct curl_slist *headers = make_headers(request, attempt);
+    char *url = memory_format("%s%s", settings_full_url(exchange->settings, attempt->node),
+                              request->target);
+
+    bool reused = choose_connection(exchange, route, attempt);
+    if (reused && attempt->reused_ms != 0 && attempt->reused_ms < silence_ms)
+        silence_ms = attempt->reused_ms;
+    transfer->silence_ns = silence_ms * 1000000ull;
+    transfer->heard_ns = clock_monotonic_ns();
+    exchange->error[0] = '\0';
+    exchange->resent = false;
+    set_policy(exchange->curl);
+    curl_easy_setopt(exchange->curl, CURLOPT_URL, url);
+    curl_easy_setopt(exchange->curl, CURLOPT_HTTPHEADER, headers);
+    curl_easy_setopt(exchange->curl, CURLOPT_RESOLVE, addresses);
+    curl_easy_setopt(exchange->curl, CURLOPT_CONNECTTIMEOUT_MS, (long)attempt->connect_ms);
+    if (route->local)
+        curl_easy_setopt(exchange->curl, CURLOPT_NOPROXY, "*");
+    set_request(exchange->curl, request);
+    set_certificates(exchange->curl, exchange->settings);
+    set_callbacks(exchange->curl, transfer);
+    CURLcode code = curl_easy_perform(exchange->curl);
+    note_end(transfer, code);
+    note_proxy(exchange, transfer->reply);
+    exchange->connected = code == CURLE_OK ? route : NULL;
+    exchange->idle_ns = clock_monotonic_ns();
+    bool cancelled = code == CURLE_WRITE_ERROR || (attempt->stop != NULL && *attempt->stop);
+    if (code != CURLE_OK && !cancelled)
+        route_note_failure(route);
+    curl_slist_free_all(headers);
+    free(url);
+}
+
+// ---- Names --------------------------------------------------------------------------------------
+
+// Covers all nodes, so that their addresses are known before they are needed.
+static void refresh_names(const struct exchange *exchange)
+{
+    for (unsigned i = 0; i < exchange->settings->node_count; i++)
+        route_refresh(&exchange->routes[i]);
+}
+
+void exchange_look_up(const struct exchange *exchange, unsigned most_ms)
+{
+    refresh_names(exchange);
+    for (unsigned i = 0; i < exchange->settings->node_count; i++)
+        route_await(&exchange->routes[i], most_ms, NULL);
+}
+
+bool exchange_awaits_name(const struct exchange *exchange)
+{
+    return exchange->awaits_name;
+}
+
+static struct route *find_route(struct exchange *exchange, const char *node)
+{
+    unsigned i = 0;
+
+    while (i < exchange->settings->node_count && strcmp(exchange->settings->nodes[i], node) != 0)
+        i++;
+    ASSERT(i < exchange->settings->node_count);
+    return &exchange->routes[i];
+}
+
 void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply)
 {
-    bool usual = request->silence_ms == 0 || request->prompt;
-    unsigned silence_ms = usual ? attempt->silence_ms : request->silence_ms;
-    struct transfer transfer = {.exchange = exchange,
-                                .request = request,
-                                .reply = reply,
-                                .heard_ns = clock_monotonic_ns(),
-                                .stop = attempt->stop,
-                                .silence_ns = silence_ms * 1000000ull};
-    struct curl_slist *headers = make_headers(request, attempt);
-    struct buffer url = {0};
+    struct transfer transfer = {
+        .exchange = exchange, .request = request, .reply = reply, .stop = attempt->stop};
+    struct route *route = find_route(exchange, attempt->node);
+    struct curl_slist *addresses = NULL;
 
     reply_deinit(reply);
     reply->node = attempt->node;
-    exchange->error[0] = '\0';
-    exchange->resent = false;
-    buffer_printf(&url, "%s%s", settings_full_url(exchange->settings, attempt->node),
-                  request->target);
-    buffer_u8(&url, '\0');
-    curl_easy_reset(exchange->curl);
-    curl_easy_setopt(exchange->curl, CURLOPT_URL, (const char *)url.data);
-    curl_easy_setopt(exchange->curl, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(exchange->curl, CURLOPT_USERAGENT, "curlew/" PACKAGE_VERSION);
-    curl_easy_setopt(exchange->curl, CURLOPT_HTTPHEADER, headers);
-    if (is_local(attempt->node))
-        curl_easy_setopt(exchange->curl, CURLOPT_NOPROXY, "*");
-    set_request(exchange->curl, request);
-    set_limits(exchange->curl, attempt);
-    set_certificates(exchange->curl, exchange->settings);
-    set_callbacks(exchange->curl, &transfer);
-    note_end(&transfer, curl_easy_perform(exchange->curl));
-    curl_slist_free_all(headers);
-    buffer_deinit(&url);
+    refresh_names(exchange);
+    route_await(route, LOOKUP_MS, attempt->stop);
+    enum addresses_state state = route_list(route, &addresses, reply->trouble, TROUBLE_MAX);
+    exchange->awaits_name = state == ADDRESSES_PENDING;
+    if (state == ADDRESSES_FOUND)
+        run_transfer(&transfer, attempt, route, addresses);
+    else
+        *buffer_reserve(&reply->body, 1) = '\0';
+    if (state == ADDRESSES_MISSING)
+        route_note_failure(route);
+    curl_slist_free_all(addresses);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends one request to one node and receives its reply. This is the only user of libcurl, which
-// handles proxies, certificates and name resolution.
+// Sends one request to one node and receives its reply. libcurl handles proxies and certificates.
+// Names are looked up in the background (cli/client/route.h).
 #pragma once
 
 #include <limits.h>
@@ -50,11 +50,12 @@ struct reply {
 
 // The parameters and timeouts of one attempt.
 struct attempt {
-    const char *node;        // the node's URL
+    const char *node;        // the node's URL, from the settings
     const char *key;         // Idempotency-Key; NULL: none
     const char *token;       // the user's token; "": none
     unsigned connect_ms;     // connect timeout
     unsigned silence_ms;     // idle timeout
+    unsigned reused_ms;      // shorter idle timeout on a reused connection; 0: none
     const atomic_bool *stop; // cancels the attempt within a second; may be NULL
     unsigned hold_s;         // how long a node without a leader may hold the request
 };
@@ -68,7 +69,12 @@ void exchange_free(struct exchange *exchange);
 // freed.
 void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply);
-// Returns the socket of the newest connection, or -1 if that is closed. It is close-on-exec.
+// Returns whether the last attempt failed only because the first lookup of a name is still running.
+// An attempt does not wait long for it, because other nodes may have an address.
+bool exchange_awaits_name(const struct exchange *exchange);
+// Looks up the names of all nodes side by side, and waits at most `most_ms` for the results.
+void exchange_look_up(const struct exchange *exchange, unsigned most_ms);
+// Returns the socket of the connection, or -1 if that is closed. It is close-on-exec.
 int exchange_socket(const struct exchange *exchange);
 // Returns the name of the environment variable that sets a proxy for this URL, or NULL. Does not
 // check no_proxy.

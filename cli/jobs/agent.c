@@ -408,7 +408,7 @@ static bool ask(struct agent *agent, bool once, struct reply *reply)
     else
         client_send(client, &request, reply);
     buffer_deinit(&target);
-    if (!is_answer(reply))
+    if (!is_answer(reply) && !(once && exchange_awaits_name(client->exchange)))
         note_trouble(agent);
     return is_answer(reply);
 }

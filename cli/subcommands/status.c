@@ -198,6 +198,7 @@ static struct json_object *ask(struct call *call, const struct request *request,
     bool wants_name = call->output.terminal && !call->common.json;
 
     *all_answer = true;
+    exchange_look_up(call->client.exchange, call->client.options.wait_ms);
     for (unsigned i = 0; i < settings->node_count; i++) {
         if (client_send_to(&call->client, i, request, reply)) {
             struct json_object *answer = json_read(reply->body.data, reply->body.length);
