@@ -136,19 +136,33 @@ static enum error add_node(struct settings *settings, const char *node, bool has
     return ERROR_OK;
 }
 
+// libcurl would take the beginning of the path for the host of "http://".
+static bool lacks_host(const char *node)
+{
+    const char *scheme_end = strstr(node, "://");
+
+    return scheme_end != NULL && scheme_end[1 + strspn(scheme_end + 1, "/")] == '\0';
+}
+
 static enum error set_nodes(struct settings *settings, const char *value, struct failure *failure)
 {
     char *copy = memory_string(value), *rest = NULL;
     enum error error = ERROR_OK;
+    bool skipped = false;
 
     for (char *word = strtok_r(copy, BETWEEN_NODES, &rest);
          word != NULL && word[0] != '#' && error == ERROR_OK;
          word = strtok_r(NULL, BETWEEN_NODES, &rest)) {
         const char *node = strip(word, QUOTES);
-        if (node[0] != '\0')
+        skipped |= lacks_host(node);
+        if (node[0] != '\0' && !lacks_host(node))
             error = add_node(settings, node, strchr(value, '@') != NULL, failure);
     }
     free(copy);
+    if (skipped && settings->node_count == 0)
+        return failure_set(failure, ERROR_USAGE, "the URL has no host: is a variable not set?");
+    if (skipped)
+        notify("a URL has no host, and is skipped: is a variable not set?");
     return error;
 }
 

@@ -79,7 +79,7 @@ def refusal(tmp_path, *options):
     ended = subprocess.run([binary(), '--data-dir', tmp_path / 'data', '--listen', '127.0.0.1:0', *options], env=environment(),
                            capture_output=True, text=True, timeout=patience(20), check=False)
     last = ended.stderr.splitlines()[-1]
-    assert ended.returncode != 0 and 'hush' not in last
+    assert ended.returncode != 0 and 'hush' not in ended.stderr
     return last
 
 
@@ -224,3 +224,10 @@ def test_settings_file(root, tmp_path, text, status, message):
     (tmp_path / '.config/curlew').mkdir(parents=True)
     save(tmp_path / '.config/curlew/config', text.format(good=good, **values).encode('utf-16' if message == 'UTF-16' else 'utf-8'))
     check(root.run('@a', 'user'), status, message)
+
+
+def test_a_url_without_a_host_is_not_used(start, tmp_path):
+    ended = Curlew('http://', home=tmp_path).run('ls')
+    assert ended.returncode == 64 and 'has no host' in ended.stderr
+    ended = Curlew('https://', f'127.0.0.1:{start().port}', home=tmp_path).run('ls')
+    assert ended.returncode == 0 and 'has no host' in ended.stderr
