@@ -79,6 +79,7 @@ curlew_SOURCES = \
 	cli/text/notify.c cli/text/notify.h \
 	cli/text/output.c cli/text/output.h \
 	cli/text/process.c cli/text/process.h \
+	cli/text/progress.c cli/text/progress.h \
 	cli/text/source.c cli/text/source.h
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
