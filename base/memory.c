@@ -6,14 +6,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
 
 #include "base/assert.h"
+
+static const char *last_words;
+
+void memory_explain_with(const char *sentence)
+{
+    last_words = sentence;
+}
+
+_Noreturn void memory_exhausted(void)
+{
+    if (last_words == NULL)
+        assert_failed("enough memory", __FILE__, __LINE__, __func__);
+    fputs(last_words, stderr);
+    _exit(EX_OSERR);
+}
 
 void *memory_alloc(size_t size)
 {
     void *block = malloc(size > 0 ? size : 1);
 
-    ASSERT(block != NULL);
+    if (block == NULL)
+        memory_exhausted();
     return block;
 }
 
@@ -21,7 +39,8 @@ void *memory_zalloc(size_t size)
 {
     void *block = calloc(1, size > 0 ? size : 1);
 
-    ASSERT(block != NULL);
+    if (block == NULL)
+        memory_exhausted();
     return block;
 }
 
@@ -29,7 +48,8 @@ void *memory_realloc(void *block, size_t size)
 {
     void *larger = realloc(block, size > 0 ? size : 1);
 
-    ASSERT(larger != NULL);
+    if (larger == NULL)
+        memory_exhausted();
     return larger;
 }
 
@@ -55,6 +75,7 @@ char *memory_format(const char *format, ...)
     va_start(arguments, format);
     int length = vasprintf(&text, format, arguments);
     va_end(arguments);
-    ASSERT(length >= 0);
+    if (length < 0)
+        memory_exhausted();
     return text;
 }

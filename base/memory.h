@@ -13,3 +13,9 @@ void *memory_realloc(void *block, size_t size);
 void *memory_copy(const void *block, size_t size);
 char *memory_string(const char *text);
 char *memory_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+// Ends the process after a failed allocation, also one of a library. By default it ends like a
+// failed ASSERT, which suits a daemon's log.
+_Noreturn void memory_exhausted(void);
+// Makes memory_exhausted print this line instead, and exit with status 71. The text is borrowed.
+void memory_explain_with(const char *sentence);

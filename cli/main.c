@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/memory.h"
 #include "cli/client/call.h"
 #include "cli/subcommands/complete.h"
 #include "cli/subcommands/subcommands.h"
@@ -146,6 +147,7 @@ int main(int count, char **arguments)
     if (getpid() == 1)
         handle_signals_as_process_one();
     reserve_standard_descriptors();
+    memory_explain_with("curlew: out of memory; raise the limit, or work on smaller parts\n");
     if (rest[0] == NULL) {
         print_subcommands(stderr);
         return STATUS_USAGE;
