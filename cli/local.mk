@@ -25,12 +25,15 @@ curlew_SOURCES = \
 	cli/copy/copy.c cli/copy/copy.h \
 	cli/copy/copy_facts.c cli/copy/copy_facts.h \
 	cli/copy/copy_files.h cli/copy/copy_names.c cli/copy/copy_read.c cli/copy/copy_write.c \
-	cli/copy/copy_lines.h cli/copy/copy_lines.c cli/copy/copy_foreign.c \
+	cli/copy/copy_lines.h cli/copy/copy_lines.c cli/copy/copy_foreign.c cli/copy/copy_foreign.h \
 	cli/copy/ensemble.c cli/copy/ensemble.h \
 	cli/copy/ensemble_copy.c \
+	cli/copy/members.c cli/copy/members.h \
 	cli/copy/merge.c cli/copy/merge.h cli/copy/merge_cluster.c cli/copy/merge_ensemble.c \
 	cli/copy/openings.c cli/copy/openings.h \
 	cli/copy/plan.c cli/copy/plan.h \
+	cli/copy/sizes.c cli/copy/sizes.h \
+	cli/copy/slips.c cli/copy/slips.h \
 	cli/jobs/agent.c cli/jobs/agent.h \
 	cli/jobs/descendants.c cli/jobs/descendants.h \
 	cli/jobs/foreground.c cli/jobs/foreground.h \
@@ -76,6 +79,7 @@ curlew_SOURCES = \
 	cli/subcommands/whoami.c \
 	cli/text/arguments.c cli/text/arguments.h \
 	cli/text/json.c cli/text/json.h \
+	cli/text/json_input.c cli/text/json_input.h \
 	cli/text/notify.c cli/text/notify.h \
 	cli/text/output.c cli/text/output.h \
 	cli/text/process.c cli/text/process.h \

@@ -75,6 +75,8 @@ void copy_deinit(struct copy *copy)
     copy_drop_lists(copy);
     free(copy->items);
     free(copy->lack);
+    free(copy->above);
+    json_object_put(copy->index);
     *copy = (struct copy){0};
 }
 
@@ -134,6 +136,23 @@ struct item *copy_append(struct copy *copy, const char *path)
     return insert(copy, copy->count, memory_string(path));
 }
 
+// An export is sorted, so the index is needed only from the first path that is out of order.
+struct item *copy_gather(struct copy *copy, const char *path)
+{
+    if (copy->index == NULL &&
+        (copy->count == 0 || copy_compare(copy->items[copy->count - 1].path, path) < 0))
+        return copy_append(copy, path);
+    if (copy->index == NULL) {
+        copy->index = json_object_new_object();
+        for (size_t i = 0; i < copy->count; i++)
+            json_add_number(copy->index, copy->items[i].path, (int64_t)i);
+    }
+    if (!json_is_null(copy->index, path))
+        return &copy->items[json_number(copy->index, path)];
+    json_add_number(copy->index, path, (int64_t)copy->count);
+    return copy_append(copy, path);
+}
+
 static int compare_items(const void *a, const void *b)
 {
     return copy_compare(((const struct item *)a)->path, ((const struct item *)b)->path);
@@ -141,6 +160,8 @@ static int compare_items(const void *a, const void *b)
 
 void copy_sort(struct copy *copy)
 {
+    json_object_put(copy->index);
+    copy->index = NULL;
     if (copy->count > 0)
         qsort(copy->items, copy->count, sizeof *copy->items, compare_items);
 }

@@ -13,6 +13,7 @@ struct item {
     char *file;           // the file that it was read from; NULL: none
     const char *left_out; // why the copy lacks its value; NULL: it is not left out
     struct buffer value;
+    size_t unread;           // size of a file that was too large to be read; 0: it is not
     struct json_object *acl; // see acl.h. Owned
     int64_t stamp;           // precondition for a change: the mzxid, or ZooKeeper's version
     int64_t aversion;        // precondition for a change of the access list
@@ -48,6 +49,9 @@ struct copy {
     const char *last;     // path after which the input may be truncated unnoticed; NULL: none
     struct stray *strays; // owned
     size_t stray_count;
+    char *above;     // the record of an export that the source is part of; NULL: none. Owned
+    bool whole_keys; // the paths are keys of Consul or etcd, and the user has named no prefix
+    struct json_object *index; // for copy_gather: path to position; NULL: the items are sorted
 };
 
 void copy_deinit(struct copy *copy);
@@ -55,6 +59,8 @@ void copy_deinit(struct copy *copy);
 struct item *copy_put(struct copy *copy, const char *path);
 // Appends an item, which must not exist yet. Call copy_sort afterwards.
 struct item *copy_append(struct copy *copy, const char *path);
+// Like copy_put, but fast in any order, and an item keeps its position. Call copy_sort afterwards.
+struct item *copy_gather(struct copy *copy, const char *path);
 void copy_sort(struct copy *copy);
 void copy_add_parents(struct copy *copy);
 void copy_keep_only(struct copy *copy, bool (*keeps)(const struct item *item));

@@ -11,8 +11,10 @@
 #include "cli/copy/acl.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
+#include "cli/copy/members.h"
 
 #define NO_LINE "is not a valid line of an export"
+#define NO_LIST NO_LINE ". Expected a line like {\"path\":\"/name\",\"acl\":[\"sasl:web:r\"]}"
 
 void facts_deinit(struct facts *facts)
 {
@@ -43,6 +45,64 @@ struct facts facts_in(const char *directory)
                           find_file(directory, FILE_RECORD), find_file(directory, FILE_LISTS)};
 }
 
+struct survey {
+    struct copy *written;
+    bool mixed;
+    size_t lines;
+};
+
+static const char *take_written(void *context, struct json_object *line, struct json_place *place)
+{
+    struct survey *survey = context;
+
+    (void)place;
+    if (json_is_null(line, "path") && json_is_null(line, "complete"))
+        return NO_LINE;
+    survey->lines++;
+    survey->mixed |= json_flag(line, "mixed");
+    if (!json_is_null(line, "path"))
+        copy_gather(survey->written, json_text(line, "path"));
+    return NULL;
+}
+
+// Returns false if the file is not even the start of a FILE_RECORD.
+static bool survey_record(const char *record, struct survey *survey)
+{
+    bool read = json_read_file(record, NULL, take_written, survey);
+
+    copy_sort(survey->written);
+    return read || survey->lines > 0 || access(record, R_OK) != 0;
+}
+
+bool facts_read_mixed(const char *directory, struct copy *written)
+{
+    struct survey survey = {.written = written};
+    char *record = find_file(directory, FILE_RECORD);
+
+    if (record != NULL)
+        survey_record(record, &survey);
+    free(record);
+    return survey.mixed;
+}
+
+// Returns whether `part`, which is relative to the record's directory, belongs to that export.
+static bool covers(const char *record, const char *part)
+{
+    struct copy written = {0};
+    struct survey survey = {.written = &written};
+    bool is_record = survey_record(record, &survey), listed = false;
+    char *first = memory_format("%.*s", 1 + (int)strcspn(part + 1, "/"), part);
+
+    for (size_t i = 0; i < written.count && survey.mixed && !listed; i++) {
+        char *name = name_encode(written.items[i].path);
+        listed = strcmp(name, first) == 0;
+        free(name);
+    }
+    free(first);
+    copy_deinit(&written);
+    return is_record && (listed || !survey.mixed);
+}
+
 // Forgets a file that has another owner than `name`, because every user can write to /tmp.
 static void check_owner(char **file, const char *name, bool warns)
 {
@@ -69,12 +129,12 @@ static struct facts search_above(const char *name, bool warns)
         free(directory);
         check_owner(&facts.record, name, warns);
         check_owner(&facts.lists, name, warns);
-        if (facts.record != NULL) {
+        if (facts.record != NULL && covers(facts.record, name + at)) {
             free(facts.part);
             facts.part = memory_string(name + at);
             return facts;
         }
-        if (facts.lists != NULL && warns)
+        if (facts.record == NULL && facts.lists != NULL && warns)
             notify("%s is not used, because its directory has no " FILE_RECORD
                    ". To use its access lists, name that directory",
                    brief(facts.lists).text);
@@ -147,7 +207,7 @@ static char *item_path(const struct reading *reading, const char *own)
 }
 
 // Applies a line of FILE_RECORD. Ignores lines for files that were removed after the export.
-static const char *take_record(void *context, struct json_object *line)
+static const char *take_record(void *context, struct json_object *line, struct json_place *place)
 {
     struct reading *reading = context;
     const char *own = json_text(line, "path");
@@ -155,13 +215,19 @@ static const char *take_record(void *context, struct json_object *line)
     reading->complete = json_flag(line, "complete");
     if (json_is_null(line, "path") || !copy_is_safe_path(own))
         return json_is_null(line, "complete") ? NO_LINE : NULL;
-    char *path = item_path(reading, own);
+    const char *wrong = members_check(line, place);
+    char *path = wrong == NULL ? item_path(reading, own) : NULL;
     if (path == NULL)
-        return NULL;
+        return wrong;
     bool adds = json_flag(line, "denied") || json_flag(line, "ephemeral") ||
                 (!name_fits(own) && copy_parent(reading->copy, path) != NULL);
     struct item *item = adds ? copy_put(reading->copy, path) : copy_find(reading->copy, path);
     free(path);
+    if (item == NULL && (json_number(line, "ttl_ms") > 0 || json_flag(line, "container")))
+        json_warn(place,
+                  "gives \"%s\" a ttl or container flag, but matches no file. Correct its path, or "
+                  "remove the line",
+                  brief(own).text);
     return item != NULL ? copy_take_line(item, line) : NULL;
 }
 
@@ -180,14 +246,16 @@ static bool is_missing_elsewhere(const struct reading *reading, const char *own)
 }
 
 // Applies a line of FILE_LISTS. The first list for a znode counts.
-static const char *take_list(void *context, struct json_object *line)
+static const char *take_list(void *context, struct json_object *line, struct json_place *place)
 {
     const struct reading *reading = context;
     const char *own = json_text(line, "path"), *file = reading->facts->lists;
     struct json_object *acl = json_member(line, "acl");
+    const char *wrong =
+        json_object_is_type(line, json_type_object) ? members_check(line, place) : NULL;
 
-    if (!json_object_is_type(acl, json_type_array))
-        return NO_LINE;
+    if (wrong != NULL || acl == NULL || json_is_null(line, "path"))
+        return wrong != NULL ? wrong : NO_LIST;
     char *path = item_path(reading, own);
     struct item *item = path != NULL ? copy_find(reading->copy, path) : NULL;
     if (item == NULL && (path != NULL || is_missing_elsewhere(reading, own)))
@@ -208,10 +276,11 @@ enum status facts_apply(const struct facts *facts, struct copy *copy, const char
     if (facts->record != NULL &&
         (!json_read_file(facts->record, NO_LINE, take_record, &reading) || !reading.complete))
         return complain(STATUS_OUTPUT,
-                        "%s is an unfinished export; export it again. Nothing was changed",
+                        "%s is an unfinished export; export it again. Nothing was changed. If it "
+                        "is no export, remove its " FILE_RECORD,
                         facts->directory[0] != '\0' ? facts->directory : "/");
     copy->has_lists |= facts->lists != NULL;
-    return facts->lists == NULL || json_read_file(facts->lists, NO_LINE, take_list, &reading)
+    return facts->lists == NULL || json_read_file(facts->lists, NO_LIST, take_list, &reading)
                ? STATUS_DONE
                : STATUS_OUTPUT;
 }

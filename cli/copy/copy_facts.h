@@ -12,6 +12,9 @@ struct facts {
     char *lists;  // NULL: none
 };
 
+// Returns whether the directory is mixed (see copy_files.h). Then `written`, which must be empty,
+// has an item for each znode that an export wrote. The caller releases it in both cases.
+bool facts_read_mixed(const char *directory, struct copy *written);
 // Returns the facts in a directory.
 struct facts facts_in(const char *directory);
 // Returns the facts of the nearest export above a file or directory. With `warns`, it names the

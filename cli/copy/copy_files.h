@@ -3,6 +3,9 @@
 // FILE_VALUE. Two files at the top contain JSON lines. FILE_LISTS has the access lists. FILE_RECORD
 // marks an export: it has the data that plain files cannot represent, and its last line says
 // whether the export was finished. A directory that is read may contain exports at any depth.
+//
+// A directory is mixed if it had unrelated files before its first export, and still has some. The
+// last line of FILE_RECORD then says "mixed", and each znode that an export wrote has a line.
 #pragma once
 
 #include "cli/copy/copy.h"
@@ -12,7 +15,8 @@
 #define FILE_RECORD ".curlew"
 
 // Reads a directory into `copy`. With `all`, it also reads the files that name_is_left_out matches.
-enum status copy_read_directory(const char *directory, bool all, struct copy *copy);
+// Of a file with more than `most` bytes, it notes only the size, as `unread`.
+enum status copy_read_directory(const char *directory, bool all, size_t most, struct copy *copy);
 
 // Counts or removes the files in a directory that are not in a copy. Ignores names that
 // name_is_left_out matches.
@@ -22,11 +26,13 @@ struct surplus {
     bool whole;   // also count the contents of surplus directories
     bool removes; // requires `whole`
     size_t count;
-    size_t shared; // files that are also in the copy
-    bool exported; // the directory has FILE_RECORD
+    size_t shared;              // files that are also in the copy
+    bool exported;              // the directory has FILE_RECORD
+    const struct copy *written; // the znodes that earlier exports wrote; NULL: unknown
+    size_t foreign;             // surplus files that are not among those; links do not count
 };
 bool copy_find_surplus(struct surplus *surplus);
-bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes);
+bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes, bool mixed);
 
 // ---- Names (copy_names.c) -----------------------------------------------------------------------
 

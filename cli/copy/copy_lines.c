@@ -6,11 +6,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/memory.h"
 #include "base/utf8.h"
-#include "cli/text/source.h"
 #include "cli/client/target.h"
+#include "cli/copy/members.h"
+#include "cli/text/progress.h"
 
 #define DENIED     "access to it was denied"
 #define UNREADABLE "has a value that cannot be read"
@@ -49,13 +51,10 @@ struct json_object *copy_line_of(const struct item *item, const char *path)
 const char *copy_take_line(struct item *item, struct json_object *line)
 {
     struct json_object *stat = json_member(line, "stat"), *acl = json_member(line, "acl");
-    const char *ttl = json_text(line, "ttl_ms");
 
     item->live = json_flag(line, "ephemeral") || !json_is_null(stat, "ephemeralOwner");
     if (item->live || json_flag(line, "denied"))
         item->left_out = item->live ? "it is ephemeral" : DENIED;
-    if (acl != NULL && !json_object_is_type(acl, json_type_array))
-        return "has an invalid acl. Expected an array like [\"sasl:web:r\"]";
     if (acl != NULL) {
         json_object_put(item->acl);
         item->acl = json_object_get(acl);
@@ -66,17 +65,19 @@ const char *copy_take_line(struct item *item, struct json_object *line)
     item->sequence = json_number(line, "next_sequence");
     item->ttl_ms = json_number(line, "ttl_ms");
     item->container = json_flag(line, "container");
-    if (ttl[strspn(ttl, "0123456789")] != '\0') // json-c would read "10m" as 10
-        return "has an invalid ttl_ms";
     if (json_object_object_get_ex(line, "data", NULL))
         item->valued = item->exact = item->typed = true;
     else
-        return json_flag(line, "data_omitted") ? UNREADABLE : NULL;
+        return json_flag(line, "data_omitted") ? UNREADABLE
+                   ": the line omits it. Use `curlew export`"
+                                               : NULL;
     if (!json_value(line, &item->value))
-        return UNREADABLE;
+        return UNREADABLE ": \"data\" is not base64. Correct it, or remove \"encoding\"";
     item->null = json_is_null(line, "data") && item->value.length == 0;
     bool is_text = strcmp(json_text(line, "encoding"), "utf8") == 0;
-    return is_text && !utf8_valid(item->value.data, item->value.length) ? "is not UTF-8" : NULL;
+    return is_text && !utf8_valid(item->value.data, item->value.length)
+               ? "is not UTF-8. Convert the input with iconv"
+               : NULL;
 }
 
 // ---- All lines ----------------------------------------------------------------------------------
@@ -95,6 +96,7 @@ void copy_print(struct copy *copy, const char *top)
 {
     struct buffer path = {0};
 
+    progress_end();
     count_children(copy, top);
     for (size_t i = 0; i < copy->count; i++) {
         const struct item *item = &copy->items[i];
@@ -111,27 +113,49 @@ void copy_print(struct copy *copy, const char *top)
 
 struct reading {
     struct copy *copy;
-    char *top;    // the path of the first line; NULL before it
-    bool counted; // the first line states its number of children
-    bool foreign;
-    const char *target; // the destination of the copy; "": unknown
+    const char *target;     // the destination of the copy; "": unknown
+    struct foreign foreign; // without `rules` if the lines are from a node
+    char *top;              // the path of the first line; NULL before it
+    bool counted;           // the first line states its number of children
+    bool has_keys;          // the input is from Consul or etcd
+    bool quiet;             // a person is typing the input
 };
 
-// Adds one JSON value to the copy. Rejects the API's pages and problem objects, although they also
-// have a `path`.
-static const char *take_value(void *context, struct json_object *line)
+// Rejects the API's pages and problem objects, although they also have a `path`.
+static const char *check_line(struct json_object *line, struct json_place *place)
 {
-    struct reading *reading = context;
-    const char *path = json_text(line, "path");
-    bool foreign = json_object_is_type(line, json_type_array) || !json_is_null(line, "kvs");
-
-    reading->foreign |= foreign;
-    if (foreign && reading->top == NULL)
-        return copy_take_foreign(reading->copy, line);
-    if (reading->foreign || path[0] != '/' || json_has_nul(line, "path") ||
-        !json_is_null(line, "nodes") || !json_is_null(line, "request_id") ||
-        (!json_is_null(line, "value") && json_is_null(line, "data")))
+    if (!json_is_null(json_member(line, "header"), "revision") && json_is_null(line, "path"))
+        return "is an export of etcd without keys. Check the prefix of `etcdctl get`";
+    if (!json_object_is_type(line, json_type_object) || !json_is_null(line, "nodes") ||
+        !json_is_null(line, "request_id") ||
+        (json_is_null(line, "path") && members_find_misnamed(line, "path") == NULL))
         return NO_ZNODE;
+    if (!json_is_null(line, "value") && json_is_null(line, "data"))
+        return "is not a znode: it has the unknown member \"value\". Write \"data\"";
+    return members_check(line, place);
+}
+
+// A later line for the same znode replaces the value of an earlier one.
+static const char *take_again(struct item *item, struct json_object *line, struct json_place *place)
+{
+    struct buffer earlier = item->value;
+
+    item->value = (struct buffer){0};
+    const char *wrong = copy_take_line(item, line);
+    if (wrong == NULL && !buffer_equal(&earlier, &item->value))
+        json_warn(place, "replaces the value of an earlier line for %s. Remove one of the two",
+                  brief(json_text(line, "path")).text);
+    buffer_deinit(&earlier);
+    return wrong;
+}
+
+static const char *take_znode(struct reading *reading, struct json_object *line,
+                              struct json_place *place)
+{
+    const char *path = json_text(line, "path");
+
+    if (path[0] != '/' || json_has_nul(line, "path"))
+        return "is not a znode: its \"path\" must begin with / and contain no NUL";
     path += path[1] == '\0';
     if (reading->top == NULL) {
         reading->top = memory_string(path);
@@ -142,41 +166,73 @@ static const char *take_value(void *context, struct json_object *line)
                    reading->target);
     }
     if (!copy_is_below(path, reading->top))
-        return "is not below the znode of the first line, which is the top of the copy";
-    struct item *item = copy_put(reading->copy, path + strlen(reading->top));
+        return "is not below the znode of the first line, which is the top of the copy. Begin "
+               "with a line for a common parent, such as {\"path\":\"/\"}";
+    struct item *item = copy_gather(reading->copy, path + strlen(reading->top));
     reading->copy->last = reading->counted ? NULL : item->path;
-    if (json_object_object_get_ex(line, "data", NULL)) // an earlier line may have the same path
-        buffer_clear(&item->value);
-    return item->path[0] == '\0' && json_flag(line, "denied") ? UNREADABLE
-                                                              : copy_take_line(item, line);
+    if (item->path[0] == '\0' && json_flag(line, "denied"))
+        return UNREADABLE ": " DENIED;
+    return item->valued && json_object_object_get_ex(line, "data", NULL)
+               ? take_again(item, line, place)
+               : copy_take_line(item, line);
 }
 
-static enum status read_lines(const struct buffer *text, const char *target, struct copy *copy)
+// Adds one JSON value to the copy. The lines of a node are not checked, because a later release may
+// add members.
+static const char *take_value(void *context, struct json_object *value, struct json_place *place)
 {
-    struct reading reading = {.copy = copy, .target = target};
-    bool read = json_read_each(text, NULL, NO_ZNODE, take_value, &reading);
+    struct reading *reading = context;
 
-    if (read && reading.top != NULL)
-        count_children(copy, reading.top);
+    if (!reading->quiet)
+        progress_show("reading: %zu znodes", reading->copy->count);
+    if (reading->foreign.rules == NULL)
+        return place->entry == 0 ? take_znode(reading, value, place) : NO_ZNODE;
+    if (reading->top == NULL && foreign_is_part(value, place)) {
+        reading->has_keys = true;
+        return foreign_take(&reading->foreign, value, place);
+    }
+    const char *wrong = reading->has_keys && !json_is_null(value, "path")
+                            ? "has a path, but follows keys of Consul or etcd. Import each alone"
+                            : check_line(value, place);
+    return wrong != NULL ? wrong : take_znode(reading, value, place);
+}
+
+static bool read_lines(FILE *input, struct reading *reading)
+{
+    struct copy *copy = reading->copy;
+    bool read = json_read_each(input, NULL, NO_ZNODE, take_value, reading);
+    const char *top = reading->top;
+
+    copy_sort(copy);
+    if (read && top != NULL)
+        count_children(copy, top);
     for (size_t i = 0; read && i < copy->count && copy->lack == NULL; i++) {
         const struct item *item = &copy->items[i];
-        int64_t own = i == 0 && reading.top != NULL && reading.top[0] == '\0'; // 1 for /zookeeper
+        int64_t own = i == 0 && top != NULL && top[0] == '\0'; // 1 for /zookeeper
         if (item->children < item->announced)
-            copy->lack = memory_format("%s%s has %" PRId64 " children, but the input has %" PRId64,
-                                       reading.top, own ? "/" : item->path, item->announced - own,
-                                       item->children - own);
+            copy->lack =
+                memory_format("%s%s has %" PRId64 " children, but the input has %" PRId64, top,
+                              own ? "/" : item->path, item->announced - own, item->children - own);
     }
-    free(reading.top);
-    return read ? STATUS_DONE : STATUS_OUTPUT;
+    free(reading->top);
+    return read;
 }
 
-enum status copy_read_input(const char *target, struct copy *copy)
+enum status copy_read_input(const char *target, const struct key_rules *rules, struct copy *copy)
 {
-    struct buffer text = {0};
-    enum status status = source_read_lines(&text) ? read_lines(&text, target, copy) : STATUS_OUTPUT;
+    struct reading reading = {.copy = copy,
+                              .target = target,
+                              .foreign = {.copy = copy, .rules = rules},
+                              .quiet = isatty(STDIN_FILENO) == 1};
+    bool read = read_lines(stdin, &reading);
+    enum status status = foreign_finish(&reading.foreign);
 
-    buffer_deinit(&text);
-    return status;
+    copy->whole_keys = reading.has_keys && rules->prefix == NULL;
+    if (read && !reading.has_keys && copy->count > 0 && rules->prefix != NULL)
+        return complain(STATUS_USAGE,
+                        "--strip-prefix is for exports of Consul and etcd. Of JSON lines, the "
+                        "first is imported as PATH");
+    return read ? status : STATUS_OUTPUT;
 }
 
 // ---- From a cluster -----------------------------------------------------------------------------
@@ -184,6 +240,7 @@ enum status copy_read_input(const char *target, struct copy *copy)
 static bool take_bytes(void *text, const void *data, size_t length)
 {
     buffer_append(text, data, length);
+    progress_show("receiving: %zu MB", ((struct buffer *)text)->length / 1000000);
     return true;
 }
 
@@ -191,8 +248,15 @@ static bool take_bytes(void *text, const void *data, size_t length)
 // complete.
 static enum status take_export(const struct buffer *text, const char *top, struct copy *copy)
 {
-    bool whole = read_lines(text, "", copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
+    FILE *input = text->length > 0 ? fmemopen(text->data, text->length, "r") : NULL;
 
+    if (input == NULL && text->length > 0)
+        memory_exhausted();
+    bool whole = input != NULL &&
+                 read_lines(input, &(struct reading){.copy = copy, .target = ""}) &&
+                 copy->count > 0 && copy->lack == NULL;
+    if (input != NULL)
+        fclose(input);
     for (size_t i = 0; i < copy->count && whole; i++)
         whole = copy_is_safe_path(copy->items[i].path);
     if (!whole)
@@ -217,6 +281,7 @@ static enum status load(struct call *call, const char *top, bool may_be_denied, 
                                     .context = &text,
                                     .silence_ms = SILENCE_MS,
                                     .prompt = true};
+    progress_show("waiting for the node");
     bool done = client_send(&call->client, &request, &reply);
     for (unsigned attempt = 1; !done && reply.delivered && attempt < ATTEMPTS; attempt++) {
         buffer_clear(&text);

@@ -2,7 +2,7 @@
 // Copies as JSON lines: reads them from a cluster or standard input, and prints them.
 #pragma once
 
-#include "cli/copy/copy.h"
+#include "cli/copy/copy_foreign.h"
 
 // Reads a consistent copy of the subtree. Znodes that are `live` or unreadable are marked as left
 // out. The copy is empty if `top` does not exist.
@@ -12,13 +12,11 @@ enum status copy_load(struct call *call, const char *top, struct copy *copy);
 enum status copy_load_below(struct call *call, const char *top, const char *path,
                             struct copy *copy);
 // Reads standard input: JSON lines, of which the first is the top, or an export of Consul or etcd.
-enum status copy_read_input(const char *target, struct copy *copy);
+enum status copy_read_input(const char *target, const struct key_rules *rules, struct copy *copy);
 void copy_print(struct copy *copy, const char *top);
 
 // Returns the JSON line for an item, without `stat`. Release it with json_object_put.
 struct json_object *copy_line_of(const struct item *item, const char *path);
-// Fills in the item from a JSON line. Returns NULL, or what is wrong with the line.
+// Fills in the item from a JSON line, which is from a node or has passed members_check. Returns
+// NULL, or what is wrong with the line.
 const char *copy_take_line(struct item *item, struct json_object *line);
-// Adds the output of `consul kv export` or `etcdctl get -w json` to the copy; keys become paths.
-// Returns NULL, or what is wrong with it.
-const char *copy_take_foreign(struct copy *copy, struct json_object *value);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/copy/copy_facts.h"
 #include "cli/copy/copy_files.h"
+#include "cli/text/progress.h"
 #include "cli/text/source.h"
 
 struct folder {
@@ -18,6 +19,7 @@ struct folder {
     const char *path; // the path of its item
     char *real;       // the result of realpath
     bool all;
+    size_t most;
     bool exported; // it or a directory above has FILE_RECORD
 };
 
@@ -55,9 +57,16 @@ static const char *classify_entry(const struct folder *folder, const struct entr
     return NULL;
 }
 
-static enum status read_value(const char *file, struct item *item)
+static enum status read_value(const struct folder *folder, const char *file, struct item *item)
 {
+    struct stat status;
+
+    progress_show("reading: %zu files", folder->copy->count);
     item->valued = true;
+    if (stat(file, &status) == 0 && (size_t)status.st_size > folder->most) {
+        item->unread = (size_t)status.st_size;
+        return STATUS_DONE;
+    }
     return source_read_file(file, &item->value) ? STATUS_DONE : STATUS_OUTPUT;
 }
 
@@ -72,7 +81,7 @@ static bool is_link(const char *file)
 static enum status read_leaf(const struct folder *folder, const struct entry *entry,
                              struct item *item)
 {
-    enum status status = read_value(entry->file, item);
+    enum status status = read_value(folder, entry->file, item);
 
     if (status != STATUS_DONE || folder->exported || !is_link(entry->file))
         return status;
@@ -93,9 +102,10 @@ static enum status read_entry(void *context, const struct entry *entry)
     if (left_out == NULL && kind == 0)
         return complain_of_file(file);
     if (left_out == NULL && kind != S_IFDIR && kind != S_IFREG) // reading a pipe may never end
-        return complain(STATUS_OUTPUT, "%s is neither a file nor a directory", brief(file).text);
+        return complain(STATUS_OUTPUT, "%s is neither a file nor a directory. Move it away",
+                        brief(file).text);
     if (kind == S_IFREG && strcmp(entry->name, FILE_VALUE) == 0)
-        return read_value(file, copy_put(folder->copy, folder->path));
+        return read_value(folder, file, copy_put(folder->copy, folder->path));
     if (kind == S_IFREG && name_is_own(entry->name))
         return STATUS_DONE;
     struct item *item = copy_put(folder->copy, entry->path);
@@ -112,8 +122,13 @@ static enum status read_entry(void *context, const struct entry *entry)
         return STATUS_DONE;
     if (!folder->exported && strcmp(name, entry->name) != 0)
         notify("%s is read as the znode \"%s\"", brief(file).text, brief(name).text);
-    struct folder below = {
-        folder->copy, folder, file, entry->path, .all = folder->all, .exported = folder->exported};
+    struct folder below = {folder->copy,
+                           folder,
+                           file,
+                           entry->path,
+                           .all = folder->all,
+                           .most = folder->most,
+                           .exported = folder->exported};
     return kind == S_IFREG ? read_leaf(folder, entry, item) : read_folder(&below);
 }
 
@@ -131,6 +146,8 @@ static enum status read_folder(struct folder *folder)
     struct facts own = facts_in(folder->name), above = {0};
     if (own.record == NULL && !folder->exported && (is_top || is_link(folder->name)))
         above = facts_above(folder->name, is_top);
+    if (is_top && above.record != NULL)
+        folder->copy->above = memory_string(above.record);
     struct item *item = copy_put(folder->copy, folder->path);
     folder->exported |= own.record != NULL || above.record != NULL;
     item->valued = item->exact = item->typed = folder->exported;
@@ -146,7 +163,8 @@ static enum status read_folder(struct folder *folder)
     return status;
 }
 
-enum status copy_read_directory(const char *directory, bool all, struct copy *copy)
+enum status copy_read_directory(const char *directory, bool all, size_t most, struct copy *copy)
 {
-    return read_folder(&(struct folder){.copy = copy, .name = directory, .path = "", .all = all});
+    return read_folder(
+        &(struct folder){.copy = copy, .name = directory, .path = "", .all = all, .most = most});
 }

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
+#include "cli/text/progress.h"
 #include "cli/text/source.h"
 
 static bool fail(const char *name)
@@ -30,6 +31,14 @@ static bool write_file(const char *directory, const char *name, const struct buf
 
 // ---- Files that are not in the copy -------------------------------------------------------------
 
+static bool was_written(const struct surplus *surplus, const struct entry *entry)
+{
+    if (surplus->written == NULL)
+        return false;
+    return strcmp(entry->name, FILE_VALUE) == 0 ? copy_parent(surplus->written, entry->path) != NULL
+                                                : copy_find(surplus->written, entry->path) != NULL;
+}
+
 // Counts one entry, and removes it if it is surplus and `removes` is set. Never follows links.
 static enum status sweep(void *context, const struct entry *entry)
 {
@@ -50,8 +59,9 @@ static enum status sweep(void *context, const struct entry *entry)
     free(name);
     surplus->shared += kept;
     surplus->count += !kept;
-    if ((kept ? item->left_out == NULL : surplus->whole) && lstat(entry->file, &file) == 0 &&
-        S_ISDIR(file.st_mode))
+    mode_t kind = lstat(entry->file, &file) == 0 ? file.st_mode & S_IFMT : 0;
+    surplus->foreign += !kept && kind != S_IFLNK && !was_written(surplus, entry);
+    if ((kept ? item->left_out == NULL : surplus->whole) && kind == S_IFDIR)
         status = name_each(entry->file, entry->path, true, sweep, surplus);
     if (status == STATUS_DONE && !kept && surplus->removes && remove(entry->file) != 0 &&
         errno != ENOTEMPTY)
@@ -145,7 +155,7 @@ static bool is_below_denied(const struct copy *copy, const char *path)
 // Keeps the lines for files that remain from an earlier copy. Otherwise an import would create
 // those znodes without their access lists, or create a lock that never ends. A znode whose name is
 // too long for a file has only its lines; they stay if this copy cannot see the znode.
-static const char *keep_earlier(void *context, struct json_object *line)
+static const char *keep_earlier(void *context, struct json_object *line, struct json_place *place)
 {
     struct side_file *side = context;
     const char *path = json_text(line, "path");
@@ -153,6 +163,7 @@ static const char *keep_earlier(void *context, struct json_object *line)
     char *name = name_encode(path), *file = memory_format("%s%s", side->directory, name);
     bool remains = name_fits(path) ? access(file, F_OK) == 0 : is_below_denied(side->copy, path);
 
+    (void)place;
     if ((item == NULL || (!item->valued && !json_is_null(line, "acl"))) && remains)
         json_append(&side->lines, json_object_get(line), "\n");
     free(file);
@@ -180,7 +191,7 @@ static bool write_lists(const struct copy *copy, const char *directory)
 }
 
 // FILE_RECORD has no times or counters, so it changes only when the data does.
-static bool write_record(const struct copy *copy, const char *directory, bool complete)
+static bool write_record(const struct copy *copy, const char *directory, bool complete, bool mixed)
 {
     struct side_file record = {.copy = copy, .directory = directory};
     char *file = memory_format("%s/" FILE_RECORD, directory);
@@ -188,15 +199,17 @@ static bool write_record(const struct copy *copy, const char *directory, bool co
     if (access(file, F_OK) == 0)
         json_read_file(file, "is invalid; it and all later lines are dropped", keep_earlier,
                        &record);
-    for (size_t i = 0; i < copy->count && complete; i++) {
+    for (size_t i = 0; i < copy->count && (complete || mixed); i++) {
         struct item rest = copy->items[i];
         rest.valued &= !name_fits(rest.path);
         rest.sequence = 0;
         rest.acl = NULL;
-        if (rest.valued || rest.null || rest.left_out != NULL || rest.container || rest.ttl_ms > 0)
+        if (rest.valued || rest.null || rest.left_out != NULL || rest.container ||
+            rest.ttl_ms > 0 || (mixed && i > 0))
             json_append(&record.lines, copy_line_of(&rest, rest.path), "\n");
     }
-    buffer_printf(&record.lines, "{\"complete\":%s}\n", complete ? "true" : "false");
+    buffer_printf(&record.lines, "{\"complete\":%s%s}\n", complete ? "true" : "false",
+                  mixed ? ",\"mixed\":true" : "");
     bool written = write_file(file, "", &record.lines);
     buffer_deinit(&record.lines);
     free(file);
@@ -205,17 +218,19 @@ static bool write_record(const struct copy *copy, const char *directory, bool co
 
 // Writes the access lists before the values, so that no file of an unfinished export lacks its
 // list.
-bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes)
+bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes, bool mixed)
 {
     struct surplus surplus = {copy, directory, .whole = true, .removes = true};
     bool written = (mkdir(directory, 0777) == 0 || errno == EEXIST || fail(directory)) &&
-                   write_record(copy, directory, false) &&
+                   write_record(copy, directory, false, mixed) &&
                    (!deletes || copy_find_surplus(&surplus)) && write_lists(copy, directory);
 
     for (int pass = 1; pass <= 2; pass++) {
         for (size_t i = 0; i < copy->count && written; i++) {
             const struct item *item = &copy->items[i];
             char *name = name_encode(item->path), *file = memory_format("%s%s", directory, name);
+            progress_show("%s: %zu of %zu files", pass == 1 ? "writing" : "checking", i,
+                          copy->count);
             if (pass == 1 && (has_file(item) || is_directory(copy, i)))
                 written = write_item(item, is_directory(copy, i), file);
             else if (has_file(item))
@@ -224,5 +239,5 @@ bool copy_write_directory(const struct copy *copy, const char *directory, bool d
             free(name);
         }
     }
-    return written && write_record(copy, directory, true);
+    return written && write_record(copy, directory, true, mixed);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/copy/acl.h"
+#include "cli/text/progress.h"
 #include "cli/copy/ensemble.h"
 
 enum {
@@ -123,6 +124,7 @@ static enum status walk_tree(struct walk *walk)
             for (size_t i = 0; i < 3; i++)
                 ask(walk, types[i], copy->items[sent].path);
         }
+        progress_show("reading: %zu znodes", at);
         copy->items[at].valued = copy->items[at].exact = true;
         for (size_t i = 0; i < 3 && status == STATUS_DONE; i++)
             status = take_reply(walk, at, types[i]);

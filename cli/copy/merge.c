@@ -9,6 +9,9 @@
 #include "base/memory.h"
 #include "cli/copy/acl.h"
 #include "cli/copy/openings.h"
+#include "cli/copy/sizes.h"
+#include "cli/copy/slips.h"
+#include "cli/text/progress.h"
 #include "storage/command/command.h"
 #include "storage/command/path.h"
 
@@ -90,15 +93,20 @@ static enum status count_up(struct merge *merge, const struct step *step)
 static enum status send_plan(struct merge *merge)
 {
     enum status status = STATUS_DONE;
+    size_t changes = 0;
 
+    for (size_t i = 0; i < merge->plan.count; i++)
+        changes += merge->plan.steps[i].sign != 0;
     for (size_t i = 0; i < merge->plan.count && status == STATUS_DONE;) {
         size_t count = merge->plan.steps[i].joined ? 2 : 1;
+        progress_show("writing: %zu of %zu changes", merge->done, changes);
         status = enqueue(merge, &merge->plan.steps[i], count);
         i += count;
         if (status == STATUS_DONE && !merge->target->sets_numbers)
             status = count_up(merge, &merge->plan.steps[i - 1]);
     }
     status = status == STATUS_DONE ? flush(merge) : status;
+    progress_end();
     if (merge->done > 0 &&
         (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_CONFLICT))
         fprintf(stderr, "%zu changes made%s\n", merge->done,
@@ -318,6 +326,7 @@ static enum status compare(struct merge *merge)
         status = merge->target->load(merge, &merge->there);
     if (status != STATUS_DONE)
         return status;
+    progress_show("comparing: %zu znodes", wanted->count);
     if (merge->ensemble != NULL)
         keep_unsupported(merge);
     merge->plan = plan_make(wanted, &merge->there, merge->deletes);
@@ -330,8 +339,8 @@ static enum status check_plan(struct merge *merge)
 {
     const struct plan *plan = &merge->plan;
     size_t of_disk = copy_is_named(copy_find(&merge->wanted, "/lost+found"));
-    bool empty =
-        merge->wanted.items[0].value.length == 0 && copy_count_named(&merge->wanted, 1) == of_disk;
+    bool empty = merge->wanted.items[0].value.length + merge->wanted.items[0].unread == 0 &&
+                 copy_count_named(&merge->wanted, 1) == of_disk;
 
     if (empty && plan->deletions + plan->withheld > 0)
         return complain(
@@ -349,7 +358,10 @@ static enum status check_plan(struct merge *merge)
                             "the sequence counter of %s is too high to reproduce in ZooKeeper",
                             brief(merge_path(merge, plan->steps[i].path)).text);
     }
-    return openings_check(merge);
+    enum status status = openings_check(merge);
+    if (status == STATUS_DONE && merge->ensemble == NULL)
+        status = sizes_check(merge);
+    return status == STATUS_DONE ? slips_check(merge) : status;
 }
 
 // Prints at most `most` differences: values, then deletions, then access lists. Returns their total
@@ -377,6 +389,7 @@ static enum status check_result(struct merge *merge)
     forget(merge);
     merge->rechecks = true;
     enum status status = compare(merge);
+    progress_end();
     size_t left = print_plan(merge, stderr, COPY_SHOWN_MAX);
 
     if (left > 0)
@@ -432,8 +445,10 @@ enum status merge_run(struct merge *merge)
 
     if (status == STATUS_DONE)
         status = check_plan(merge);
+    progress_end();
     if (status == STATUS_DONE)
         status = carry_out(merge);
+    progress_end();
     forget(merge);
     buffer_deinit(&merge->ops);
     buffer_deinit(&merge->path);

@@ -2,6 +2,7 @@
 // Makes a subtree in a cluster or in ZooKeeper equal to a copy. Only the differences are sent.
 #pragma once
 
+#include "cli/copy/copy_foreign.h"
 #include "cli/copy/ensemble.h"
 #include "cli/copy/plan.h"
 
@@ -25,8 +26,10 @@ struct merge {
     const char *source_top; // for `load`, if the source is a subtree of the cluster
     enum status (*load)(const struct merge *merge, struct copy *copy);
     const struct merge_target *target;
-    const char *url; // the target's URL if it is a ZooKeeper; otherwise ""
-    const char *top; // path of the target subtree; see copy_top
+    const char *url;       // the target's URL if it is a ZooKeeper; otherwise ""
+    const char *top;       // path of the target subtree; see copy_top
+    const char *typed_top; // that path as the user typed it; NULL: a final slash is usual there
+    struct key_rules keys;
     bool deletes, drops_lists, all_files;
     bool checks;               // read and compare both sides again at the end
     struct ensemble *ensemble; // connected on first use; NULL: the target is the cluster

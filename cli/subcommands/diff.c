@@ -11,6 +11,7 @@
 #include "cli/copy/copy_lines.h"
 #include "cli/copy/ensemble.h"
 #include "cli/text/process.h"
+#include "cli/text/progress.h"
 #include "cli/subcommands/subcommands.h"
 
 #define FILE_URL "file://"
@@ -49,7 +50,7 @@ static enum status load_side(struct call *call, const char *source, struct copy 
     if (source[0] == '/')
         return copy_load(call, source, copy);
     return copy_read_directory(source + (strstr(source, FILE_URL) == source ? strlen(FILE_URL) : 0),
-                               false, copy);
+                               false, SIZE_MAX, copy);
 }
 
 // Writes one side into the directory, with only its names, values and access lists. Always creates
@@ -67,10 +68,35 @@ static bool lay_out(struct copy *copy, const char *directory, char side, bool li
     }
     if (!lists)
         copy_drop_lists(copy);
-    bool written = copy_write_directory(copy, name, false) &&
-                   process_shell(": >>\"$1\"/" FILE_LISTS, name, NULL, NULL) == 0;
+    bool written = copy_write_directory(copy, name, false, false);
+    progress_end();
+    written = written && process_shell(": >>\"$1\"/" FILE_LISTS, name, NULL, NULL) == 0;
     free(name);
     return written;
+}
+
+// Returns whether the item would be a file of its own, and nothing else.
+static bool is_plain_file(const struct copy *copy, const struct item *item)
+{
+    return copy_is_named(item) && item->acl == NULL && name_fits(item->path) &&
+           (item + 1 == copy->items + copy->count || !copy_is_below(item[1].path, item->path));
+}
+
+// Keeps lay_out from writing files that are the same on both sides. The first of each run of
+// siblings stays, so that their parent remains a directory.
+static void skip_equal_files(struct copy *sides)
+{
+    const struct item *run = NULL; // the parent of the previous item, if that is such a file
+
+    for (size_t i = 0; i < sides[0].count; i++) {
+        struct item *item = &sides[0].items[i], *other = copy_find(&sides[1], item->path);
+        bool same = is_plain_file(&sides[0], item) && is_plain_file(&sides[1], other) &&
+                    buffer_equal(&item->value, &other->value);
+        const struct item *parent = same ? copy_parent(&sides[0], item->path) : NULL;
+        if (parent != NULL && parent == run)
+            item->implied = other->implied = true;
+        run = parent;
+    }
 }
 
 // Reports the access lists that may differ although diff(1) shows no difference.
@@ -130,8 +156,10 @@ enum status subcommand_diff(struct call *call)
     }
     if (status == STATUS_DONE && missing < 2) {
         report_uncompared(call, sides);
+        skip_equal_files(sides);
         status = compare(sides);
     }
+    progress_end();
     copy_deinit(&sides[0]);
     copy_deinit(&sides[1]);
     return status == STATUS_DONE && missing > 0 ? STATUS_NO : status;

@@ -5,10 +5,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/copy/copy_facts.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
 #include "cli/copy/merge.h"
 #include "cli/subcommands/subcommands.h"
+#include "cli/text/progress.h"
 
 static bool is_lasting(const struct item *item)
 {
@@ -36,18 +38,46 @@ static enum status load(const struct merge *merge, struct copy *copy)
     return status;
 }
 
+// Returns whether the directory looks like an earlier copy of this subtree.
+static bool is_related(const struct surplus *surplus)
+{
+    return surplus->shared > 0 && (surplus->exported || surplus->shared >= surplus->count);
+}
+
+// Returns whether a plain export makes the directory mixed (see copy_files.h). Without that mark,
+// --delete would trust a directory that it refuses before the export.
+static bool becomes_mixed(const struct surplus *surplus)
+{
+    struct surplus whole = {surplus->copy, surplus->directory, .whole = true};
+
+    return surplus->foreign > 0 && !surplus->exported &&
+           (!is_related(surplus) || !copy_find_surplus(&whole) || !is_related(&whole));
+}
+
 static enum status write_files(struct call *call, const struct copy *copy, const char *directory,
                                bool deletes)
 {
-    struct surplus surplus = {copy, directory, .whole = deletes};
+    struct copy written = {0};
+    bool mixed = facts_read_mixed(directory, &written);
+    struct surplus surplus = {copy, directory, .whole = deletes, .written = &written};
+    bool found = copy_find_surplus(&surplus);
 
-    if (!copy_find_surplus(&surplus))
+    copy_deinit(&written);
+    progress_end();
+    if (!found)
         return STATUS_OUTPUT;
     deletes &= surplus.count > 0;
-    if (deletes && (surplus.shared == 0 || (!surplus.exported && surplus.shared < surplus.count)))
+    if (deletes && !is_related(&surplus))
         return complain(STATUS_NO,
                         "%s is not empty, and contains %s of this copy: is it the right directory?",
                         directory, surplus.shared == 0 ? "nothing" : "little");
+    if (deletes && mixed && surplus.foreign > 0)
+        return complain(STATUS_NO,
+                        "%s has %zu files that no export wrote: is it the right directory? Nothing "
+                        "was changed; move them away, or export into an empty directory",
+                        directory, surplus.foreign);
+    // A plain export does not look into surplus directories, so it keeps the mark while any remain.
+    mixed = !deletes && (mixed ? surplus.count > 0 : becomes_mixed(&surplus));
     if (deletes ? !call_permits(call, true, "write %zu znodes to %s, deleting %zu files there",
                                 copy->count, directory, surplus.count)
                 : call->common.dry_run &&
@@ -55,7 +85,7 @@ static enum status write_files(struct call *call, const struct copy *copy, const
         return call_declined(call);
     if (call->settings.token != NULL || call->settings.certificate != NULL)
         mkdir(directory, 0700); // data that needed credentials stays private
-    if (!copy_write_directory(copy, directory, deletes))
+    if (!copy_write_directory(copy, directory, deletes, mixed))
         return STATUS_OUTPUT;
     if (!deletes && surplus.count > 0)
         notify("files in %s that are not part of this copy: %zu. An import would include them",
@@ -80,6 +110,7 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
         copy_print(&copy, merge->source_top);
     else if (status == STATUS_DONE)
         status = write_files(merge->call, &copy, where, merge->deletes);
+    progress_end();
     copy_deinit(&copy);
     return status;
 }

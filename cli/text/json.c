@@ -2,17 +2,37 @@
 // See the header.
 #include "cli/text/json.h"
 
-#include <ctype.h>
 #include <gnutls/gnutls.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "base/utf8.h"
-#include "cli/text/notify.h"
-#include "cli/text/source.h"
 
 enum { PLAIN = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE, TEXT_MAX = 100000 };
+
+// json-c would write an object that it could not allocate as null.
+static struct json_object *made(struct json_object *object)
+{
+    if (object == NULL)
+        memory_exhausted();
+    return object;
+}
+
+static void add(struct json_object *object, const char *name, struct json_object *value)
+{
+    if (json_object_object_add(made(object), name, made(value)) != 0)
+        memory_exhausted();
+}
+
+static const char *text_of(struct json_object *object)
+{
+    const char *text = json_object_to_json_string_ext(object, PLAIN);
+
+    if (text == NULL)
+        memory_exhausted();
+    return text;
+}
 
 struct json_object *json_read(const void *text, size_t length)
 {
@@ -66,17 +86,17 @@ bool json_has_nul(struct json_object *object, const char *name)
 
 void json_add_text(struct json_object *object, const char *name, const char *text)
 {
-    json_object_object_add(object, name, json_object_new_string(text));
+    add(object, name, json_object_new_string(text));
 }
 
 void json_add_number(struct json_object *object, const char *name, int64_t number)
 {
-    json_object_object_add(object, name, json_object_new_int64(number));
+    add(object, name, json_object_new_int64(number));
 }
 
 void json_add_flag(struct json_object *object, const char *name)
 {
-    json_object_object_add(object, name, json_object_new_boolean(true));
+    add(object, name, json_object_new_boolean(true));
 }
 
 // ---- Values -------------------------------------------------------------------------------------
@@ -88,7 +108,12 @@ bool json_decode(const char *text, struct buffer *into)
     if (encoded.size == 0)
         return true;
     // GnuTLS takes a hyphen for the end of the text, and would truncate URL-safe base64.
-    if (strchr(text, '-') != NULL || gnutls_base64_decode2(&encoded, &decoded) != 0)
+    if (strchr(text, '-') != NULL)
+        return false;
+    int result = gnutls_base64_decode2(&encoded, &decoded);
+    if (result == GNUTLS_E_MEMORY_ERROR)
+        memory_exhausted();
+    if (result != 0)
         return false;
     buffer_append(into, decoded.data, decoded.size);
     gnutls_free(decoded.data);
@@ -117,76 +142,25 @@ void json_add_value(struct json_object *object, const struct buffer *value)
     bool is_text = value->length <= TEXT_MAX && utf8_valid(value->data, value->length);
     size_t length = value->length;
 
-    if (!is_text && gnutls_base64_encode2(&plain, &encoded) == 0) {
+    if (!is_text) {
+        if (gnutls_base64_encode2(&plain, &encoded) != 0)
+            memory_exhausted();
         text = (const char *)encoded.data;
         length = encoded.size;
     }
-    json_object_object_add(object, "data",
-                           json_object_new_string_len(length > 0 ? text : "", (int)length));
+    add(object, "data", json_object_new_string_len(length > 0 ? text : "", (int)length));
     json_add_text(object, "encoding", is_text ? "utf8" : "base64");
     gnutls_free(encoded.data);
 }
 
 void json_print(struct json_object *object)
 {
-    puts(json_object_to_json_string_ext(object, PLAIN));
+    puts(text_of(object));
 }
 
 void json_append(struct buffer *into, struct json_object *object, const char *end)
 {
-    buffer_text(into, json_object_to_json_string_ext(object, PLAIN));
+    buffer_text(into, text_of(object));
     buffer_text(into, end);
     json_object_put(object);
-}
-
-// ---- Several values -----------------------------------------------------------------------------
-
-// Returns the length of the white space character, # comment or byte order mark at `at`, or 0.
-static size_t gap_at(const char *at, size_t left)
-{
-    const char *newline = *at == '#' ? memchr(at, '\n', left) : NULL;
-
-    if (*at == '#')
-        return newline != NULL ? (size_t)(newline - at) : left;
-    return left >= 3 && memcmp(at, "\xef\xbb\xbf", 3) == 0 ? 3 : isspace((unsigned char)*at) != 0;
-}
-
-bool json_read_each(const struct buffer *text, const char *file, const char *expected,
-                    json_visit visit, void *context)
-{
-    struct json_tokener *tokener = json_tokener_new();
-    const char *at = (const char *)text->data, *wrong = NULL;
-    size_t left = text->length, line = 1;
-
-    if (left >= 4 && (memcmp(at, "\xff\xfe", 2) == 0 || memcmp(at, "\xfe\xff", 2) == 0))
-        wrong = "is not UTF-8; convert it with `iconv -f UTF-16 -t UTF-8`";
-    while (left > 0 && wrong == NULL) {
-        size_t length = gap_at(at, left);
-        if (length == 0) {
-            json_tokener_reset(tokener);
-            struct json_object *value =
-                json_tokener_parse_ex(tokener, at, left < INT_MAX ? (int)left : INT_MAX);
-            bool cut =
-                json_tokener_get_error(tokener) == json_tokener_continue && strchr("{[", *at);
-            wrong = value != NULL ? visit(context, value) : cut ? "is cut off" : expected;
-            length = wrong == NULL ? json_tokener_get_parse_end(tokener) : 0;
-            json_object_put(value);
-        }
-        for (left -= length; length > 0; length--)
-            line += *at++ == '\n';
-    }
-    json_tokener_free(tokener);
-    if (wrong != NULL)
-        notify("%s%sline %zu %s", file != NULL ? file : "", file != NULL ? ": " : "", line, wrong);
-    return wrong == NULL;
-}
-
-bool json_read_file(const char *file, const char *expected, json_visit visit, void *context)
-{
-    struct buffer text = {0};
-    bool read =
-        source_read_file(file, &text) && json_read_each(&text, file, expected, visit, context);
-
-    buffer_deinit(&text);
-    return read;
 }

@@ -33,13 +33,5 @@ void json_add_number(struct json_object *object, const char *name, int64_t numbe
 void json_add_flag(struct json_object *object, const char *name);
 // Appends the object and `end`, and releases the object.
 void json_append(struct buffer *into, struct json_object *object, const char *end);
-
-// json_read_each calls `visit` for each JSON value in a text, whatever the line breaks. `visit`
-// returns NULL or an error text; `expected` is the error text for input that is not JSON. After an
-// error, the readers report it with its line number and return false.
-typedef const char *(*json_visit)(void *context, struct json_object *value);
-bool json_read_each(const struct buffer *text, const char *file, const char *expected,
-                    json_visit visit, void *context);
-bool json_read_file(const char *file, const char *expected, json_visit visit, void *context);
 // Prints the object on one line, in the API's compact form.
 void json_print(struct json_object *object);

@@ -6,17 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PIECE = 64 << 10, SOURCE_MAX = 64 << 20 }; // far above the service's limit for a value
+enum { PIECE = 16 << 10, SOURCE_MAX = 64 << 20 }; // far above the service's limit for a value
 
-static bool read_all(FILE *file, const char *name, size_t most, struct buffer *into)
+// Reserves no more than it has read, because a caller may keep the buffers of many small files.
+static bool read_all(FILE *file, const char *name, struct buffer *into)
 {
+    uint8_t piece[PIECE];
     size_t length;
 
     do {
-        length = fread(buffer_reserve(into, PIECE), 1, PIECE, file);
-        into->length += length;
-    } while (length > 0 && into->length <= most);
-    if (!ferror(file) && into->length <= most)
+        length = fread(piece, 1, sizeof piece, file);
+        buffer_append(into, piece, length);
+    } while (length == sizeof piece && into->length <= SOURCE_MAX);
+    if (!ferror(file) && into->length <= SOURCE_MAX)
         return true;
     fprintf(stderr, "curlew: %s cannot be read: %s\n", name,
             ferror(file) ? strerror(errno) : "it is larger than any value may be");
@@ -36,14 +38,9 @@ bool source_read_file(const char *name, struct buffer *into)
         fprintf(stderr, "curlew: %s cannot be read: %s\n", name, strerror(errno));
         return false;
     }
-    bool read = read_all(file, name, SOURCE_MAX, into);
+    bool read = read_all(file, name, into);
     fclose(file);
     return read;
-}
-
-bool source_read_lines(struct buffer *into)
-{
-    return read_all(stdin, "standard input", SIZE_MAX, into);
 }
 
 bool source_read(const char *source, struct buffer *into)
@@ -51,7 +48,7 @@ bool source_read(const char *source, struct buffer *into)
     if (source == NULL)
         return true;
     if (strcmp(source, "-") == 0 || strcmp(source, "@-") == 0)
-        return read_all(stdin, "standard input", SOURCE_MAX, into);
+        return read_all(stdin, "standard input", into);
     if (source[0] != '@') {
         buffer_text(into, source);
         return true;

@@ -12,7 +12,5 @@
 bool source_read(const char *source, struct buffer *into);
 // Writes the buffer, which may be empty, to the file. Returns whether it wrote everything.
 bool source_copy(const struct buffer *from, FILE *to);
-// Reads all of standard input. There is no size limit, because it may contain many values.
-bool source_read_lines(struct buffer *into);
 // Reads a whole file of at most 64 MiB. Returns false after reporting an error.
 bool source_read_file(const char *name, struct buffer *into);

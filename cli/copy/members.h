@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// Checks the members of JSON lines that people may have written. A member that would be misread is
+// an error. Another unknown member gets a warning, because it may be a comment, or come from the
+// export of a later release.
+#pragma once
+
+#include "cli/text/json_input.h"
+
+// Returns NULL, or what is wrong with the line of a znode. The line must be an object.
+const char *members_check(struct json_object *line, struct json_place *place);
+// Returns the name of a member that seems to be meant as the member `known`, or NULL. The object
+// must not have `known` itself.
+const char *members_find_misnamed(struct json_object *object, const char *known);

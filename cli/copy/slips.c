@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header. Each of these plans can also be intended, so --yes permits it.
+#include "cli/copy/slips.h"
+
+#include <string.h>
+
+// A dry run shows the plan, and at a terminal every deletion needs an answer.
+static bool is_unattended(const struct merge *merge)
+{
+    return !merge->call->common.yes && !call_asks(merge->call, true);
+}
+
+// The keys of Consul and etcd are whole paths, so an export of /e that is imported to /e lands in
+// /e/e.
+static enum status check_nesting(struct merge *merge)
+{
+    const struct copy *wanted = &merge->wanted;
+    const char *top = merge->top;
+    size_t outside = 0;
+
+    if (!wanted->whole_keys || top[0] == '\0')
+        return STATUS_DONE;
+    for (size_t i = 0; i < wanted->count; i++) {
+        if (copy_is_named(&wanted->items[i]) && !copy_is_below(wanted->items[i].path, top))
+            return STATUS_DONE;
+    }
+    struct brief shown = brief(top);
+    notify(
+        "all keys begin with %s, so they land in %s%s. To import them to %s itself, add "
+        "`--strip-prefix %s`",
+        shown.text, shown.text, shown.text, shown.text, shown.text);
+    for (size_t i = 0; i < merge->plan.deletions; i++)
+        outside += !copy_is_below(merge->plan.steps[i].path, top);
+    if (outside == 0 || !is_unattended(merge))
+        return STATUS_DONE;
+    return complain(STATUS_NO,
+                    "--delete would delete %zu other znodes below %s. Nothing was changed; if you "
+                    "mean that, add --yes",
+                    outside, shown.text);
+}
+
+// "/apps/$NAME" with an unset variable names all applications.
+static enum status check_overlap(struct merge *merge)
+{
+    const char *typed = merge->typed_top != NULL ? merge->typed_top : "";
+
+    if (merge->plan.deletions == 0)
+        return STATUS_DONE;
+    for (size_t i = 1; i < merge->wanted.count; i++) {
+        if (copy_find(&merge->there, merge->wanted.items[i].path) != NULL)
+            return STATUS_DONE;
+    }
+    notify("%s has nothing in common with %s, so --delete replaces all that is below it",
+           brief(merge_path(merge, "")).text, brief(merge->source).text);
+    bool has_gap = typed[0] != '\0' && (typed[strlen(typed) - 1] == '/' || strstr(typed, "//"));
+    if (!has_gap || !is_unattended(merge))
+        return STATUS_DONE;
+    return complain(STATUS_NO,
+                    "a name may be missing in \"%s\": is a variable not set? Nothing was changed; "
+                    "to delete %zu znodes there, add --yes",
+                    brief(typed).text, merge->plan.deletions);
+}
+
+// In an export, a directory without a value file is an empty znode, and a znode without a line in
+// the record is persistent. A directory that a person made below an export may not mean that.
+static void warn_of_record(struct merge *merge)
+{
+    const struct copy *wanted = &merge->wanted;
+
+    for (size_t i = 0; i < merge->plan.count && wanted->above != NULL; i++) {
+        const struct step *step = &merge->plan.steps[i];
+        const struct item *item = step->wanted;
+        bool empties = step->kind == STEP_SET && item->value.length == 0 &&
+                       step->there->value.length > 0 && item + 1 < wanted->items + wanted->count &&
+                       copy_is_below(item[1].path, item->path);
+        if (!empties && !(step->joined && !item->container && item->ttl_ms == 0))
+            continue;
+        notify(
+            "%s loses its %s, because %s makes %s part of an export. If it is not, move it "
+            "out of that export",
+            brief(merge_path(merge, step->path)).text, empties ? "value" : "ttl or container flag",
+            brief(wanted->above).text, brief(merge->source).text);
+        return;
+    }
+}
+
+enum status slips_check(struct merge *merge)
+{
+    enum status status = check_nesting(merge);
+
+    warn_of_record(merge);
+    return status == STATUS_DONE ? check_overlap(merge) : status;
+}
