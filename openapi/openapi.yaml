@@ -5302,6 +5302,7 @@ components:
         ballot: {type: string, pattern: '^[0-9]+\.[0-9]+$', description: The round and node number of the highest ballot that this node takes part in. The round increases with every change of leader.}
         config_epoch: {type: integer, format: int64, minimum: 0, description: Increases with every change to the member list.}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of this node's state.}
+        max_value_bytes: {type: integer, format: int64, minimum: 1, description: The largest value that this node accepts (`--max-body-bytes`).}
         voters: {type: integer, format: int64, minimum: 1, description: The number of members that vote. More than half of them must be working.}
         tolerates: {type: integer, format: int64, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
         members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}

@@ -1,57 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's limit is an option, which only its refusals tell. So the check sends a multi that the
-// node must refuse while parsing: for the size of its first value, or for its second operation.
+// See the header.
 #include "cli/copy/sizes.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 #include "storage/command/command.h"
 
-#define LIMIT_IS "the limit is "
-
-enum {
-    LIMIT_LEAST = 1024, // the smallest --max-body-bytes
-    FRAME_BYTES = 100,  // more than the multi has around its value
-};
+enum { LIMIT_LEAST = 1024 }; // the smallest --max-body-bytes
 
 _Static_assert((int)SIZES_VALUE_MAX == (int)DATA_MAX, "the limit of the format");
 
-// Returns the limit that a value of this size exceeds, or 0 if the node names none. Sets *of_value
-// to whether the limit is that for a value, and not the higher one for a whole multi.
-static size_t probe(struct client *client, size_t size, bool *of_value)
+// Returns the node's limit for a value. If the node does not report it, as up to 0.3.0, returns the
+// limit of all nodes; the trial or the transaction then finds the rest.
+static size_t ask_limit(struct client *client)
 {
-    struct buffer body = {0};
     struct reply reply = {0};
 
-    buffer_text(&body, "{\"ops\":[{\"op\":\"set\",\"path\":\"/\",\"data\":\"");
-    memset(buffer_reserve(&body, size), 'x', size);
-    body.length += size;
-    buffer_text(&body, "\"},{\"op\":\"only-asks-for-the-limit\"}]}");
-    const struct request request = {
-        .method = "POST", .target = "/v1/multi", .body = body.data, .length = body.length};
-    client_send(client, &request, &reply);
-    bool refused = error_by_slug(problem_slug(&reply).text) == ERROR_BODY_TOO_LARGE;
-    struct json_object *problem = refused ? json_read(reply.body.data, reply.body.length) : NULL;
-    const char *detail = json_text(problem, "detail"), *number = strstr(detail, LIMIT_IS);
-    size_t limit = number != NULL ? strtoul(number + strlen(LIMIT_IS), NULL, 10) : 0;
-    *of_value = strstr(detail, "ops[0]") != NULL;
-    json_object_put(problem);
+    client_send(client, &(struct request){.method = "GET", .target = "/v1/cluster"}, &reply);
+    struct json_object *cluster = json_read(reply.body.data, reply.body.length);
+    int64_t limit = json_number(cluster, "max_value_bytes");
+    json_object_put(cluster);
     reply_deinit(&reply);
-    buffer_deinit(&body);
-    return limit;
-}
-
-// Returns the node's limit for a value if `size` exceeds it. Otherwise, and if the node does not
-// tell, returns the limit of all nodes; the trial or the transaction then finds the rest.
-static size_t ask_limit(struct client *client, size_t size)
-{
-    bool of_value = false;
-    size_t limit = probe(client, size <= DATA_MAX ? size : DATA_MAX + 1, &of_value);
-
-    if (!of_value && limit > FRAME_BYTES && limit <= DATA_MAX + FRAME_BYTES)
-        limit = probe(client, limit - FRAME_BYTES, &of_value);
-    return of_value && limit > 0 ? limit : DATA_MAX;
+    return limit > 0 ? (size_t)limit : DATA_MAX;
 }
 
 // Returns the item with this number if its value would be written, or NULL. The steps come first,
@@ -82,7 +50,7 @@ enum status sizes_check(struct merge *merge)
     }
     if (largest <= LIMIT_LEAST)
         return STATUS_DONE;
-    size_t limit = ask_limit(&merge->call->client, largest);
+    size_t limit = ask_limit(&merge->call->client);
     for (size_t i = 0; i < total; i++) {
         const struct item *item = written_at(merge, i);
         if (size_of(item) > limit && count++ < COPY_SHOWN_MAX)

@@ -226,6 +226,7 @@ void cluster_get(struct request *request)
     json_member_string(&json, "ballot", ballot);
     json_member_number(&json, "config_epoch", status.config_epoch);
     json_member_number(&json, "zxid", status.zxid);
+    json_member_number(&json, "max_value_bytes", request->service->limits.body_bytes);
     write_members(&json, &status);
     json_key(&json, "upgrade");
     if (status.format != 0)
