@@ -26,9 +26,8 @@ struct merge {
     const char *source_top; // for `load`, if the source is a subtree of the cluster
     enum status (*load)(const struct merge *merge, struct copy *copy);
     const struct merge_target *target;
-    const char *url;       // the target's URL if it is a ZooKeeper; otherwise ""
-    const char *top;       // path of the target subtree; see copy_top
-    const char *typed_top; // that path as the user typed it; NULL: a final slash is usual there
+    const char *url; // the target's URL if it is a ZooKeeper; otherwise ""
+    const char *top; // path of the target subtree; see copy_top
     struct key_rules keys;
     bool deletes, drops_lists, all_files;
     bool checks;               // read and compare both sides again at the end

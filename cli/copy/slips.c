@@ -2,8 +2,6 @@
 // See the header. Each of these plans can also be intended, so --yes permits it.
 #include "cli/copy/slips.h"
 
-#include <string.h>
-
 // A dry run shows the plan, and at a terminal every deletion needs an answer.
 static bool is_unattended(const struct merge *merge)
 {
@@ -39,26 +37,18 @@ static enum status check_nesting(struct merge *merge)
                     outside, shown.text);
 }
 
-// "/apps/$NAME" with an unset variable names all applications.
-static enum status check_overlap(struct merge *merge)
+// "/apps/$NAME" with an unset variable names all applications. A script may also mean to replace a
+// whole subtree, so this is only a warning.
+static void warn_of_overlap(struct merge *merge)
 {
-    const char *typed = merge->typed_top != NULL ? merge->typed_top : "";
-
     if (merge->plan.deletions == 0)
-        return STATUS_DONE;
+        return;
     for (size_t i = 1; i < merge->wanted.count; i++) {
         if (copy_find(&merge->there, merge->wanted.items[i].path) != NULL)
-            return STATUS_DONE;
+            return;
     }
     notify("%s has nothing in common with %s, so --delete replaces all that is below it",
            brief(merge_path(merge, "")).text, brief(merge->source).text);
-    bool has_gap = typed[0] != '\0' && (typed[strlen(typed) - 1] == '/' || strstr(typed, "//"));
-    if (!has_gap || !is_unattended(merge))
-        return STATUS_DONE;
-    return complain(STATUS_NO,
-                    "a name may be missing in \"%s\": is a variable not set? Nothing was changed; "
-                    "to delete %zu znodes there, add --yes",
-                    brief(typed).text, merge->plan.deletions);
 }
 
 // In an export, a directory without a value file is an empty znode, and a znode without a line in
@@ -89,5 +79,7 @@ enum status slips_check(struct merge *merge)
     enum status status = check_nesting(merge);
 
     warn_of_record(merge);
-    return status == STATUS_DONE ? check_overlap(merge) : status;
+    if (status == STATUS_DONE)
+        warn_of_overlap(merge);
+    return status;
 }

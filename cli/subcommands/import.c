@@ -68,7 +68,6 @@ enum status subcommand_import(struct call *call)
     char *top = copy_top(call->operands.at[1]);
     char *prefix = stripped != NULL ? copy_top(stripped) : NULL;
     merge.top = top;
-    merge.typed_top = call->operands.at[1];
     merge.keys.prefix = prefix;
     merge.source = strcmp(call->operands.at[0], "-") == 0 ? "the copy on standard input"
                                                           : call->operands.at[0];

@@ -26,12 +26,11 @@ def test_keys_that_begin_with_the_target_delete_nothing_in_a_script(curlew, api,
     assert read(api, top) == {'': b'', top: b'', f'{top}/db': b'2'}
 
 
-@pytest.mark.parametrize('end, options, status, replaced', [
-    ('/', [], 1, False), ('/', ['--dry-run'], 0, False), ('/', ['--yes'], 0, True), ('', [], 0, True)])
-def test_a_target_with_nothing_in_common_is_refused_only_if_a_name_may_be_missing(curlew, api, top, tmp_path, end, options, status, replaced):
+@pytest.mark.parametrize('end, options, replaced', [('/', [], True), ('/', ['--dry-run'], False), ('', [], True)])
+def test_a_script_is_warned_of_a_target_with_nothing_in_common(curlew, api, top, tmp_path, end, options, replaced):
     plant(api, top, APPS)
     ended = curlew.run('import', '--delete', *options, write_files(tmp_path / 'conf', {'port': b'81'}), top + end)
-    assert ended.returncode == status and f'{top} has nothing in common with' in ended.stderr
+    assert ended.returncode == 0 and f'{top} has nothing in common with' in ended.stderr
     assert read(api, top) == ({'': b'', '/port': b'81'} if replaced else APPS)
 
 
@@ -42,7 +41,7 @@ def test_a_person_is_asked_about_a_target_with_nothing_in_common(curlew, api, to
         ended, shown = at_terminal(curlew.environ, *words, answers=[('[y/N]', answer)])
         assert ended == status and 'nothing in common' in shown and api.children(top) == children
     api.put(f'{top}/surplus')
-    assert curlew.run(*words).stderr == '' and api.children(top) == ['port']
+    assert 'in common' not in curlew.run(*words).stderr and api.children(top) == ['port']
 
 
 @pytest.mark.parametrize('mine', [['thesis.tex'], ['a', *(f'src/{i}.c' for i in range(9))], [f'd/{i}.c' for i in range(9)]])
