@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/subcommands/subcommands.h"
+#include "cli/text/progress.h"
 #include "storage/durable/backup_check.h"
 
 enum {
@@ -22,6 +23,7 @@ struct destination {
     FILE *file;
     int error; // errno of a failed write; libcurl changes errno before it returns
     struct backup_check *check;
+    size_t bytes;
     bool damaged;
 };
 
@@ -32,6 +34,8 @@ static bool take_bytes(void *context, const void *data, size_t length)
     destination->damaged = !backup_check_take(destination->check, data, length);
     if (destination->damaged)
         return false;
+    destination->bytes += length;
+    progress_show("receiving: %zu MB", destination->bytes / 1000000);
     if (fwrite(data, 1, length, destination->file) == length)
         return true;
     destination->error = errno;
@@ -44,8 +48,11 @@ static bool download(struct client *client, const struct request *request, struc
     struct destination *destination = request->context;
 
     destination->check = backup_check_new();
+    destination->bytes = 0;
     destination->damaged = false;
+    progress_show("waiting for the node");
     bool sent = client_send(client, request, reply);
+    progress_end();
     bool whole = sent && backup_check_is_whole(destination->check);
     backup_check_free(destination->check);
     if (destination->damaged || (sent && !whole)) {
