@@ -290,7 +290,7 @@ static enum status load(struct call *call, const char *top, bool may_be_denied, 
     }
     if (done)
         status = take_export(&text, top, copy);
-    else if (may_be_denied && reply.status == 403)
+    else if (may_be_denied && reply.status == 403 && reply.foreign == 0)
         copy_put(copy, "")->left_out = DENIED;
     else if (strcmp(problem_slug(&reply).text, "no-node") != 0)
         status = call_fail(call, &request, &reply);
