@@ -206,6 +206,11 @@ const KEY_MS = 540000; // a little less than the ten minutes for which the clust
 const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unknown
 const LEARN_MS = 60000;
 const JSON_LINES = 'application/x-ndjson';
+const CUT = 'the reply is cut short';
+// With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
+const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431];
+// With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
+const BEFORE_THE_KEY = [429, 503, 507];
 
 /** @type {Record<string, string | undefined>} */
 const environment = /** @type {any} */ (globalThis).process?.env ?? {};
@@ -256,6 +261,15 @@ function neverConnected(cause) {
 		/CERT|LEAF_SIGNATURE|SSL_WRONG_VERSION|CONNECT_TIMEOUT/.test(cause?.code));
 }
 
+/** @param {string} text */
+function parseJson(text) {
+	try {
+		return JSON.parse(text);
+	} catch {
+		throw new Error(CUT); // a SyntaxError would quote the text, which may be a secret
+	}
+}
+
 /** One HTTP request to one address. It throws a CurlewError for a node's problem, and else an Error. */
 class Exchange {
 	#controller = new AbortController();
@@ -263,8 +277,11 @@ class Exchange {
 	#reader;
 	/** @type {ReturnType<typeof setTimeout> | undefined} */
 	#timer;
+	#bytes = 0; // of the body, so far
 	/** Whether the request may have changed something. */
 	mayApply = false;
+	/** Whether the node has refused the attempt that reached it, for the time being. */
+	isDeclined = false;
 	sentAt = now();
 
 	/** @param {string} url @param {Token} token */
@@ -287,7 +304,7 @@ class Exchange {
 			throw signal.reason ?? new Error(error.cause?.message || error.cause?.code || error.message);
 		});
 		this.#reader = response.body?.getReader();
-		if ((response.ok || response.status === 304) && response.headers.has('x-node')) return response;
+		if ((response.ok || response.status === 304) && response.headers.has('x-zxid')) return response;
 		throw await this.#failure(response);
 	}
 
@@ -302,26 +319,53 @@ class Exchange {
 		throw new CurlewError('unauthenticated', 'a token must be one word of ASCII characters');
 	}
 
-	/** @param {Response} response */
+	/**
+	 * Says what a reply means that is not a node's success, and whether it leaves a doubt (rules 2 and 4).
+	 * @param {Response} response
+	 */
 	async #failure({status, headers}) {
-		const problem = headers.get('content-type')?.includes('json') ? JSON.parse(await this.text() || '{}') : {};
+		const isProblem = headers.has('x-zxid') && headers.get('content-type')?.includes('json');
+		const problem = isProblem ? parseJson(await this.#text()) : {};
 		const type = /^\/problems\/(.+)/.exec(problem?.type)?.[1];
-		if (!type) return new Error(`the reply is not from a node (${status ? `status ${status}` : 'a redirect'})`);
-		this.mayApply = problem.outcome !== 'not_applied';
+		if (!type) {
+			this.mayApply = !NOT_PASSED_ON.includes(status);
+			return new Error(`the reply with ${status ? `status ${status}` : 'a redirect'} is not from Curlew; check the address and the proxy`);
+		}
+		this.isDeclined = BEFORE_THE_KEY.includes(status);
+		this.mayApply = problem.outcome !== 'not_applied' || (this.isDeclined && (headers.has('server') || headers.has('via')));
 		return new CurlewError(type, problem.detail ?? problem.title, {problem, outcome: this.mayApply ? 'unknown' : 'not_applied'});
 	}
 
 	async *#pieces() {
 		const text = new TextDecoder('utf-8', {ignoreBOM: true});
-		for (let piece; (piece = await this.#reader?.read()) && !piece.done;) yield text.decode(piece.value, {stream: true});
+		for (let piece; (piece = await this.#reader?.read()) && !piece.done;) {
+			this.#bytes += piece.value.length;
+			yield text.decode(piece.value, {stream: true});
+		}
 		this.#controller.signal.throwIfAborted();
+	}
+
+	/**
+	 * Returns the reply's JSON, its text if it has another type, or null if it is empty. It checks
+	 * the body itself, because a proxy can give a cut reply a proper end (rule 2).
+	 * @param {Request} request @param {Response} response @param {() => void} onProgress
+	 */
+	async value({method}, {status, headers}, onProgress) {
+		const text = await this.#text(onProgress), type = headers.get('content-type') ?? '';
+		if (method === 'HEAD' || status === 204 || status === 304) return null;
+		if (/^application\/json\b/.test(type)) return parseJson(text);
+		const length = /datalength=(\d+)/.exec(headers.get('curlew-stat') ?? '')?.[1];
+		const hasLines = type.startsWith('text/plain') || type.startsWith(JSON_LINES);
+		const isWhole = length ? this.#bytes === Number(length) : !hasLines || text.endsWith('\n') || (!text && method === 'GET');
+		if (!isWhole) throw new Error(CUT);
+		return text || null;
 	}
 
 	/**
 	 * Reads the whole body.
 	 * @param {() => void} [onProgress]
 	 */
-	async text(onProgress) {
+	async #text(onProgress) {
 		let text = '';
 		for await (const piece of this.#pieces()) {
 			if ((text += piece).length > REPLY_MAX) throw new Error('the reply is too long');
@@ -419,7 +463,8 @@ class Nodes {
 				}
 				reason = `${tour.url}: ${error instanceof Error ? error.message : error}`;
 			}
-			if (unknown) deadline = Math.min(deadline, request.once ? 0 : exchange.sentAt + KEY_MS);
+			if (unknown) deadline = Math.min(deadline, exchange.sentAt + KEY_MS);
+			if (request.once && exchange.mayApply && !exchange.isDeclined) break;
 			await tour.next(signal, deadline);
 		} while (deadline - now() > ATTEMPT_MIN_MS);
 		throw new CurlewError('unavailable', `no node answered in time; ${reason}`, {problem, outcome: unknown ? 'unknown' : 'not_applied'});
@@ -456,10 +501,8 @@ async function attempt(exchange, request, patience, deadline, signal) {
 	signal?.addEventListener('abort', exchange.close);
 	try {
 		expect(waitOf(request) + patience + (request.body?.length ?? 0) / 500);
-		const {headers} = await exchange.send(request, Math.min(patience, deadline - now()));
-		const text = await exchange.text(() => expect(patience));
-		if (text === '') return null;
-		return /^application\/json\b/.test(headers.get('content-type') ?? '') ? JSON.parse(text) : text;
+		const response = await exchange.send(request, Math.min(patience, deadline - now()));
+		return await exchange.value(request, response, () => expect(patience));
 	} finally {
 		signal?.removeEventListener('abort', exchange.close);
 		exchange.close();
@@ -506,6 +549,7 @@ class Tour {
 // ---- Writes -------------------------------------------------------------------------------------
 
 const TAKES_NO_KEY = /^(POST \/v1\/(tokens|sessions)\/?(\?|$)|PUT \/v1\/users\/)/;
+const NAMES_ENTRY = /^(PUT|DELETE) \/v1\/locks\//; // an entry is renewed and freed even if the enclosing locks are lost
 
 /** @param {number | undefined} mzxid @returns {Record<string, string>} */
 function condition(mzxid) {
@@ -600,7 +644,7 @@ class Writer {
 		const once = TAKES_NO_KEY.test(`${method} ${target}`);
 		if (!once) headers['idempotency-key'] ??= newKey();
 		const fence = environment.CURLEW_FENCE; // under `curlew lock`
-		if (fence && !target.startsWith('/v1/locks/')) headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
+		if (fence && !NAMES_ENTRY.test(`${method} ${target}`)) headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
 		const isJson = Array.isArray(body) || body?.constructor === Object;
 		const bytes = body === null ? undefined : toBytes(isJson ? JSON.stringify(body) : /** @type {Data} */ (body));
 		return this.#send({method, target, headers, once, body: bytes});
@@ -665,6 +709,15 @@ class Entry {
 	}
 
 	/**
+	 * Is unknown if the cluster may have the entry.
+	 * @returns {Outcome}
+	 */
+	get outcome() {
+		const mayExist = this.id !== null || this.#mayExist || [...this.#streams.keys()].some(stream => stream.mayApply);
+		return mayExist ? 'unknown' : 'not_applied';
+	}
+
+	/**
 	 * Waits for any change.
 	 * @param {number} until @param {AbortSignal} [signal]
 	 */
@@ -725,7 +778,9 @@ class Entry {
 			this.#mayExist ||= exchange.mayApply;
 			this.trouble = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
 			if (passive && hasType(error, 'bad-query')) this.#passive = false; // a node of release 0.3.0
-			else if (isLoss(error) || (!isPassing(error) && !this.begun)) this.end(error);
+			else if (isLoss(error)) this.end(error);
+			else if (error instanceof CurlewError && !isPassing(error) && !this.begun)
+				this.end(Object.assign(error, {outcome: this.outcome}));
 		} finally {
 			exchange.close();
 			this.#streams.delete(exchange);
@@ -1448,7 +1503,7 @@ export class Client extends Writer {
 			if (!stopped() && entry.alive && entry.begun) return entry;
 			if (stopped()) entry.end(stopped()?.reason);
 			else if (waited) entry.end(new CurlewError('lock-held', 'other clients hold the lock or wait for it'));
-			else entry.end(new CurlewError('unavailable', `no node answered in time; ${entry.trouble}`));
+			else entry.end(new CurlewError('unavailable', `no node answered in time; ${entry.trouble}`, {outcome: entry.outcome}));
 			const failure = stopped()?.reason ?? entry.signal.reason;
 			if (!stopped() && isLoss(failure) && now() < deadline) {
 				await sleep(Math.random() * 100, signal);
@@ -1457,7 +1512,7 @@ export class Client extends Writer {
 			const removed = new AbortController();
 			entry.gone.then(() => removed.abort());
 			await sleep(1000, removed.signal); // in an outage, the removal goes on in the background
-			throw isLoss(failure) && !stopped() ? new CurlewError('unavailable', failure.message) : failure;
+			throw isLoss(failure) && !stopped() ? new CurlewError('unavailable', failure.message, {outcome: entry.outcome}) : failure;
 		}
 	}
 }

@@ -57,7 +57,7 @@ const cases = {
 
 		const expiring = new Client(url, {timeoutMs: 3000}), lock = await expiring.lock(root);
 		const problem = {type: '/problems/unauthenticated', status: 401, detail: 'the token has expired', outcome: 'not_applied'};
-		spy(() => new Response(JSON.stringify(problem), {status: 401, headers: {'content-type': 'application/problem+json'}}));
+		spy(() => new Response(JSON.stringify(problem), {status: 401, headers: {'content-type': 'application/problem+json', 'x-zxid': '1'}}));
 		await until(() => !lock.held);
 		assert.match(lock.signal.reason.message, /the token has expired/);
 		await expiring.close();

@@ -19,10 +19,10 @@ def page(status, body='<html>Something else</html>', content_type='text/html', m
     return f'HTTP/1.1 {status} Other\r\nConnection: close\r\nContent-Type: {content_type}\r\n{more}Content-Length: {len(body)}\r\n\r\n{body}'.encode()
 
 
-def problem(status, slug, detail='', outcome='not_applied'):
+def problem(status, slug, detail='', outcome='not_applied', more=''):
     """Returns a reply like the error of a node."""
     body = {'type': f'/problems/{slug}', 'title': slug, 'status': status, 'detail': detail, 'outcome': outcome, 'retryable': status > 500}
-    return page(status, json.dumps(body), 'application/problem+json')
+    return page(status, json.dumps(body), 'application/problem+json', 'X-Zxid: 1\r\n' + more)
 
 
 @dataclasses.dataclass

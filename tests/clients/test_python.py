@@ -262,8 +262,8 @@ def test_a_large_value_gets_the_refusal_of_the_node(trio, top):
 
 
 @pytest.mark.parametrize('head, piece', [
-    (b'HTTP/1.1 200 OK\r\nX-Node: 1\r\nLong: ', b'a'), (b'HTTP/1.1 200 OK\r\nX-Node: 1\r\n\r\n', b' '),
-    (b'HTTP/1.1 200 OK\r\nX-Node: 1\r\nContent-Length: 999999999999\r\n\r\n', b' ' * 65536),
+    (b'HTTP/1.1 200 OK\r\nX-Zxid: 1\r\nLong: ', b'a'), (b'HTTP/1.1 200 OK\r\nX-Zxid: 1\r\n\r\n', b' '),
+    (b'HTTP/1.1 200 OK\r\nX-Zxid: 1\r\nContent-Length: 999999999999\r\n\r\n', b' ' * 65536),
     (b'HTTP/1.1 500 No\r\nContent-Type: application/json\r\nContent-Length: 9999\r\n\r\n', b'[' * 9999), (b'SSH-2.0\r\n', b'\r\n')],
     ids=['header', 'body', 'length', 'nesting', 'protocol'])
 def test_an_endless_or_foreign_reply_ends_with_the_timeout(head, piece):
@@ -292,7 +292,7 @@ def test_a_name_server_that_hangs_stops_no_call(network, top, monkeypatch):
         return look_up('127.0.0.1', port, **options)
 
     monkeypatch.setattr(socket, 'getaddrinfo', answer_once)
-    network.inject(anything, times=math.inf, answer=b'HTTP/1.1 204 OK\r\nX-Node: 1\r\nConnection: close\r\n\r\n')
+    network.inject(anything, times=math.inf, answer=b'HTTP/1.1 204 OK\r\nX-Zxid: 1\r\nConnection: close\r\n\r\n')
     port = network.urls[0].rpartition(':')[2]
     with curlew.Client(f'unknown.invalid:{port},known.invalid:{port}', timeout=leisure(3)) as client:
         assert client.delete(top) and client.delete(top)

@@ -221,4 +221,4 @@ class _Attempt:
     def _failure(self, entry: Entry) -> Error:
         if self._has_waited:
             return Error("lock-held", "other clients hold the lock or wait for it")
-        return Error("unavailable", f"no node answered in time; {entry.error or entry.trouble}")
+        return Error("unavailable", f"no node answered in time; {entry.error or entry.trouble}", entry.outcome)

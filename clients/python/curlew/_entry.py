@@ -15,7 +15,7 @@ from typing import Mapping
 from ._exchange import FAILURES, Exchange, Request, is_refusal, read_events
 from ._nodes import Nodes, Tour
 from ._process import ForkAware, log, now, spawn, track, wait
-from ._values import Error, Json, is_loss
+from ._values import Error, Json, Outcome, is_loss
 from ._wire import Address, Wire
 
 SILENCE_SECONDS = 7  # a watch or a waiting client hears from its node at least every 5 s
@@ -66,6 +66,12 @@ class Entry(ForkAware):
             if now() >= self._deadline:
                 self.lose(f"its renewal was refused: {self._refusal}" if self._refusal else "no node confirmed it in time")
             return self.error is None
+
+    @property
+    def outcome(self) -> Outcome:
+        """Is unknown if the cluster may have the entry. The caller holds `changed`."""
+        may_exist = self.id is not None or self._may_exist or any(stream.may_apply for stream in self._streams)
+        return "unknown" if may_exist else "not_applied"
 
     def wait(self, until: float = math.inf) -> None:
         """Waits for any change. The caller holds `changed`."""
@@ -160,6 +166,7 @@ class Entry(ForkAware):
                 if isinstance(error, Error) and error.type == "bad-query" and request is not self.subject.stream:
                     self._passive = False  # a node of release 0.3.0
                 elif isinstance(error, Error) and (is_loss(error) or is_refusal(error) and not self.begun):
+                    error.outcome = "not_applied" if is_loss(error) else self.outcome
                     self.end(error)
         finally:
             exchange.wire.release()

@@ -10,7 +10,7 @@ from typing import Any, Callable, Iterator, Mapping, Optional
 
 from ._process import now
 from ._values import Error, Json
-from ._wire import Wire
+from ._wire import CUT, Wire
 
 TokenSource = Callable[[], Optional[str]]
 
@@ -19,6 +19,10 @@ PIECE_BYTES = 65536
 UPLOAD_BYTES_PER_SECOND = 500_000  # a large request gets more time
 JSON_LINES = "application/x-ndjson"
 WORD = re.compile("[!-~]*")
+# With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
+NOT_PASSED_ON = (301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431)
+# With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
+BEFORE_THE_KEY = (429, 503, 507)
 
 # What an exchange can raise. Error is a node's problem. The others come from the network, or from a foreign reply.
 FAILURES = (Error, OSError, http.client.HTTPException, ValueError, RecursionError)
@@ -57,6 +61,7 @@ class Exchange:
     def __init__(self, wire: Wire, token: TokenSource):
         self.wire = wire
         self.may_apply = False  # whether the request may have changed something
+        self.is_declined = False  # whether the node has refused the attempt that reached it, for the time being
         self.is_reusable = False  # whether the connection can take another request
         self.sent_at = now()
         self._token = token
@@ -78,29 +83,54 @@ class Exchange:
         wire.patience, wire.deadline = silence + len(body) / UPLOAD_BYTES_PER_SECOND, deadline
         self.may_apply, self.sent_at = True, now()
         response = wire.exchange(head.encode("ascii") + body)
-        if (200 <= response.status < 300 or response.status == 304) and "x-node" in response.headers:
+        if (200 <= response.status < 300 or response.status == 304) and "x-zxid" in response.headers:
             return response
         with response:
             raise self._failure(response)
 
     def _failure(self, response: http.client.HTTPResponse) -> Exception:
-        problem = json.loads(read_body(response) or "{}") if "json" in response.headers.get("content-type", "") else {}
+        """Says what a reply means that is not a node's success, and whether it leaves a doubt (rules 2 and 4)."""
+        status, headers = response.status, response.headers
+        is_problem = "x-zxid" in headers and "json" in headers.get("content-type", "")
+        problem = parse_json(read_body(response)) if is_problem else {}
         kind = problem.get("type") if isinstance(problem, dict) else None
         if not isinstance(kind, str) or not kind.startswith("/problems/"):
-            return OSError(f"the reply is not from a node (status {response.status})")
-        self.may_apply = problem.get("outcome") != "not_applied"
+            self.may_apply = status not in NOT_PASSED_ON
+            return OSError(f"the reply with status {status} is not from Curlew; check the address and the proxy")
+        self.is_declined = status in BEFORE_THE_KEY
+        self.may_apply = problem.get("outcome") != "not_applied" or self.is_declined and ("server" in headers or "via" in headers)
         self.is_reusable = not response.will_close
-        return Error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""), problem=problem)
+        return Error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""),
+                     "unknown" if self.may_apply else "not_applied", problem)
 
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
         # The finalizer of a reply that is still open would swallow a KeyboardInterrupt.
         with self.send(request, patience, deadline, patience + request.wait) as response:
-            body = read_body(response)
-        is_json = response.headers.get("content-type", "").startswith("application/json")
-        value = None if not body else json.loads(body) if is_json else body.decode(errors="replace")
+            value = None if response.status in (204, 304) else whole_value(request, response.headers, read_body(response))
         self.is_reusable = not response.will_close
         return value
+
+
+def parse_json(body: bytes) -> Any:
+    try:
+        return json.loads(body)
+    except ValueError:
+        raise OSError(CUT) from None
+
+
+def whole_value(request: Request, headers: http.client.HTTPMessage, body: bytes) -> Any:
+    """Checks the body itself, because a proxy can give a cut reply a proper end (rule 2)."""
+    kind = headers.get("content-type", "")
+    if kind.startswith("application/json"):
+        return parse_json(body)
+    if length := re.search(r"datalength=(\d+)", headers.get("curlew-stat", "")):
+        is_whole = len(body) == int(length[1])
+    else:
+        is_whole = not kind.startswith(("text/plain", JSON_LINES)) or body.endswith(b"\n") or not body and request.method == "GET"
+    if not is_whole:
+        raise OSError(CUT)
+    return body.decode(errors="replace") or None
 
 
 def read_body(response: http.client.HTTPResponse) -> bytes:

@@ -67,7 +67,9 @@ class Nodes:
                 return value, exchange.sent_at
             except FAILURES as error:
                 if exchange.may_apply and request.method != "GET":
-                    outcome, deadline = "unknown", min(deadline, 0 if request.once else exchange.sent_at + KEY_SECONDS)
+                    outcome, deadline = "unknown", min(deadline, exchange.sent_at + KEY_SECONDS)
+                    if request.once and not exchange.is_declined:
+                        deadline = 0
                 if isinstance(error, Error):
                     problem = error.problem
                     if is_refusal(error):

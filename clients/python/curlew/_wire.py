@@ -19,6 +19,7 @@ from ._process import ForkAware, no_fork, now, spawn, track
 
 IDLE_MAX = 8  # connections that are kept for an address
 IDLE_SECONDS = 50  # a firewall may forget an older one
+CUT = "the reply is cut short"
 
 
 def to_url(address: str, scheme: str) -> str:
@@ -117,7 +118,7 @@ class Wire(ForkAware):
         self.deadline = math.inf
         self.idle_since = 0.0
         self._socket: socket.socket | None = None
-        self._aborted = False
+        self._aborted = self._ended = False
         track(self)
 
     def _limit(self) -> socket.socket:
@@ -194,6 +195,9 @@ class Wire(ForkAware):
             pass  # the node may have refused a large body
         response = http.client.HTTPResponse(cast(socket.socket, self))
         response.begin()
+        if self._ended:  # http.client takes the end of the connection for the end of the head
+            response.close()
+            raise OSError(CUT)
         return response
 
     def makefile(self, _mode: str) -> io.BufferedReader:
@@ -209,4 +213,6 @@ class _Reader(io.RawIOBase):
         return True
 
     def readinto(self, buffer: Any) -> int:
-        return self._wire._limit().recv_into(buffer)
+        count = self._wire._limit().recv_into(buffer)
+        self._wire._ended = count == 0
+        return count

@@ -15,6 +15,7 @@ from ._process import Closable
 from ._values import Data, Error, Json, Znode, data_of, encode_path, make_znode, to_bytes
 
 TAKES_NO_KEY = re.compile(r"POST /v1/(tokens|sessions)/?(\?|\Z)|PUT /v1/users/")
+NAMES_ENTRY = re.compile("(PUT|DELETE) /v1/locks/")  # an entry is renewed and freed even if the enclosing locks are lost
 BAD_TARGET = re.compile(r"\A(?!/)|[#\t\n\r]|\A[^?]*/(\.|%2e){1,2}([/?]|\Z)", re.I)
 
 
@@ -111,7 +112,7 @@ class Writer(Closable):
         once = bool(TAKES_NO_KEY.match(f"{method} {target}"))
         if not once:
             fields.setdefault("idempotency-key", new_key())
-        if (fence := os.environ.get("CURLEW_FENCE")) and not target.startswith("/v1/locks/"):  # under `curlew lock`
+        if (fence := os.environ.get("CURLEW_FENCE")) and not NAMES_ENTRY.match(f"{method} {target}"):  # under `curlew lock`
             fields |= _check_headers({"curlew-lock": ",".join(filter(None, [fence, fields.get("curlew-lock")]))})
         if isinstance(body, (dict, list)):
             body = json.dumps(body, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
