@@ -122,8 +122,27 @@ export class Problem extends Error {
 let ahead = 0; // ms by which this machine's clock is ahead of the node's
 export const now = () => Date.now() - ahead;
 
-async function readProblem(reply) {
-	return new Problem(reply.status, await reply.json().catch(() => ({detail: `The answer was ${reply.status}.`})));
+// With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
+const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431];
+// With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
+const BEFORE_THE_KEY = [429, 503, 507];
+
+// Returns a node's whole reply as {headers, data}, or throws a Problem. A foreign or cut reply counts as no reply, so
+// that a proxy's 404 is no missing znode. docs/clients.md has the rules.
+async function send(target, options, onHead = () => {}) {
+	const reply = await fetch(urlOf(target), {...options, redirect: 'manual'}).catch(silence).finally(onHead);
+	const {status, headers} = reply;
+	const isJson = headers.get('Content-Type')?.includes('json') && status !== 204;
+	if (!headers.has('X-Zxid') || (!reply.ok && !isJson)) {
+		const detail = `The reply with ${status ? `status ${status}` : 'a redirect'} is not from Curlew. Check the proxy.`;
+		throw NOT_PASSED_ON.includes(status) ? new Problem(status, {detail, outcome: 'not_applied'}) : new Problem(0, {detail});
+	}
+	const difference = Date.now() - Date.parse(headers.get('Date'));
+	ahead = Math.abs(difference) > 2000 ? difference : 0;
+	const data = await (isJson ? reply.json() : reply.text()).catch(silence);
+	if (reply.ok) return {headers, data};
+	const inDoubt = BEFORE_THE_KEY.includes(status) && (headers.has('Server') || headers.has('Via'));
+	throw new Problem(status, inDoubt ? {...data, outcome: 'unknown'} : data);
 }
 
 // Shows one login form for all requests that got 401. They continue after the login.
@@ -133,8 +152,8 @@ export const login = () => asked ??= new Promise((done) => {
 	const note = make('span', 'This node requires a token.');
 	find('#tide').after(make('form.login', {async onsubmit(event) {
 		event.preventDefault();
-		const reply = await fetch(urlOf('v1/login'), {method: 'POST', headers: {Authorization: `Bearer ${token.value.trim()}`}}).catch(() => null);
-		if (!reply?.ok) return note.replaceChildren(reply ? (await readProblem(reply)).message : 'The node does not answer.');
+		const reply = await send('v1/login', {method: 'POST', headers: {Authorization: `Bearer ${token.value.trim()}`}}).catch((problem) => problem);
+		if (reply instanceof Problem) return note.replaceChildren(reply.message);
 		this.remove();
 		asked = null;
 		done();
@@ -160,13 +179,10 @@ function silence() {
 export async function ask(method, target, {headers, body} = {}) {
 	const late = new AbortController();
 	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
-	const reply = await fetch(urlOf(target), {method, headers: {...headers, Prefer: `wait=${WAIT_S}`}, body, signal: late.signal}).catch(silence).finally(() => clearTimeout(timer));
-	const difference = Date.now() - Date.parse(reply.headers.get('Date'));
-	ahead = Math.abs(difference) > 2000 ? difference : 0;
-	if (reply.status === 401) return login().then(() => ask(method, target, {headers, body}));
-	if (!reply.ok) throw await readProblem(reply);
-	const data = await (reply.headers.get('Content-Type')?.includes('/json') ? reply.json() : reply.text()).catch(silence);
-	return {data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
+	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}`}, body, signal: late.signal};
+	const reply = await send(target, options, () => clearTimeout(timer)).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
+	if (!reply) return login().then(() => ask(method, target, {headers, body}));
+	return {data: reply.data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
 }
 
 export const read = async (target) => (await ask('GET', target)).data;
@@ -211,7 +227,8 @@ export async function change(method, target, {headers, body} = {}, waits = () =>
 			// Only a stored outcome says what became of an earlier attempt.
 			if (unsure && ![404, 409, 412].includes(problem.status)) problem.outcome = 'unknown';
 			unsure = problem.outcome === 'unknown';
-			if (!passes.has(problem.slug) || Date.now() - begun > PATIENCE_MS) throw problem;
+			const again = passes.has(problem.slug) || (unsure && problem.status === 429);
+			if (!again || Date.now() - begun > PATIENCE_MS) throw problem;
 			waits(problem);
 		}
 		await new Promise((done) => setTimeout(done, 500));

@@ -91,14 +91,14 @@ async function beginFeed(paths, query) {
 	refused = '';
 	if (!query) return;
 	const replies = await Promise.all(paths.map((path) => get(`v1/history${path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/')}?limit=${FEED_BEGINS}`)));
-	const pages = await Promise.all(replies.map((reply) => reply?.json().catch(() => null)));
+	const pages = replies.map((reply) => reply?.data);
 	if (reading !== own) return;
 	if (replies.some((reply) => reply?.status === 401)) { // the page asks for a token; the next poll retries
 		feedQuery = '';
 		return;
 	}
 	refused = pages.find((page) => page?.status < 500)?.detail ?? '';
-	feedBegan = Math.min(...replies.map((reply, i) => pages[i]?.changes ? Number(reply.headers.get('X-Zxid')) : state.cluster.zxid));
+	feedBegan = Math.min(...replies.map((reply, i) => pages[i]?.changes ? reply.zxid : state.cluster.zxid));
 	const changes = pages.flatMap((page) => page?.changes ?? []).filter(({zxid}) => zxid <= feedBegan);
 	recent = [...new Map(changes.map(({zxid, time, user, event, path, version}) => [zxid + event + path, {zxid, time, until: time, user, event, path, version}])).values()]
 		.sort((one, other) => other.zxid - one.zxid).slice(0, FEED_BEGINS);
@@ -154,15 +154,28 @@ async function poll() {
 	state.failed = reply ? 0 : state.failed + 1;
 	state.stranger = reply?.status === 401;
 	if (state.stranger) state.asked = Date.now(); // the page asks for a token
-	if (reply?.ok) note(await reply.json());
+	if (reply?.ok) note(reply.data);
 	if (follow() && !state.stranger) tell({again: true}); // the user may have lost access to a path
 	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
 	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
 	tell({state});
 }
 
-// @ts-ignore: TypeScript 4.8 does not know AbortSignal.timeout.
-const get = (target) => fetch(new URL(target, root), {signal: AbortSignal.timeout(2 * POLL_MS)}).catch(() => null);
+// Returns a node's whole reply as {ok, status, zxid, data}. A foreign or cut reply gives null, like no reply. A proxy's
+// 401 counts, because the page then asks for a token.
+async function get(target) {
+	try {
+		// @ts-ignore: TypeScript 4.8 does not know AbortSignal.timeout.
+		const reply = await fetch(new URL(target, root), {redirect: 'manual', signal: AbortSignal.timeout(2 * POLL_MS)});
+		const {ok, status, headers} = reply;
+		if (!headers.has('X-Zxid')) return status === 401 ? {ok, status} : null;
+		const isJson = headers.get('Content-Type')?.includes('json');
+		const data = await (isJson ? reply.json() : reply.text());
+		return isJson || data.endsWith('\n') ? {ok, status, zxid: Number(headers.get('X-Zxid')), data} : null;
+	} catch {
+		return null;
+	}
+}
 
 function note(cluster) {
 	const time = Date.now();
@@ -190,7 +203,7 @@ function differences(old, cluster) {
 async function measure() {
 	const reply = await get('metrics');
 	if (!reply?.ok) return;
-	const text = await reply.text();
+	const text = reply.data;
 	const look = ['curlew_request_duration_seconds_bucket{op="write",result="done",', 'curlew_wal_fsync_duration_seconds_bucket{'].map((name) => bucketsOf(text, name));
 	state.sessions = text.match(/^curlew_sessions (\d+)/m)?.[1] ?? '';
 	const [write, flush] = look.map((buckets, i) => slowest(before?.[i] ?? buckets, buckets));
@@ -202,7 +215,7 @@ async function measure() {
 async function readLocks() {
 	const locks = [];
 	for (let cursor = ''; cursor !== undefined && locks.length < LOCKS_MAX;) {
-		const page = await (await get(`v1/locks?limit=${LOCKS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`))?.json().catch(() => null);
+		const page = (await get(`v1/locks?limit=${LOCKS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`))?.data;
 		if (!page?.locks) return;
 		locks.push(...page.locks);
 		cursor = page.next;

@@ -344,13 +344,14 @@ def test_a_refused_retry_does_not_say_that_nothing_was_saved(visit, api, top):
         let attempts = 0;
         self.fetch = async (url, more) => {
             if (more?.method !== 'POST') return fetch(url, more);
-            if (attempts++) return Response.json({type: '/v1/problems/rate-limited', outcome: 'not_applied', detail: 'slow down'}, {status: 429});
+            const refusal = {type: '/v1/problems/no-auth', outcome: 'not_applied', detail: 'ask an operator'};
+            if (attempts++) return Response.json(refusal, {status: 403, headers: {'X-Zxid': '1'}});
             await fetch(url, more);
             throw new TypeError('no answer');
         };
     })()''')
     button(tab, 'Save')
-    tab.wait(shows('slow down'))
+    tab.wait(shows('ask an operator'))
     assert api.data(f'{top}/prod') == b'two' and 'It may have been saved' in tab.text()
 
 

@@ -55,7 +55,7 @@ def test_empty_pages_and_repeated_groups_are_passed_over(look):
         self.fetch = async (url, ...more) => {
             if (!String(url).includes('v1/groups')) return fetch(url, ...more);
             if (!String(url).includes('v1/groups?')) throw new TypeError('no answer');
-            return Response.json(%s[new URL(url).searchParams.get('cursor') ?? 0]);
+            return Response.json(%s[new URL(url).searchParams.get('cursor') ?? 0], {headers: {'X-Zxid': '1'}});
         };
     })()''' % json.dumps(pages))
     button(tab, 'Groups')
