@@ -3,7 +3,7 @@
 // "Rule N" refers to the rules of a correct client in docs/clients.md.
 //
 // It is one file, so that a page loads it with one request and a program can copy it. Each part
-// uses only those above it: values, time, requests, writes, entries, watches, Client, CurlewValue.
+// uses only those above it: values, time, names, requests, writes, entries, watches, Client, CurlewValue.
 // Tabs do not share a stream, because a shared worker cannot come from another origin, and plain
 // HTTP has no Web Locks.
 
@@ -188,6 +188,74 @@ class Bell {
 /** @param {number} ms @param {AbortSignal} [signal] */
 const sleep = (ms, signal) => new Bell().wait(now() + ms, signal);
 
+// ---- Names --------------------------------------------------------------------------------------
+
+const LOOKUP_MS = 30000; // between two lookups of a name in the background
+const LOOKUP_AFTER_FAILURE_MS = 1000;
+const SLOW_LOOKUP_MS = 100;
+
+/** Returns what Node's `fetch` makes its connections with, unless these go through a proxy. */
+function nodeAgent() {
+	new Headers(); // Node loads `fetch` at its first use
+	const agent = /** @type {any} */ (globalThis)[Symbol.for('undici.globalDispatcher.1')];
+	return /^_?Agent\d*$/.test(agent?.constructor.name) ? agent : null;
+}
+
+/**
+ * The last good addresses of a host, in Node. `fetch` looks a name up for each connection, so a slow
+ * name server would use up every attempt. While lookups are quick, `fetch` is left alone.
+ */
+class Name {
+	/** @type {{address: string, family: number}[]} */
+	#found = [];
+	#bell = new Bell();
+	#lookedUpAt = -Infinity;
+	#isPending = false;
+	#isSlow = false;
+	/** Selects one of the addresses. */
+	failures = 0;
+
+	/** @param {string} url */
+	constructor(url) { this.url = new URL(url); }
+
+	/**
+	 * Looks the name up if the last lookup is older than `ageMs`. Never rejects.
+	 * @param {number} ageMs
+	 */
+	async refresh(ageMs) {
+		const {hostname} = this.url, library = 'node:dns';
+		if (this.#isPending || now() - this.#lookedUpAt < ageMs || /^(\[|[\d.]+$)/.test(hostname) || !nodeAgent()) return;
+		this.#isPending = true;
+		this.#lookedUpAt = now();
+		try {
+			const {promises} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
+			this.#found = await promises.lookup(hostname, {all: true});
+			this.#isSlow = now() - this.#lookedUpAt > SLOW_LOOKUP_MS;
+		} catch {
+			this.#isSlow = true;
+		}
+		this.#isPending = false;
+		this.#bell.ring();
+	}
+
+	/**
+	 * Returns the options with which `fetch` needs no lookup. Host and TLS keep the name.
+	 * @param {AbortSignal} signal
+	 */
+	async options(signal) {
+		const until = this.#found.length > 0 ? this.#lookedUpAt + SLOW_LOOKUP_MS : Infinity;
+		if (this.#isPending && now() < until) await this.#bell.wait(until, signal);
+		if (signal.aborted) throw new Error(this.#isPending ? `cannot find ${this.url.hostname}: no answer from the name server` : signal.reason.message);
+		const found = this.#found[this.failures % this.#found.length], agent = found && (this.#isPending || this.#isSlow) && nodeAgent();
+		if (!agent) return {};
+		const {protocol, host, port} = this.url;
+		const origin = `${protocol}//${found.family === 6 ? `[${found.address}]` : found.address}${port && `:${port}`}`;
+		const dispatch = (/** @type {Json} */ {headers, ...rest}, /** @type {unknown} */ handler) =>
+			agent.dispatch({...rest, origin, headers: Array.isArray(headers) ? [...headers, 'host', host] : {...headers, host}}, handler);
+		return {dispatcher: {dispatch}};
+	}
+}
+
 // ---- Requests -----------------------------------------------------------------------------------
 
 /** @typedef {string | null | undefined} Secret */
@@ -284,20 +352,21 @@ class Exchange {
 	isDeclined = false;
 	sentAt = now();
 
-	/** @param {string} url @param {Token} token */
-	constructor(url, token) {
+	/** @param {string} url @param {Nodes} nodes */
+	constructor(url, nodes) {
 		this.url = url;
-		this.token = token;
+		this.token = nodes.token;
+		this.name = nodes.nameOf(url);
 	}
 
 	/** @param {Request} request @param {number} patience @returns {Promise<Response>} */
 	async send({method, target, body, headers}, patience) {
-		const {signal} = this.#controller, secret = await this.#secret();
+		const {signal} = this.#controller, secret = await this.#secret(), options = await this.name.options(signal);
 		const wait = Math.min(Math.max(Math.floor(patience / 1000), 1), 60);
 		this.sentAt = now();
 		this.mayApply = true;
 		const response = await fetch(this.url + target, {
-			method, body, signal, redirect: 'manual', cache: 'no-store', credentials: secret ? 'omit' : 'same-origin',
+			...options, method, body, signal, redirect: 'manual', cache: 'no-store', credentials: secret ? 'omit' : 'same-origin',
 			headers: {accept: 'application/json', prefer: `wait=${wait}`, ...secret && {authorization: `Bearer ${secret}`}, ...headers},
 		}).catch(error => {
 			this.mayApply = !neverConnected(error.cause);
@@ -410,6 +479,8 @@ class Nodes {
 	/** @type {string | null} the only given address, as long as it may be a member's */
 	#seed;
 	#learnAt = 0;
+	/** @type {Map<string, Name>} */
+	#names = new Map();
 	#closed = new AbortController();
 
 	/** @param {string[]} urls @param {Token} token @param {number} timeoutMs */
@@ -422,8 +493,22 @@ class Nodes {
 		this.#seed = urls.length === 1 ? urls[0] : null;
 	}
 
+	/** @param {string} url */
+	nameOf(url) {
+		const name = this.#names.get(url) ?? new Name(url);
+		this.#names.set(url, name);
+		return name;
+	}
+
+	/** Looks up all names side by side, so that a change of the node need not wait for a name server. */
+	lookUp(ageMs = LOOKUP_MS) {
+		for (const url of this.#names.keys()) if (!this.urls.includes(url)) this.#names.delete(url);
+		if (!this.#closed.signal.aborted) for (const url of this.urls) this.nameOf(url).refresh(ageMs);
+	}
+
 	/** Learns the other nodes (rule 3), and later their changes. Never rejects. */
 	async learn() {
+		this.lookUp();
 		const seed = this.#seed;
 		if (seed === null || now() < this.#learnAt) return;
 		this.#learnAt = now() + LEARN_MS;
@@ -434,6 +519,7 @@ class Nodes {
 			const urls = value.members.flatMap((/** @type {Json} */ {client}) => client?.startsWith(scheme) ? toUrl(client) : []);
 			if (urls.includes(seed) || this.urls.length > 1) this.urls = [...new Set([seed, ...urls])];
 			else if (urls.length === value.members.length) this.#seed = null;
+			this.lookUp();
 		} catch (error) {
 			if (hasType(error, 'unavailable')) this.#learnAt = 0;
 		}
@@ -449,7 +535,7 @@ class Nodes {
 		let deadline = now() + timeoutMs + waitOf(request), unknown = false, problem = {}, reason = '';
 		do {
 			signal?.throwIfAborted();
-			const exchange = new Exchange(tour.url, this.token);
+			const exchange = new Exchange(tour.url, this);
 			try {
 				const value = await attempt(exchange, request, request.once ? Infinity : tour.patience, deadline, signal);
 				tour.succeeded();
@@ -538,6 +624,8 @@ class Tour {
 		const {urls} = this.nodes, failed = this.url;
 		const flaps = this.#failures === 0 && now() - this.#movedAt < 1000; // streams begin, and are cut again
 		this.#movedAt = now();
+		this.nodes.nameOf(failed).failures++;
+		this.nodes.lookUp(LOOKUP_AFTER_FAILURE_MS);
 		this.url = urls[(urls.indexOf(failed) + 1) % urls.length];
 		if (this.nodes.current === failed) this.nodes.current = this.url;
 		if (++this.#failures % urls.length !== 0 && !flaps) return;
@@ -759,7 +847,7 @@ class Entry {
 	 * @param {Tour} tour
 	 */
 	async #follow(tour) {
-		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes.token), passive = this.#passive;
+		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes), passive = this.#passive;
 		const heard = () => {
 			this.#streams.set(exchange, now() + (this.#granted ? this.nodes.timeoutMs / 2 : SILENCE_MS));
 			this.#bell.ring(); // this also wakes renewals in a hidden tab, where timers hardly run
@@ -1100,7 +1188,7 @@ class Feed {
 	async #run(tour) {
 		const {signal} = this.#closed;
 		while (!signal.aborted) {
-			const exchange = this.#exchange = new Exchange(tour.url, tour.nodes.token);
+			const exchange = this.#exchange = new Exchange(tour.url, tour.nodes);
 			try {
 				await this.#read(exchange, tour);
 			} catch (error) {

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import http.client
 import json
+import math
 import re
 from typing import Any, Callable, Iterator, Mapping, Optional
 
@@ -68,10 +69,11 @@ class Exchange:
 
     def send(self, request: Request, patience: float, deadline: float, silence: float) -> http.client.HTTPResponse:
         """Returns a successful reply, whose body is unread. `patience` limits connecting, and is the time that the node
-        gets. `silence` limits each pause afterwards."""
+        gets, unless the request can be sent only once. `silence` limits each pause afterwards."""
         wire, address = self.wire, self.wire.address
         patience = min(patience, deadline - now())
-        headers = {"host": address.authority, "accept": "application/json", "prefer": f"wait={min(max(int(patience), 1), 60)}"}
+        wait = deadline - now() if request.once else patience
+        headers = {"host": address.authority, "accept": "application/json", "prefer": f"wait={min(max(int(wait), 1), 60)}"}
         if secret := _secret(self._token):
             headers["authorization"] = "Bearer " + secret
         headers.update(request.headers)
@@ -79,7 +81,7 @@ class Exchange:
         if request.method != "GET":
             headers["content-length"] = str(len(body))
         head = "\r\n".join([f"{request.method} {address.prefix}{request.target} HTTP/1.1", *map(": ".join, headers.items()), "\r\n"])
-        wire.connect(patience)
+        wire.connect(patience, deadline)
         wire.patience, wire.deadline = silence + len(body) / UPLOAD_BYTES_PER_SECOND, deadline
         self.may_apply, self.sent_at = True, now()
         response = wire.exchange(head.encode("ascii") + body)
@@ -106,7 +108,7 @@ class Exchange:
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
         # The finalizer of a reply that is still open would swallow a KeyboardInterrupt.
-        with self.send(request, patience, deadline, patience + request.wait) as response:
+        with self.send(request, patience, deadline, math.inf if request.once else patience + request.wait) as response:
             value = None if response.status in (204, 304) else whole_value(request, response.headers, read_body(response))
         self.is_reusable = not response.will_close
         return value

@@ -12,7 +12,7 @@ from typing import Any, Callable
 from ._exchange import FAILURES, Exchange, Request, TokenSource, is_refusal
 from ._process import now, spawn
 from ._values import Error, Json, Outcome
-from ._wire import Address, to_url
+from ._wire import Address, Wire, to_url
 
 KEY_SECONDS = 540  # a little less than the ten minutes for which the cluster keeps a key
 ATTEMPT_MIN_SECONDS = 0.1  # a shorter attempt could only make the outcome unknown
@@ -29,8 +29,13 @@ class Nodes:
         self.closed = False
         self._learn_at = 0.0 if len(urls) == 1 else math.inf
 
-    def learn_if_due(self) -> None:
-        if now() >= self._learn_at and not self.closed:
+    def refresh(self) -> None:
+        """Looks up all names side by side, so that a change of the node need not wait for a name server."""
+        if self.closed:
+            return
+        for address in self.addresses:
+            address.refresh()
+        if now() >= self._learn_at:
             self._learn_at = now() + LEARN_SECONDS
             spawn("learn", self._learn)
 
@@ -49,6 +54,7 @@ class Nodes:
             self.addresses = [known.get(url) or Address(url, seed.context) for url in dict.fromkeys([seed.url, *urls])]
             for address in set(known.values()) - set(self.addresses):
                 address.release_idle()
+            self.refresh()
         elif len(urls) == len(members):
             self._learn_at = math.inf
 
@@ -60,9 +66,10 @@ class Nodes:
         outcome: Outcome = "not_applied"
         problem: Json = {}
         while True:
-            exchange = Exchange(tour.address.take(), self.token)
+            # An idle connection may be dead, and a request without a key has no second attempt.
+            exchange = Exchange(Wire(tour.address) if request.once else tour.address.take(), self.token)
             try:
-                value = exchange.fetch(request, tour.timeout if request.once else tour.patience, deadline)
+                value = exchange.fetch(request, tour.patience, deadline)
                 tour.succeeded()
                 return value, exchange.sent_at
             except FAILURES as error:
@@ -113,7 +120,7 @@ class Tour:
         self._nodes = nodes
         self._failures = 0
         self._moved_at = -math.inf
-        nodes.learn_if_due()
+        nodes.refresh()
 
     def _growth(self) -> int:
         """Doubles with each round."""
@@ -127,7 +134,7 @@ class Tour:
     def succeeded(self) -> None:
         self._failures = 0
         self._nodes.current = self.address
-        self._nodes.learn_if_due()
+        self._nodes.refresh()
 
     def advance(self) -> float:
         """Goes to the next address, and returns the pause before it may be tried."""

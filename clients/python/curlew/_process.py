@@ -31,8 +31,10 @@ def wait(changed: threading.Condition, until: float) -> None:
     changed.wait(min(max(until - now(), 0), 1))
 
 
-def spawn(name: str, function: Callable[[], object]) -> None:
-    threading.Thread(target=function, name=f"curlew-{name}", daemon=True).start()
+def spawn(name: str, function: Callable[[], object]) -> threading.Thread:
+    thread = threading.Thread(target=function, name=f"curlew-{name}", daemon=True)
+    thread.start()
+    return thread
 
 
 class Closable(abc.ABC):

@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import io
+import ipaddress
 import math
 import os
 import re
@@ -19,6 +20,8 @@ from ._process import ForkAware, no_fork, now, spawn, track
 
 IDLE_MAX = 8  # connections that are kept for an address
 IDLE_SECONDS = 50  # a firewall may forget an older one
+LOOKUP_SECONDS = 30  # between two lookups of a name in the background
+LOOKUP_WAIT_SECONDS = 0.1  # for how long a connection waits for a lookup if it has an earlier result
 CUT = "the reply is cut short"
 
 
@@ -60,32 +63,39 @@ class Address(ForkAware):
         self.host, self.port = parts.hostname or "", parts.port or (443 if self.context else 80)
         self._idle: list[Wire] = []
         self._found: list[Any] = []  # the last result of getaddrinfo
+        self._looked_up_at = -math.inf
+        with contextlib.suppress(ValueError):
+            family = socket.AF_INET if ipaddress.ip_address(self.host).version == 4 else socket.AF_INET6
+            if "%" not in self.host:  # a number needs no lookup, unless it names an interface
+                self._found, self._looked_up_at = [(family, 0, 0, "", (self.host, self.port))], math.inf
         self._forked()
         track(self)
 
     def _forked(self) -> None:
-        self._lookup: threading.Event | None = None  # the one that is under way
+        self._lookup: threading.Thread | None = None  # the last one
         self._lookup_error: Exception | None = None
         self._idle.clear()
 
+    def refresh(self, age: float = LOOKUP_SECONDS) -> None:
+        """Begins a lookup if the last one is older than `age`. It has its own thread, because it can hang."""
+        if now() - self._looked_up_at >= age and not (self._lookup and self._lookup.is_alive()):
+            self._lookup = spawn("lookup", self._look_up)
+            self._looked_up_at = now()
+
     def resolve(self, seconds: float) -> list[Any]:
-        """Looks the host up in another thread, because that can hang. If it is slow or fails, the last result serves."""
-        done = self._lookup or threading.Event()
-        if done is not self._lookup and not done.is_set():
-            self._lookup = done
-            spawn("lookup", lambda: self._look_up(done))
-        done.wait(seconds / 4 if self._found else seconds)
+        """Returns the addresses of the host. If its lookup is slow or fails, the last result serves."""
+        self.refresh(0)
+        if lookup := self._lookup:
+            lookup.join(max(min(seconds / 4, self._looked_up_at + LOOKUP_WAIT_SECONDS - now()) if self._found else seconds, 0))
         if not self._found:
             raise OSError(f"cannot find {self.host}: {self._lookup_error or 'no answer from the name server'}")
         return self._found
 
-    def _look_up(self, done: threading.Event) -> None:
+    def _look_up(self) -> None:
         try:
             self._found = socket.getaddrinfo(self.host, self.port, type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as error:
             self._lookup_error = error
-        self._lookup = None
-        done.set()
 
     def take(self) -> Wire:
         """Returns an idle connection, or one that has yet to connect."""
@@ -131,12 +141,12 @@ class Wire(ForkAware):
         self._socket.settimeout(None if left == math.inf else left)
         return self._socket
 
-    def connect(self, seconds: float) -> None:
-        """Tries each address of the host, unless the wire is connected."""
+    def connect(self, seconds: float, deadline: float) -> None:
+        """Tries each address of the host, unless the wire is connected. The lookup and the rest get `seconds` each."""
         if self._socket is not None:
             return
-        until = now() + seconds
         found = self.address.resolve(seconds)
+        until = min(now() + seconds, deadline)
         for index, (family, _, _, _, target) in enumerate(found):
             try:
                 self.deadline = now() + (until - now()) / (len(found) - index)
