@@ -273,6 +273,7 @@ const REPLY_MAX = 64 << 20; // the most characters in a reply, or in one line of
 const KEY_MS = 540000; // a little less than the ten minutes for which the cluster keeps a key
 const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unknown
 const LEARN_MS = 60000;
+const TOKEN_FILE_MAX = 65536;
 const JSON_LINES = 'application/x-ndjson';
 const CUT = 'the reply is cut short';
 // With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
@@ -291,23 +292,46 @@ const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#
 function toUrl(address) {
 	const scheme = home?.startsWith('https') ? 'https' : 'http';
 	const isUrl = address.includes('://');
-	if (!isUrl && /\/./.test(address)) throw new TypeError(`${address}: there is no chroot; for the path of a proxy, write a whole URL`);
+	if (!isUrl && /\/./.test(address)) throw new TypeError('an address has no chroot; for the path of a proxy, write a whole URL');
 	const text = isUrl ? address : `${scheme}://${address.replace(/\/$/, '')}${/:\d+\/?$/.test(address) ? '' : ':2181'}`;
 	if (!/^https?:\/\/[^/@?#]+(\/[^?#]*)?$/i.test(text))
 		throw new TypeError('an address must be like n1, n1:2181 or https://n1:2181, without a user or query');
 	return new URL(text).href.replace(/\/+$/, '');
 }
 
-/** @returns {Promise<Secret>} */
+/**
+ * Removes a byte order mark, white space and quotes around a value.
+ * @param {string} text
+ */
+const unwrap = text => text.trim().replace(/^(["'])(.*)\1$/, '$2').trim();
+
+/**
+ * Returns the lines that are neither empty nor a comment.
+ * @param {string} text
+ */
+const linesOf = text => text.split(/[\r\n]/).map(unwrap).filter(line => line && !/^[#;](\s|$)/.test(line));
+
+/**
+ * No message quotes the file or its name, because either may be a token.
+ * @returns {Promise<Secret>}
+ */
 async function readTokenFile() {
-	const path = environment.CURLEW_TOKEN_FILE, library = 'node:fs/promises';
+	const path = unwrap(environment.CURLEW_TOKEN_FILE ?? ''), library = 'node:fs';
 	if (!path) return null;
-	const {readFile} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
-	const text = await readFile(path, 'utf8').catch((/** @type {Error} */ error) => {
-		throw new CurlewError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${error.message}`);
-	});
-	if (!text.trim()) throw new CurlewError('unauthenticated', `CURLEW_TOKEN_FILE is empty: ${path}`);
-	return text;
+	const refuse = (/** @type {string} */ reason) => new CurlewError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${reason}`);
+	const {createReadStream} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
+	const file = createReadStream(path, {encoding: 'utf8', end: TOKEN_FILE_MAX});
+	let text = '';
+	try {
+		for await (const piece of file) text += piece;
+	} catch (error) {
+		throw refuse(`${/** @type {Json} */ (error).code}; it must name a file that contains the token`);
+	}
+	if (file.bytesRead > TOKEN_FILE_MAX) throw refuse('the file is larger than 64 KiB; name the file that contains the token');
+	if (text.includes('\0')) throw refuse('the file is UTF-16 or binary; save it as UTF-8');
+	const [token] = linesOf(text);
+	if (!token) throw refuse('the file is empty or has only comments; save the token in it');
+	return token;
 }
 
 /**
@@ -1448,7 +1472,7 @@ export class Client extends Writer {
 		const {token = readTokenFile, timeoutMs = 10000, linger = true} = only(options, 'token', 'timeoutMs', 'linger');
 		const given = urls ?? (environment.CURLEW_URL || home || '127.0.0.1');
 		if (typeof given !== 'string' && !Array.isArray(given)) throw new TypeError('give addresses first: new Client(null, options) uses the default');
-		const addresses = [given].flat().flatMap(text => text.split(/[,;\s]+/)).filter(Boolean).map(toUrl);
+		const addresses = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/)).filter(Boolean).map(toUrl);
 		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
 		checkRange('timeoutMs', timeoutMs, 500, 86400000);
 		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs)), closed = new AbortController();

@@ -19,30 +19,18 @@ from ._exchange import JSON_LINES, Request, TokenSource
 from ._lease import Lease, Member
 from ._nodes import Nodes, jitter
 from ._process import T, log, no_fork, now
+from ._settings import lines_of, read_token_file, variable
 from ._values import Error, Znode, check_seconds, closed_error, data_of, encode_path, is_loss, make_znode, to_bytes
 from ._watch import Follower, Watch
 from ._wire import default_context, to_url
 from ._writer import Writer, new_key
 
-TOKEN_FILE_MAX = 4096
-
-
-def _read_token_file(path: str) -> str:
-    try:
-        with open(path, "rb", buffering=0) as file:
-            text = file.read(TOKEN_FILE_MAX).decode(errors="replace").removeprefix("\ufeff").strip()
-    except OSError as error:
-        raise Error("unauthenticated", f"cannot read CURLEW_TOKEN_FILE: {error}") from None
-    if not text:
-        raise Error("unauthenticated", f"CURLEW_TOKEN_FILE is empty: {path}")
-    return text
-
 
 def _token_source(token: str | TokenSource | None) -> TokenSource:
     if callable(token):
         return token
-    if token is None and (path := os.environ.get("CURLEW_TOKEN_FILE")):
-        return functools.partial(_read_token_file, os.path.abspath(path))
+    if token is None and (path := variable("CURLEW_TOKEN_FILE")):
+        return functools.partial(read_token_file, os.path.abspath(path))
     if token is not None and not isinstance(token, str):
         raise TypeError("token must be str, or a function that returns one")
     text = token
@@ -51,7 +39,8 @@ def _token_source(token: str | TokenSource | None) -> TokenSource:
 
 def _parse_urls(urls: str | Sequence[str] | None, scheme: str) -> list[str]:
     given = os.environ.get("CURLEW_URL") or "127.0.0.1" if urls is None else urls
-    addresses = re.findall(r"[^,;\s]+", given if isinstance(given, str) else ",".join(given))
+    text = given if isinstance(given, str) else ",".join(given)
+    addresses = re.findall(r"[^,;\s\"']+", ",".join(lines_of(text)))
     if not addresses:
         raise ValueError("the list of addresses is empty")
     return list(dict.fromkeys(to_url(address, scheme) for address in addresses))

@@ -52,7 +52,7 @@ def _secret(token: TokenSource) -> str:
     except Error:
         raise
     except Exception as error:
-        raise OSError(f"the function for the token has failed: {error!r}") from error
+        raise OSError(f"the function for the token has failed: {type(error).__name__}: {error}") from error
     if isinstance(secret, str) and WORD.fullmatch(secret := secret.strip()):
         return secret
     raise Error("unauthenticated", "a token must be one word of ASCII characters")

@@ -8,7 +8,6 @@ import http.client
 import io
 import ipaddress
 import math
-import os
 import re
 import socket
 import ssl
@@ -17,6 +16,7 @@ import urllib.parse
 from typing import Any, cast
 
 from ._process import ForkAware, no_fork, now, spawn, track
+from ._settings import variable
 
 IDLE_MAX = 8  # connections that are kept for an address
 IDLE_SECONDS = 50  # a firewall may forget an older one
@@ -40,7 +40,7 @@ def to_url(address: str, scheme: str) -> str:
 
 def default_context() -> ssl.SSLContext:
     """Takes the same variables as the command. With CURLEW_AUTHORITY, only that file is trusted."""
-    authority, certificate, key = (os.environ.get(f"CURLEW_{name}") or None for name in ("AUTHORITY", "CERTIFICATE", "KEY"))
+    authority, certificate, key = (variable(f"CURLEW_{name}") or None for name in ("AUTHORITY", "CERTIFICATE", "KEY"))
     try:
         context = ssl.create_default_context(cafile=authority)
     except OSError as error:
