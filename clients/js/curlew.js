@@ -588,8 +588,11 @@ class Nodes {
  * @param {Request} request
  */
 function waitOf({method, target}) {
-	const [, number, unit] = (method === 'GET' && /[?&]wait=(\d+)(ms|s|m|h)(&|$)/.exec(target)) || [];
-	return Math.min(Number(number ?? 0) * ({s: 1000, m: 60000, h: 3600000}[unit ?? ''] ?? 1), 3600000);
+	const wait = method === 'GET' && new URLSearchParams(target.split('?')[1]).get('wait') || ''; // such as 1m30s
+	let sum = 0;
+	for (const [, number, unit] of wait.matchAll(/(\d*\.?\d+) *(ms|millis|[a-z])/g))
+		sum += Number(number) * ({ms: 1, millis: 1, s: 1000, m: 60000}[unit] ?? 3600000);
+	return Math.min(sum, 3600000);
 }
 
 /**

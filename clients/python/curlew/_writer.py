@@ -50,8 +50,11 @@ def _encode_op(op: Json, value: bytes | None) -> Json:
 
 
 def _wait_of(target: str) -> float:
-    found = re.search(r"[?&]wait=([0-9]{1,7})(ms|s|m|h)(&|\Z)", target)
-    return min(int(found[1]) * {"ms": 0.001, "s": 1, "m": 60, "h": 3600}[found[2]], 3600) if found else 0
+    """Returns the seconds of ?wait, such as 1m30s. Units above an hour exceed the longest wait."""
+    found = re.search(r"[?&]wait=([^&]{0,100})", target)
+    parts = re.findall(r"([0-9]*\.?[0-9]+)[ +]*(ms|millis|[a-z])", urllib.parse.unquote(found[1])) if found else []
+    seconds = {"ms": 0.001, "millis": 0.001, "s": 1, "m": 60}
+    return min(sum(float(number) * seconds.get(unit, 3600) for number, unit in parts), 3600)
 
 
 def _check_headers(headers: Mapping[str, str]) -> dict[str, str]:
