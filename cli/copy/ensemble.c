@@ -162,9 +162,10 @@ static enum status authenticate(struct ensemble *ensemble)
     enum status status = STATUS_DONE;
     int32_t error = ENSEMBLE_OK;
 
-    while (at != NULL && *(at += strspn(at, "\n")) != '\0' && status == STATUS_DONE &&
+    while (at != NULL && *(at += strspn(at, "\r\n")) != '\0' && status == STATUS_DONE &&
            error == ENSEMBLE_OK) {
         size_t length = strcspn(at, "\n");
+        length -= at[length - 1] == '\r';
         begin(ensemble, XID_AUTH, OP_AUTH);
         jute_put_int(&ensemble->out, 0);
         jute_put_bytes(&ensemble->out, "digest", 6);

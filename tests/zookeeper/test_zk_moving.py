@@ -157,7 +157,7 @@ def test_access_lists_are_imported(run, as_root, source, zk, top, daemon):
     for credentials, hidden in (('', 'x'), ('ann:secret', 'x/eve')):
         ended = run('import', f'@{top}x', f'{top}/y', CURLEW_ZOOKEEPER_AUTH=credentials)
         assert ended.returncode == 77 and f'no permission to read {top}{hidden}' in ended.stderr and 'CURLEW_ZOOKEEPER_AUTH' in ended.stderr
-    ended = run('import', f'@{top}x', f'{top}/y', CURLEW_ZOOKEEPER_AUTH=BOTH)
+    ended = run('import', f'@{top}x', f'{top}/y', CURLEW_ZOOKEEPER_AUTH=BOTH.replace('\n', '\r\n') + '\r')
     assert ended.returncode == 77 and 'would lock you out' in ended.stderr and not zk.exists(f'{top}/y')
     assert succeed(as_root('import', f'@{top}x', f'{top}/y')) == '6 znodes are the same on both sides\n'
     assert lists(zk, f'{top}/y') == lists(source, top + 'x')
