@@ -282,16 +282,14 @@ static bool is_stored_outcome(const struct request *request, const struct reply 
                         (status == 422 && strcmp(request->method, "DELETE") == 0));
 }
 
-// Returns whether the reply is final. A 507 concerns the disk of one node, so another node may
+// Returns whether the reply is the outcome. A 507 concerns the disk of one node, so another node may
 // accept the write.
 static bool is_settled(const struct client *client, const struct request *request,
                        const struct reply *reply)
 {
-    bool full = reply->status == 507 && client->settings->node_count > 1;
-
     if (reply->delivered)
         return true;
-    if (reply->status == 0 || reply->status == 503 || reply->status == 504 || full)
+    if (reply->status == 0 || reply->status == 503 || reply->status == 504 || reply->status == 507)
         return false;
     return !client->in_doubt || is_stored_outcome(request, reply);
 }
@@ -314,6 +312,7 @@ enum round {
     ROUND_SETTLED,     // the reply is the outcome
     ROUND_OPEN,        // no node has reported an outcome
     ROUND_UNREACHABLE, // no node accepted a connection, or other servers answered in their place
+    ROUND_FULL,        // all nodes have replied with 507
     ROUND_LIMITED,     // the reply is a 429
     ROUND_NO_TOKEN,    // the reply is a 401
 };
@@ -355,7 +354,7 @@ static enum round ask_nodes(struct client *client, const struct request *request
         }
     }
     client->at = first;
-    return full && !client->in_doubt ? ROUND_SETTLED : round; // a 507 from all nodes is final
+    return full ? ROUND_FULL : round;
 }
 
 // A proxy's refusal is the result of a round in which no node has given one.
@@ -382,6 +381,8 @@ static bool wait_for_round(struct client *client, enum round round, const struct
 {
     uint64_t now = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
 
+    if (round == ROUND_FULL)
+        return false;
     if (round == ROUND_LIMITED || round == ROUND_NO_TOKEN)
         client_next_node(client); // each node has its own limits
     bool hopeless =

@@ -277,3 +277,14 @@ def test_a_token_is_revoked_although_the_table_of_keys_is_full(start, tmp_path):
     curlew('put', '/a', 'x')
     curlew('token', '--revoke', json.loads(curlew('token', '--json', '-l', 'web'))['id'], 'web')
     assert curlew('token', '-l', 'web') == ''
+
+
+def test_a_full_cluster_behind_a_proxy_is_asked_once(daemon, top, tmp_path):
+    def fault(request):
+        if request.is_new:
+            request.wfile.write(b'HTTP/1.1 507 Full\r\nX-Zxid: 1\r\nServer: nginx\r\n\r\n')
+        else:
+            request.forward()
+
+    with meddler(daemon, fault) as url:
+        assert Curlew(url, home=tmp_path).run('put', top, 'x').returncode == UNKNOWN
