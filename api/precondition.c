@@ -153,6 +153,16 @@ static bool is_preference(const char *at, const char *name)
     return strncasecmp(at, name, length) == 0 && strchr("= \t;,", at[length]) != NULL;
 }
 
+bool prefer_has(const struct headers *headers, const char *name)
+{
+    for (const char *at = headers->value[HEADER_PREFER]; at != NULL; at = strchr(at, ',')) {
+        at += strspn(at, " \t,");
+        if (is_preference(at, name))
+            return true;
+    }
+    return false;
+}
+
 enum error prefer_wait_parse(const struct headers *headers, uint64_t max_ms, uint64_t *wait_ms,
                              struct problem *problem)
 {

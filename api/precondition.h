@@ -29,3 +29,5 @@ enum error lock_tokens_parse(const struct headers *headers, uint64_t tokens[COMM
 // no such preference. Ignores other preferences, as RFC 7240 requires. Errors: BAD_HEADER.
 enum error prefer_wait_parse(const struct headers *headers, uint64_t max_ms, uint64_t *wait_ms,
                              struct problem *problem);
+// Returns whether Prefer names this preference.
+bool prefer_has(const struct headers *headers, const char *name);

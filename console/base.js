@@ -137,6 +137,9 @@ async function send(target, options, onHead = () => {}) {
 		const detail = `The reply with ${status ? `status ${status}` : 'a redirect'} is not from Curlew. Check the proxy.`;
 		throw NOT_PASSED_ON.includes(status) ? new Problem(status, {detail, outcome: 'not_applied'}) : new Problem(0, {detail});
 	}
+	const route = headers.get('Curlew-Route'), asked = /^\/?(v1\/[^/?]*)/.exec(target)?.[1];
+	if (asked && ![null, options.method, `${options.method} /${asked}`].includes(route))
+		throw new Problem(0, {detail: `The reply is for another request, ${route}. Check the proxy.`});
 	const difference = Date.now() - Date.parse(headers.get('Date'));
 	ahead = Math.abs(difference) > 2000 ? difference : 0;
 	const data = await (isJson ? reply.json() : reply.text()).catch(silence);
@@ -179,7 +182,7 @@ function silence() {
 export async function ask(method, target, {headers, body} = {}) {
 	const late = new AbortController();
 	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
-	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}`}, body, signal: late.signal};
+	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}, route`}, body, signal: late.signal};
 	const reply = await send(target, options, () => clearTimeout(timer)).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
 	if (!reply) return login().then(() => ask(method, target, {headers, body}));
 	return {data: reply.data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};

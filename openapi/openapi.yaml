@@ -4119,6 +4119,8 @@ components:
         `wait=N` sets how many seconds the node may hold a read or write: while there is no leader, until the write is
         committed, or until the node has reached `min_zxid`. The default is 10 s (`--wait-default`), and the maximum is
         60 s (`--wait-max`). The node measures this time in tenths of a second.
+        With `route`, the reply has the header `Curlew-Route`: the method and the first two components of the route that
+        the node has served, such as `PUT /v1/znodes`. Without a route, it has only the method.
       schema: {type: string}
       example: wait=5
 

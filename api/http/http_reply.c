@@ -6,9 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/precondition.h"
 #include "api/wire/decimal.h"
 
 enum { ASKED_HEADERS_MAX = 1024 }; // bytes of Access-Control-Request-Headers
+enum { ROUTE_TEXT_MAX = 64 };
 
 static void add(struct MHD_Response *response, const char *name, const char *value)
 {
@@ -62,6 +64,26 @@ static void set_staleness(struct MHD_Response *response, uint64_t staleness_ms)
     }
 }
 
+// Names the method and the first two components of the route. A client can so notice a proxy that
+// has turned its request into another, as nginx does for an error page.
+static void set_route(struct MHD_Response *response, const struct request *request)
+{
+    const char *pattern = request->route != NULL ? request->route->pattern : "";
+    const char *second = pattern[0] != '\0' ? strchr(pattern + 1, '/') : NULL;
+    size_t length = second != NULL ? (size_t)(second + 1 - pattern) + strcspn(second + 1, "/")
+                                   : strlen(pattern);
+    char text[ROUTE_TEXT_MAX];
+
+    snprintf(text, sizeof text, "%s%s%.*s", method_name(request->method), length > 0 ? " " : "",
+             (int)length, pattern);
+    set(response, "Curlew-Route", text);
+}
+
+static bool wants_route(const struct request *request)
+{
+    return request->method != METHOD_OTHER && prefer_has(&request->headers, "route");
+}
+
 // Sets the headers that differ between replies of one shape.
 static void set_changing(struct MHD_Response *response, const struct request *request)
 {
@@ -81,6 +103,8 @@ static void set_changing(struct MHD_Response *response, const struct request *re
         set_staleness(response, reply->staleness_ms);
     if (timing_header(request, timing))
         set(response, "Server-Timing", timing);
+    if (wants_route(request))
+        set_route(response, request);
 }
 
 // Returns whether the reply is about sessions, and so may contain a credential.
@@ -144,7 +168,7 @@ static void add_cors(struct MHD_Response *response, const struct request *reques
         add(response, "Access-Control-Allow-Credentials", "true");
     add(response, "Access-Control-Expose-Headers",
         "ETag, X-Zxid, X-Node, X-Request-Id, X-Staleness-Ms, Location, Retry-After, Curlew-Stat, "
-        "Idempotency-Replayed, Server-Timing, Curlew-Not-Kept");
+        "Idempotency-Replayed, Server-Timing, Curlew-Not-Kept, Curlew-Route");
     if (request->method != METHOD_OPTIONS ||
         request->headers.value[HEADER_REQUEST_METHOD] == NULL || request->reply.allow == 0)
         return;
@@ -240,6 +264,7 @@ static struct reply_shape shape_of(const struct request *request)
         .raw = reply->raw,
         .local = reply->local,
         .timed = request->timing.completed_ns != 0,
+        .route = wants_route(request),
         .v1 = parts->path_length >= 4 && memcmp(parts->path, "/v1/", 4) == 0,
     };
 }

@@ -54,7 +54,7 @@ static bool same_shape(const struct reply_shape *a, const struct reply_shape *b)
 {
     return a->length == b->length && a->content_type == b->content_type && a->etag == b->etag &&
            a->curlew_stat == b->curlew_stat && a->raw == b->raw && a->local == b->local &&
-           a->timed == b->timed && a->v1 == b->v1;
+           a->timed == b->timed && a->route == b->route && a->v1 == b->v1;
 }
 
 static struct kept_reply *reply_new(const struct reply_shape *shape)

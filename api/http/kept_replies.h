@@ -20,6 +20,7 @@ struct reply_shape {
     bool raw;
     bool local;
     bool timed; // Server-Timing
+    bool route; // Curlew-Route
     bool v1;    // under /v1/
 };
 

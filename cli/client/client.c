@@ -122,10 +122,10 @@ static void require_route(const struct request *request, struct reply *reply)
         return;
     buffer_clear(&reply->body);
     reply->status = 0;
-    reply->arrived = false;
+    reply->foreign = 404;
     reply->misconfigured = true;
     snprintf(reply->trouble, sizeof reply->trouble,
-             "the node does not know this route; check the path in its URL, and in the proxy");
+             "the node knows no such route, so the path before /v1 may be wrong");
 }
 
 static void attempt_node(struct client *client, const struct request *request, unsigned node,

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "cli/client/reply_check.h"
 #include "cli/client/route.h"
+#include "cli/text/notify.h"
 #include "config.h"
 
 enum {
@@ -91,13 +92,20 @@ static bool is_good(CURL *curl)
     return status >= 200 && status < 300;
 }
 
+static bool is_own(const struct transfer *transfer)
+{
+    const struct request *request = transfer->request;
+
+    return reply_check_is_own(&transfer->check, request->method, request->target);
+}
+
 static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
     struct transfer *transfer = context;
     struct reply *reply = transfer->reply;
     size_t length = size * count;
 
-    if (!transfer->check.own)
+    if (!is_own(transfer))
         return 0; // a foreign page is of no use, and may be endless
     reply_check_body(&transfer->check, data, length);
     if (transfer->request->sink != NULL && is_good(transfer->exchange->curl)) {
@@ -167,7 +175,7 @@ static struct curl_slist *make_headers(const struct request *request, const stru
     struct curl_slist *headers = curl_slist_append(NULL, "Expect:");
     char hold[32];
 
-    snprintf(hold, sizeof hold, "%u", attempt->hold_s);
+    snprintf(hold, sizeof hold, "%u, route", attempt->hold_s);
     headers = add_header(headers, "Prefer: wait=", hold);
     if (request->body != NULL)
         headers = curl_slist_append(headers, "Content-Type: application/octet-stream");
@@ -301,12 +309,16 @@ static void check_reply(const struct transfer *transfer, long status)
     bool has_body = strcmp(transfer->request->method, "HEAD") != 0;
 
     reply->proxied = transfer->check.proxied;
-    if (status != 0 && !transfer->check.own && transfer->check.head_ended) {
+    if (status != 0 && !is_own(transfer) && transfer->check.head_ended) {
         reply->foreign = status;
-        reply->status = reply_check_is_refusal(status) ? status : 0;
+        reply->status = reply_check_is_refusal(status) && !transfer->check.own ? status : 0;
         reply->whole = false;
-        snprintf(reply->trouble, TROUBLE_MAX,
-                 "the reply has HTTP status %ld and is not from Curlew", status);
+        if (transfer->check.own)
+            snprintf(reply->trouble, TROUBLE_MAX, "the reply is for another request, %s",
+                     brief(transfer->check.route).text);
+        else
+            snprintf(reply->trouble, TROUBLE_MAX,
+                     "the reply has HTTP status %ld and is not from Curlew", status);
     } else if (reply->whole && !reply_check_is_whole(&transfer->check, has_body)) {
         reply->status = reply->delivered ? status : 0;
         reply->whole = false;

@@ -8,6 +8,8 @@
 #include <strings.h>
 
 enum { LINE_BYTES = 512 };
+#define ROUTE       "curlew-route:"
+#define API         "/v1/"
 #define DATA_LENGTH "datalength="
 
 static bool begins(const char *line, const char *start)
@@ -30,9 +32,24 @@ void reply_check_header(struct reply_check *check, const char *line, size_t leng
         check->json = strstr(text, "/json") != NULL || strstr(text, "+json") != NULL;
         check->lines = strstr(text, "ndjson") != NULL;
     }
+    if (begins(text, ROUTE)) {
+        const char *value = text + strlen(ROUTE) + strspn(text + strlen(ROUTE), " ");
+        snprintf(check->route, sizeof check->route, "%.*s", (int)strcspn(value, "\r\n"), value);
+    }
     const char *size = begins(text, "curlew-stat:") ? strstr(text, DATA_LENGTH) : NULL;
     if (size != NULL)
         check->announced = strtoull(size + strlen(DATA_LENGTH), NULL, 10);
+}
+
+bool reply_check_is_own(const struct reply_check *check, const char *method, const char *target)
+{
+    char asked[REPLY_ROUTE_MAX];
+
+    if (check->route[0] == '\0' || strncmp(target, API, strlen(API)) != 0)
+        return check->own;
+    snprintf(asked, sizeof asked, "%s %.*s", method,
+             (int)(strlen(API) + strcspn(target + strlen(API), "/?")), target);
+    return strcmp(check->route, asked) == 0 || strcmp(check->route, method) == 0;
 }
 
 static void take_json(struct reply_check *check, char byte)

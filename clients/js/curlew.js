@@ -391,12 +391,15 @@ class Exchange {
 		this.mayApply = true;
 		const response = await fetch(this.url + target, {
 			...options, method, body, signal, redirect: 'manual', cache: 'no-store', credentials: secret ? 'omit' : 'same-origin',
-			headers: {accept: 'application/json', prefer: `wait=${wait}`, ...secret && {authorization: `Bearer ${secret}`}, ...headers},
+			headers: {accept: 'application/json', prefer: `wait=${wait}, route`, ...secret && {authorization: `Bearer ${secret}`}, ...headers},
 		}).catch(error => {
 			this.mayApply = !neverConnected(error.cause);
 			throw signal.reason ?? new Error(error.cause?.message || error.cause?.code || error.message);
 		});
 		this.#reader = response.body?.getReader();
+		// For an error page, nginx can send a node a GET of another target, and pass on that reply (rule 2).
+		const route = response.headers.get('curlew-route'), asked = /^\/v1\/[^/?]*/.exec(target)?.[0];
+		if (asked && ![null, method, `${method} ${asked}`].includes(route)) throw new Error(`the reply is for another request, ${route}; check the proxy`);
 		if ((response.ok || response.status === 304) && response.headers.has('x-zxid')) return response;
 		throw await this.#failure(response);
 	}

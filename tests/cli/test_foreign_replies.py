@@ -28,6 +28,17 @@ def applied_then(status):
     return fault
 
 
+def answered_for(where, applied=False):
+    """As nginx does with `error_page 502 = /`."""
+    def fault(request):
+        if applied:
+            request.ask()
+        request.command, request.path, request.changes = 'GET', where, False
+        del request.headers['Content-Length']
+        request.forward()
+    return fault
+
+
 def repeat(request):
     request.ask()
     request.forward()
@@ -43,10 +54,11 @@ def at_first(fault):
 
 # The command never gets a reply.
 ALWAYS = {'page': lambda request: request.page(200), 'empty page': lambda request: request.page(200, b''),
-          'not found': lambda request: request.page(404), 'cut': Request.cut}
+          'not found': lambda request: request.page(404), 'cut': Request.cut, 'another request': answered_for('/')}
 # It gets none to a change, which is applied.
 CHANGES = {'applied, page': for_changes(applied_then(200)), 'applied, 404': for_changes(applied_then(404)),
-           'applied, 503': for_changes(applied_then(503)), 'applied, cut': for_changes(Request.cut)}
+           'applied, 503': for_changes(applied_then(503)), 'applied, cut': for_changes(Request.cut),
+           'applied, another request': for_changes(answered_for('/v1/znodes/?raw', applied=True))}
 # It gets one if it insists.
 PASSING = {'page at first': at_first(lambda request: request.page(200)), 'applied, 302 at first': at_first(applied_then(302)),
            'cut at first': at_first(Request.cut), 'repeated': repeat}
@@ -217,7 +229,7 @@ def test_the_refusal_of_a_proxy_keeps_its_exit_status(daemon, top, tmp_path, sta
 def test_a_url_with_a_wrong_path_does_not_deny_a_znode(curlew, top, tmp_path):
     curlew('put', top, 'x')
     ended = Curlew(curlew.environ['CURLEW_URL'] + '/curlew', home=tmp_path).run('get', '--wait', f'{leisure(500):.0f}ms', top)
-    assert ended.returncode == UNAVAILABLE and 'check the path in its URL' in ended.stderr
+    assert ended.returncode == UNAVAILABLE and 'the path before /v1 may be wrong' in ended.stderr
 
 
 @pytest.mark.parametrize('file', ['file', '-'])

@@ -52,6 +52,7 @@ FAULTS = {
     '412': (lambda _: page(412, LOST, 'application/problem+json'), 'unknown'),
     '403': (lambda _: page(403), 'not_applied'),
     '429': (lambda _: page(429), 'not_applied'),
+    'another-request': (after(page(200, '{}', 'application/json', 'X-Zxid: 1\r\nCurlew-Route: GET /v1/cluster\r\n')), 'unknown'),
     'cut-token': (lambda ask: frame(ask()._replace(body=b''))[:-5], 'unknown'),
     'cut-body': (cut(-2, lambda whole, part: whole), 'unknown'),
     'cut-with-length': (cut(-2, lambda whole, part: part), 'unknown'),

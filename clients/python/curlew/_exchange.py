@@ -58,6 +58,12 @@ def _secret(token: TokenSource) -> str:
     raise Error("unauthenticated", "a token must be one word of ASCII characters")
 
 
+def _is_for(request: Request, route: str | None) -> bool:
+    """For an error page, nginx can send a node a GET of another target, and pass on that reply (rule 2)."""
+    asked = re.match(r"/v1/[^/?]*", request.target)
+    return not asked or route in (None, request.method, f"{request.method} {asked[0]}")
+
+
 class Exchange:
     def __init__(self, wire: Wire, token: TokenSource):
         self.wire = wire
@@ -73,7 +79,7 @@ class Exchange:
         wire, address = self.wire, self.wire.address
         patience = min(patience, deadline - now())
         wait = deadline - now() if request.once else patience
-        headers = {"host": address.authority, "accept": "application/json", "prefer": f"wait={min(max(int(wait), 1), 60)}"}
+        headers = {"host": address.authority, "accept": "application/json", "prefer": f"wait={min(max(int(wait), 1), 60)}, route"}
         if secret := _secret(self._token):
             headers["authorization"] = "Bearer " + secret
         headers.update(request.headers)
@@ -85,6 +91,9 @@ class Exchange:
         wire.patience, wire.deadline = silence + len(body) / UPLOAD_BYTES_PER_SECOND, deadline
         self.may_apply, self.sent_at = True, now()
         response = wire.exchange(head.encode("ascii") + body)
+        if not _is_for(request, route := response.headers.get("curlew-route")):
+            with response:
+                raise OSError(f"the reply is for another request, {route!r:.70}; check the proxy")
         if (200 <= response.status < 300 or response.status == 304) and "x-zxid" in response.headers:
             return response
         with response:
