@@ -123,7 +123,7 @@ let ahead = 0; // ms by which this machine's clock is ahead of the node's
 export const now = () => Date.now() - ahead;
 
 // With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
-const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431];
+const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 431];
 // With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
 const BEFORE_THE_KEY = [429, 503, 507];
 

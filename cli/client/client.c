@@ -299,9 +299,10 @@ static bool is_settled(const struct client *client, const struct request *reques
 static void note_doubt(struct client *client, const struct request *request,
                        const struct reply *reply)
 {
-    long status = reply->foreign == 0 ? reply->status : 0;
+    long status = reply->status;
     bool silent = reply->status == 0 && reply->arrived;
-    bool perhaps_repeated = reply->proxied && (status == 429 || status == 503 || status == 507);
+    bool perhaps_repeated = (reply->proxied || reply->foreign != 0) &&
+                            (status == 429 || status == 503 || status == 507);
 
     if (request_changes(request) &&
         (reply->resent || silent || perhaps_repeated || problem_has(reply, "outcome", "unknown")))

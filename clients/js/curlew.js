@@ -277,7 +277,7 @@ const TOKEN_FILE_MAX = 65536;
 const JSON_LINES = 'application/x-ndjson';
 const CUT = 'the reply is cut short';
 // With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
-const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431];
+const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 431];
 // With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
 const BEFORE_THE_KEY = [429, 503, 507];
 
@@ -425,6 +425,7 @@ class Exchange {
 		const type = /^\/problems\/(.+)/.exec(problem?.type)?.[1];
 		if (!type) {
 			this.mayApply = !NOT_PASSED_ON.includes(status);
+			this.isDeclined = status === 429;
 			return new Error(`the reply with ${status ? `status ${status}` : 'a redirect'} is not from Curlew; check the address and the proxy`);
 		}
 		this.isDeclined = BEFORE_THE_KEY.includes(status);

@@ -57,6 +57,7 @@ ALWAYS = {'page': lambda request: request.page(200), 'empty page': lambda reques
           'not found': lambda request: request.page(404), 'cut': Request.cut, 'another request': answered_for('/')}
 # It gets none to a change, which is applied.
 CHANGES = {'applied, page': for_changes(applied_then(200)), 'applied, 404': for_changes(applied_then(404)),
+           'applied, 429': for_changes(applied_then(429)),
            'applied, 503': for_changes(applied_then(503)), 'applied, cut': for_changes(Request.cut),
            'applied, another request': for_changes(answered_for('/v1/znodes/?raw', applied=True))}
 # It gets one if it insists.

@@ -51,7 +51,7 @@ FAULTS = {
     **{f'late-{name}': (after(answer), 'unknown') for name, answer in PAGES.items()},
     '412': (lambda _: page(412, LOST, 'application/problem+json'), 'unknown'),
     '403': (lambda _: page(403), 'not_applied'),
-    '429': (lambda _: page(429), 'not_applied'),
+    '429': (lambda _: page(429), 'unknown'),
     'another-request': (after(page(200, '{}', 'application/json', 'X-Zxid: 1\r\nCurlew-Route: GET /v1/cluster\r\n')), 'unknown'),
     'cut-token': (lambda ask: frame(ask()._replace(body=b''))[:-5], 'unknown'),
     'cut-body': (cut(-2, lambda whole, part: whole), 'unknown'),

@@ -21,7 +21,7 @@ UPLOAD_BYTES_PER_SECOND = 500_000  # a large request gets more time
 JSON_LINES = "application/x-ndjson"
 WORD = re.compile("[!-~]*")
 # With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
-NOT_PASSED_ON = (301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 429, 431)
+NOT_PASSED_ON = (301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 421, 431)
 # With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
 BEFORE_THE_KEY = (429, 503, 507)
 
@@ -106,7 +106,7 @@ class Exchange:
         problem = parse_json(read_body(response)) if is_problem else {}
         kind = problem.get("type") if isinstance(problem, dict) else None
         if not isinstance(kind, str) or not kind.startswith("/problems/"):
-            self.may_apply = status not in NOT_PASSED_ON
+            self.may_apply, self.is_declined = status not in NOT_PASSED_ON, status == 429
             return OSError(f"the reply with status {status} is not from Curlew; check the address and the proxy")
         self.is_declined = status in BEFORE_THE_KEY
         self.may_apply = problem.get("outcome") != "not_applied" or self.is_declined and ("server" in headers or "via" in headers)
