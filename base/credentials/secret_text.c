@@ -298,7 +298,9 @@ bool secret_text_is_pasted(const char *name)
         return true;
     bool is_path = name[0] == '/' ? top >= 3 && name[1 + top] == '/'
                                   : is_in(name[0], ".~") && name[top] == '/';
-    return !is_path && length >= 16 && is_random(name, length);
+    // A token that a user has chosen need not look random.
+    bool is_long_word = length >= 32 && strpbrk(name, "/.") == NULL;
+    return !is_path && (is_long_word || (length >= 16 && is_random(name, length)));
 }
 
 const char *secret_text_shown(const char *name)

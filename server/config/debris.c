@@ -40,7 +40,8 @@ const char *debris_find(const char *text)
         return "has a carriage return: save the settings with Unix line ends";
     if (strchr(text, '\n') != NULL)
         return "has a line end: remove it";
-    if (text[0] == '#' || strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)
+    if (text[0] == '#' || strstr(text, " #") != NULL || strstr(text, "\t#") != NULL ||
+        strstr(text, " ; ") != NULL)
         return "has a comment, which systemd and Docker keep: move it to a line of its own";
     if (has_at_an_end(text, quotes))
         return "has quotes, which docker --env-file keeps: remove them";

@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/text.h"
 
@@ -83,6 +84,19 @@ const char *guess_option(const char *name, const char *const *options)
     if (synonym != NULL)
         return synonym;
     return nearest != NULL ? nearest : nearest_stem;
+}
+
+const char *guess_after_prefix(const char *variable)
+{
+    static const char *const prefixes[] = {"CURLEW_", "CURLEWD_"};
+    const char *at = variable + strspn(variable, "\xef\xbb\xbf \t");
+
+    at += strncmp(at, "export ", 7) == 0 ? 7 : 0;
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        if (strncasecmp(at, prefixes[i], strlen(prefixes[i])) == 0)
+            return at + strlen(prefixes[i]);
+    }
+    return NULL;
 }
 
 bool guess_is_for_others(const char *name, const char *value)

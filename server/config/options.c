@@ -715,10 +715,11 @@ static void warn_of_variable(const char *assignment)
     char variable[NAME_MAX_BYTES], name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
     size_t length = strcspn(assignment, "=");
 
-    if (strncmp(assignment, PREFIX, sizeof PREFIX - 1) != 0)
-        return;
     snprintf(variable, sizeof variable, "%.*s", (int)length, assignment);
-    snprintf(name, sizeof name, "%s", variable + sizeof PREFIX - 1);
+    const char *rest = guess_after_prefix(variable);
+    if (rest == NULL)
+        return;
+    snprintf(name, sizeof name, "%s", rest);
     if (guess_is_for_others(name, assignment + length))
         return;
     for (char *at = name; *at != '\0'; at++)

@@ -231,3 +231,9 @@ def test_a_url_without_a_host_is_not_used(start, tmp_path):
     assert ended.returncode == 64 and 'has no host' in ended.stderr
     ended = Curlew('https://', f'127.0.0.1:{start().port}', home=tmp_path).run('ls')
     assert ended.returncode == 0 and 'has no host' in ended.stderr
+
+
+def test_a_chosen_token_in_place_of_its_file_is_not_shown(tmp_path):
+    curlew = Curlew('127.0.0.1:1', home=tmp_path)
+    curlew.environ['CURLEW_TOKEN_FILE'] = 'hush-correct-battery-staple-horse'
+    check(curlew.run('ls'), 64, 'not shown')

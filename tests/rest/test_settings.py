@@ -130,3 +130,8 @@ def test_a_reachable_peer_port_without_protection_is_named(tmp_path, options, wa
 
 def test_audit_is_not_a_switch(tmp_path):
     assert 'not a switch' in log_of(tmp_path, CURLEW_AUDIT='off')
+
+
+def test_a_variable_with_a_damaged_prefix_is_named(tmp_path):
+    names = ['\ufeffCURLEW_ACCESS', 'export CURLEW_ACCESS', 'CURLEWD_ACCESS', 'curlew_access']
+    assert log_of(tmp_path, **dict.fromkeys(names, 'closed')).count('nearest=CURLEW_ACCESS ') == len(names)
