@@ -212,6 +212,12 @@ static const char *take_entry(struct foreign *foreign, struct json_object *entry
     const char *wrong = read_key(entry, place, &key);
     if (wrong == NULL)
         wrong = read_value(entry, from_api ? "Value" : "value", &key, place, &value);
+    // A word such as "root" is valid base64 too.
+    if (wrong == NULL && !place->in_kvs && !from_api && json_is_null(entry, "flags") &&
+        !utf8_valid(value.data, value.length))
+        json_warn(place,
+                  "has a value that is decoded as base64, and is then no text. For plain "
+                  "text, write {\"path\":\"/app/name\",\"data\":\"text\"}");
     if (wrong == NULL)
         add_key(foreign, &key, &value, json_number(entry, "lease") != 0);
     buffer_deinit(&value);

@@ -31,6 +31,7 @@ def line(members):
 # (input, options, the znodes afterwards or the exit status, parts of the message). No parts: no message.
 FORMS = {
     'jq': ('\n'.join(json.dumps(each, indent=2) for each in LINES), [], ONE, []),
+    'text for Consul': ('[{"key":"a","value":"root"}]', [], {'': b'', '/a': b'\xae\x8a\x2d'}, ['decoded as base64']),
     'jq -s': (json.dumps(LINES, indent=2), [], ONE, []),
     'jq with missing members': (line('"data":"1","acl":null,"ttl_ms":null,"container":null,"note":null'), [], ONE, []),
     'windows': (('\n\n' + line('"data":"1"') + '\n').replace('\n', '\r\n').encode('utf-8-sig'), [], ONE, []),
