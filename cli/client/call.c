@@ -184,7 +184,7 @@ enum status call_fetch(struct call *call, const char *method, const char *target
 // A background job would be stopped by a prompt, and a script with other input expects none.
 static bool asks_for_slip(const struct call *call)
 {
-    return call->slip.text[0] != '\0' && tcgetpgrp(STDIN_FILENO) == getpgrp();
+    return call->slip.text[0] != '\0' && !call->slip.usual && tcgetpgrp(STDIN_FILENO) == getpgrp();
 }
 
 // Opens the terminal for a prompt; returns NULL if there is to be no prompt. Prompts do not use

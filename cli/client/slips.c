@@ -136,6 +136,7 @@ static struct slip check_end(const char *path)
                             "%s ends with a slash, and means %s itself: is a variable not set? If "
                             "you mean that, leave out the slash",
                             brief(path).text, brief(meant).text);
+    slip.usual = true;
     free(meant);
     return slip;
 }

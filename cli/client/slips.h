@@ -10,6 +10,7 @@ enum { SLIP_MAX = 512 };
 
 struct slip {
     bool refused;        // the operands have no sensible meaning; otherwise they may be intended
+    bool usual;          // at a terminal: completion ends paths with a slash
     char text[SLIP_MAX]; // what is wrong, and what to write instead; "": there is no slip
 };
 

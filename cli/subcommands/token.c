@@ -124,6 +124,9 @@ enum status subcommand_token(struct call *call)
     if (!call_begin(call, rows, 0, 1, &status))
         return status;
     const char *user = call->operands.at[0];
+    if (revoked != NULL && revoked[0] == '\0')
+        return complain(STATUS_USAGE,
+                        "the ID after --revoke is empty; `curlew token -l` lists them");
     if (revoked == NULL && !listed)
         return make(call, user, label, ttl_ms);
     status = revoked != NULL ? revoke(call, revoked, user) : STATUS_DONE;

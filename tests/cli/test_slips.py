@@ -28,7 +28,7 @@ REFUSED = [
     ('put @prod:{top} 1', '`curlew @prod put ...`'), ('put http://me:secret@n1:2181/x 1', 'CURLEW_URL'),
     ('rm -r {top}\r', 'CRLF'), ('rm -r ', 'empty'), ('import {files} ', 'empty'), ('put {top}//a 1', 'empty'),
     ('join -- a:1 true', 'usage'), ('put {top}/a', 'the value is missing'), ('user --delete', 'one user'),
-    ('members remove', 'usage'), ('sessions ', 'empty')]
+    ('members remove', 'usage'), ('sessions ', 'empty'), ('token --revoke  web', 'empty')]
 
 PLAIN = ['put {top} 1', 'put / ', 'put {bare} 1', 'put /@prod:{top} 1', 'put @scope{top} 1', 'lock -- {top} true',
          'lock {bare} -- true', 'ls {top}/']
@@ -59,7 +59,18 @@ def scene(curlew, api, top, tmp_path):
     return Scene(curlew, api, top, tmp_path)
 
 
-@pytest.mark.parametrize('line, warning, prompts', DOUBTFUL)
+@pytest.mark.parametrize('line', [line for line, warning, prompts in DOUBTFUL if warning == SLASH and not prompts])
+@pytest.mark.parametrize('terminal', [True, False])
+def test_a_slash_alone_causes_only_a_warning_because_completion_adds_it(scene, line, terminal):
+    if terminal:
+        status, shown = at_terminal(scene.curlew.environ, *scene.words(line))
+    else:
+        ended = scene.curlew.run(*scene.words(line))
+        status, shown = ended.returncode, ended.stderr
+    assert (status, shown.count(SLASH), PROMPT in shown) == (0, 1, False), shown
+
+
+@pytest.mark.parametrize('line, warning, prompts', [row for row in DOUBTFUL if row[1] != SLASH or row[2]])
 def test_a_doubtful_target_causes_a_prompt_at_a_terminal_and_a_warning_in_a_script(scene, line, warning, prompts):
     words, before = scene.words(line), scene.state()
     status, shown = at_terminal(scene.curlew.environ, *words, answers=[(PROMPT, 'n\n')])
@@ -70,11 +81,11 @@ def test_a_doubtful_target_causes_a_prompt_at_a_terminal_and_a_warning_in_a_scri
 
 
 def test_a_slip_is_carried_out_after_yes_and_never_stops_a_job_with_other_input(scene):
-    environ, path = scene.curlew.environ, f'{scene.top}/'
-    for value, options, more in (('1', [], {'answers': [(PROMPT, 'y\n')]}), ('2', ['--yes'], {}),
-                                 ('3', [], {'prefix': ['sh', '-c', '"$@" </dev/null', 'sh']})):
+    environ, path = scene.curlew.environ, scene.top
+    for value, options, more in (('1\r', [], {'answers': [(PROMPT, 'y\n')]}), ('2\r', ['--yes'], {}),
+                                 ('3\r', [], {'prefix': ['sh', '-c', '"$@" </dev/null', 'sh']})):
         status, shown = at_terminal(environ, 'put', *options, path, value, **more)
-        assert (status, SLASH in shown, scene.curlew('get', path)) == (0, True, value)
+        assert (status, 'carriage return' in shown, scene.curlew('get', path)) == (0, True, value)
 
 
 def test_a_wrong_target_is_refused(scene):
