@@ -28,7 +28,7 @@ bool text_amount(const char *text, const struct text_unit *units, uint64_t *amou
 
 // ---- Durations ---------------------------------------------------------------------------------
 
-static const char no_duration[] = "a duration with its unit, such as 500ms, 1.5s, 5m, 1h30m or 7d";
+static const char no_duration[] = "a time such as 500ms, 1.5s, 5m, 1h30m or 7d, with its unit";
 static const char too_fine[] = "a whole number of milliseconds";
 static const char too_long[] = "a shorter duration";
 
