@@ -149,7 +149,7 @@ async function send(target, options, onHead = () => {}) {
 }
 
 // Shows one login form for all requests that got 401. They continue after the login.
-let asked = null;
+let asked = null, logins = 0;
 export const login = () => asked ??= new Promise((done) => {
 	const token = input('Token', {type: 'password', placeholder: 'clw_…; on the machine of the node `curlewd token` prints one'});
 	const note = make('span', 'This node requires a token.');
@@ -159,6 +159,7 @@ export const login = () => asked ??= new Promise((done) => {
 		if (reply instanceof Problem) return note.replaceChildren(reply.message);
 		this.remove();
 		asked = null;
+		logins++;
 		done();
 		loggedIn();
 	}}, make('b', 'Log in'), note, token, button('Continue')));
@@ -166,6 +167,9 @@ export const login = () => asked ??= new Promise((done) => {
 	// check by hand, delete the cookie while you type.
 	if (!document.activeElement?.matches('textarea:read-write')) token.focus();
 });
+
+// A request that was sent before the last login says nothing about it.
+const loginUnlessSince = async (before) => before === logins && login();
 
 // A healthy node begins its reply within WAIT_S. An upload gets more time.
 const WAIT_S = 5;
@@ -180,11 +184,11 @@ function silence() {
 // Returns {data, etag, zxid}, or throws a Problem. Status 0 means no reply.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options */
 export async function ask(method, target, {headers, body} = {}) {
-	const late = new AbortController();
+	const late = new AbortController(), before = logins;
 	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
 	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}, route`}, body, signal: late.signal};
 	const reply = await send(target, options, () => clearTimeout(timer)).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
-	if (!reply) return login().then(() => ask(method, target, {headers, body}));
+	if (!reply) return loginUnlessSince(before).then(() => ask(method, target, {headers, body}));
 	return {data: reply.data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
 }
 
@@ -199,8 +203,9 @@ export const onLogin = (act) => { loggedIn = act; };
 
 // Returns {user, grants, access}, cached unless `again` is set. Retries until the node answers.
 export function identity(again = false) {
-	const look = () => read('v1/whoami').then((reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? login().then(look) : user = reply,
-		() => new Promise((done) => setTimeout(done, 2000)).then(look));
+	const look = (before = logins) => read('v1/whoami').then(
+		(reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? loginUnlessSince(before).then(() => look()) : user = reply,
+		() => new Promise((done) => setTimeout(done, 2000)).then(() => look()));
 	if (again && user) user = known = null;
 	return known ??= look();
 }

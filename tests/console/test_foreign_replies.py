@@ -49,3 +49,16 @@ def test_a_change_in_doubt_is_sent_again(api, top, look):
     tab.wait(shows('Version 0'))
     with_replies(tab, [REPLIES[0], REPLIES[-2]], f"return base.change('PUT', 'v1/znodes{top}?parents', {{body: 'new'}});")
     assert api.data(top) == b'new'
+
+
+def test_a_refusal_from_before_the_login_does_not_ask_again(top, look):
+    tab = look(top)
+    tab.wait(shows('Version 0'))
+    assert with_replies(tab, [(401, JSON, '{}')], f'''
+        const refusing = self.fetch, loggedIn = base.login();
+        self.fetch = async (url, more) => String(url).endsWith('v1/login') ? new Response('', {{headers: {{'X-Zxid': '1'}}}}) :
+            loggedIn.then(() => refusing(url, more));
+        const write = base.ask('PUT', 'v1/znodes{top}?parents', {{body: 'new'}});
+        document.querySelector('.login').requestSubmit();
+        await write;
+        return document.querySelectorAll('.login').length + ' forms';''') == '0 forms'
