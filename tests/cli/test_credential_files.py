@@ -236,4 +236,4 @@ def test_a_url_without_a_host_is_not_used(start, tmp_path):
 def test_a_chosen_token_in_place_of_its_file_is_not_shown(tmp_path):
     curlew = Curlew('127.0.0.1:1', home=tmp_path)
     curlew.environ['CURLEW_TOKEN_FILE'] = 'hush-correct-battery-staple-horse'
-    check(curlew.run('ls'), 64, 'not shown')
+    check(curlew.run('ls'), 64, 'looks like a token')
