@@ -190,7 +190,8 @@ static enum error set_pair(struct credentials *credentials, const struct small_f
     const gnutls_datum_t secret = text_of(key);
     struct buffer reordered = {0};
 
-    if (certificate->problem != NULL || key->problem != NULL)
+    // GnuTLS leaks the key if it then cannot read the certificate, and renewals would add that up.
+    if (certificate->problem != NULL || key->problem != NULL || !tls_files_has_chain(certificate))
         return tls_files_check_pair(certificate, key, failure);
     tls_files_reorder(certificate, key, &reordered);
     if (reordered.length > 0)

@@ -56,6 +56,11 @@ static bool has_certificate(const struct small_file *file, gnutls_x509_crt_fmt_t
     return found;
 }
 
+bool tls_files_has_chain(const struct small_file *file)
+{
+    return has_certificate(file, GNUTLS_X509_FMT_PEM);
+}
+
 struct key_id {
     unsigned char bytes[KEY_ID_MAX];
     size_t length; // 0: the file has no key that can be read

@@ -16,3 +16,5 @@ enum error tls_files_check_authority(const struct small_file *authority, struct 
 // `chain` as PEM, with that one first. Otherwise appends nothing.
 void tls_files_reorder(const struct small_file *certificate, const struct small_file *key,
                        struct buffer *chain);
+// Returns whether a file that has been read consists of certificates in PEM.
+bool tls_files_has_chain(const struct small_file *file);
