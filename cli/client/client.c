@@ -282,8 +282,8 @@ static bool is_stored_outcome(const struct request *request, const struct reply 
                         (status == 422 && strcmp(request->method, "DELETE") == 0));
 }
 
-// Returns whether the reply is the outcome. A 507 concerns the disk of one node, so another node may
-// accept the write.
+// Returns whether the reply is the outcome. A 507 concerns the disk of one node, so another node
+// may accept the write.
 static bool is_settled(const struct client *client, const struct request *request,
                        const struct reply *reply)
 {
