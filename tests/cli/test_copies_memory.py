@@ -63,6 +63,7 @@ def test_endless_input_ends_with_one_sentence(curlew, api, top, producer, status
 
 
 @pytest.mark.parametrize('limit', [2000, 2 << 20])
+@pytest.mark.takes_turns
 def test_a_value_above_the_limit_of_the_node_is_named_before_the_first_change(start, tmp_path, limit):
     with contextlib.closing(Client(start('--max-body-bytes', str(limit)).port)) as api:
         curlew = Curlew(f'127.0.0.1:{api.port}', home=tmp_path)
