@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "paxos/net/question.h"
 
 // ---- Pending connections -----------------------------------------------------------------------
 
@@ -189,6 +190,12 @@ static void on_hello(void *context, enum peer_channel channel,
     inbound->serial = introduction->serial;
     if (!hello_is_compatible(&peers->hello, peers->secret != NULL, introduction, sentence)) {
         inbound_refuse(inbound, sentence);
+        return;
+    }
+    if (question_is(hello)) {
+        question_answer(peers, sentence);
+        http2_refuse(connection_http2(inbound->connection), sentence);
+        end(inbound, LINGER_MS);
         return;
     }
     if (is_unknown_peer(inbound, hello)) {

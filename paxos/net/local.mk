@@ -12,6 +12,7 @@ paxos_net_libpeers_a_SOURCES = \
 	paxos/net/listener.c paxos/net/listener.h \
 	paxos/net/outbox.c paxos/net/outbox.h \
 	paxos/net/peers.c paxos/net/peers.h \
+	paxos/net/question.c paxos/net/question.h \
 	paxos/net/secret.c paxos/net/secret.h \
 	paxos/net/http2.c paxos/net/http2.h \
 	paxos/net/table.c paxos/net/table.h \

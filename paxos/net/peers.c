@@ -133,6 +133,7 @@ static size_t link_count(const struct peers *peers)
 void peers_close(struct peers *peers, uint64_t linger_ms)
 {
     listener_close(&peers->listener);
+    peers_end_inquiries(peers);
     inbounds_end(peers, false, 0);
     connections_close_ending(&peers->connections);
     for (size_t i = 0; i < link_count(peers); i++)

@@ -79,6 +79,13 @@ void peers_note_format(struct peers *peers, uint32_t format);
 void peers_accept(struct peers *peers, uint64_t token);
 void peers_refuse(struct peers *peers, uint64_t token, const char *sentence);
 
+// Asks the node at an address for its standing: immediately, and `pause_ms` after each result. The
+// node need not be a peer. Each result goes to the `answer` port, with `key`.
+void peers_inquire(struct peers *peers, size_t key, const char *host, uint16_t port,
+                   uint64_t pause_ms);
+// Ends all of these inquiries. peers_close does that too.
+void peers_end_inquiries(struct peers *peers);
+
 // Copies and queues a frame of at most PEER_FRAME_MAX bytes. It is dropped if the channel is not up
 // or its queue is full. While the heartbeat channel is not up, its frames use the control channel.
 // Returns whether it was queued. Here and below, `node` must be a peer.

@@ -79,6 +79,7 @@ struct peers {
     const struct secret *secret; // NULL: none
     struct connections connections;
     struct listener listener;
+    struct inquiry *inquiries; // a list; see question.c
     TAILQ_HEAD(, inbound) pending;
     unsigned pending_count;
     uint64_t tokens;            // tokens issued so far

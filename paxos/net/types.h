@@ -52,6 +52,26 @@ struct peer_address {
     uint8_t incarnation[16]; // zero: not known
 };
 
+// The numbers travel between nodes.
+enum standing_kind {
+    STANDING_SILENT,   // no answer
+    STANDING_UNKNOWN,  // a node of an older release, or one with another secret
+    STANDING_NEW,      // it has no cluster
+    STANDING_STARTING, // it has a cluster, but does not serve clients yet
+    STANDING_HELD,     // it has a cluster, but yields to another one
+    STANDING_SERVING,
+};
+
+// What a node answers to peers_inquire. The last four fields are zero unless it has a cluster.
+struct standing {
+    enum standing_kind kind;
+    uint16_t node;
+    uint8_t cluster[16];
+    uint16_t members;  // of its cluster
+    uint64_t since_ms; // wall time at which it began to serve
+    uint64_t list;     // hash of the addresses in its --peers
+};
+
 // The owner's callbacks. `hello` is called once for a connection, in either direction, when a
 // peer's hello has arrived and passed the checks in peers.h. The owner answers, immediately or
 // later, by passing the token to peers_accept or peers_refuse.
@@ -73,4 +93,8 @@ struct peers_ports {
     // were refused, replaced or timed out, or that the other node reopens because its hello has
     // changed.
     void (*down)(void *context, uint16_t node);
+    // Fills in this node's answer to another node's peers_inquire. NULL: it has no cluster.
+    void (*standing)(void *context, struct standing *own);
+    // The result of one question of peers_inquire.
+    void (*answer)(void *context, size_t key, const struct standing *standing);
 };
