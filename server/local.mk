@@ -105,6 +105,8 @@ server_libserver_a_SOURCES = \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_expiry.c server/sessions/session_expiry.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h \
+	server/takeover/order.c server/takeover/order.h \
+	server/takeover/zoo_cfg.h \
 	server/tools/health.c server/tools/health.h \
 	server/tools/task.c server/tools/task.h
 

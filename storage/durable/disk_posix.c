@@ -421,7 +421,8 @@ static enum error open_data_directory(const char *directory, int *descriptor,
 // covers names such as "identity.copy".
 static bool is_ours(const char *name)
 {
-    static const char *const ours[] = {"identity", "restoring", "journal", "checkpoint"};
+    static const char *const ours[] = {"identity",   "restoring", "journal",
+                                       "checkpoint", "take-over", "zookeeper-replaced"};
 
     for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++) {
         if (strncmp(name, ours[i], strlen(ours[i])) == 0)

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// The files in the data directory through which `curlewd take-over` and the node communicate. The
+// *order* arms the node, which removes it when the takeover is done. So a node whose directory is
+// lost later joins its cluster, and never reads ZooKeeper's old files again.
+#pragma once
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/failure.h"
+
+// While this file exists, ZooKeeper must not start on this host (server/takeover/pact.h).
+#define ORDER_FENCE "zookeeper-replaced"
+
+struct order {
+    char zoo_cfg[PATH_MAX]; // absolute
+    bool leave_out;         // as in struct adopt_request
+};
+
+// Creates the directory if it is absent, and stores the order durably. Errors: IO, DISK_FULL, with
+// a message.
+enum error order_write(const char *data_dir, const struct order *order, struct failure *failure);
+// Errors: MISSING if the directory is not armed; CORRUPT, IO, with a message.
+enum error order_read(const char *data_dir, struct order *order, struct failure *failure);
+// Removes the order and the status.
+void order_remove(const char *data_dir);
+bool order_is_fenced(const char *data_dir);
+
+enum order_stage {
+    ORDER_CHECKING,  // the node reads ZooKeeper's files for the first time
+    ORDER_TROUBLE,   // the operator must repair something on this host
+    ORDER_WAITING,   // this host is ready, but another one is not
+    ORDER_READY,     // all hosts are ready, and some ZooKeeper still runs
+    ORDER_SWITCHING, // all ZooKeepers have stopped
+};
+
+struct order_status {
+    enum order_stage stage;
+    char text[1000]; // what the node waits for, in one line
+};
+
+// The client port is still ZooKeeper's, so an armed node shows its status in a file. Opens and
+// locks that file. Errors: LOCKED if another node has it, IO; with a message. Ownership: close.
+enum error order_status_open(const char *data_dir, int *fd, struct failure *failure);
+void order_status_write(int fd, const struct order_status *status);
+// Returns false unless an armed node is running in this directory.
+bool order_status_read(const char *data_dir, struct order_status *status);

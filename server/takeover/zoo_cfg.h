@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads a zoo.cfg, with its dynamicConfigFile and the myid of its dataDir.
+#pragma once
+
+#include "base/failure.h"
+#include "base/host_port.h"
+
+enum { ZOO_SERVERS_MAX = 32 };
+
+struct zoo_server {
+    int64_t number;
+    bool votes;
+    struct host_port election; // the host as the file has it, in lower case
+    uint16_t quorum_port;
+};
+
+struct zoo_cfg {
+    char *data_dir; // absolute
+    char *log_dir;  // absolute; `data_dir` if there is no dataLogDir
+    // Where this server listens for clients; an empty host means all addresses.
+    struct host_port client;
+    size_t server_count;                        // 0: ZooKeeper runs standalone
+    struct zoo_server servers[ZOO_SERVERS_MAX]; // in ascending order of number
+    const struct zoo_server *self;              // by myid; NULL if ZooKeeper runs standalone
+};
+
+// Errors: MISSING, IO, USAGE, with a message. Ownership: zoo_cfg_deinit, even after an error.
+enum error zoo_cfg_read(const char *path, struct zoo_cfg *cfg, struct failure *failure);
+// Accepts a zeroed struct.
+void zoo_cfg_deinit(struct zoo_cfg *cfg);
