@@ -92,6 +92,10 @@ static const struct option_row rows[] = {
         "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
         "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "
         "entry; default: a cluster of one"),
+    ROW("create-cluster", OPTION_TEXT, create_cluster, "auto", 0, 0, "auto|never",
+        "auto: nodes with empty data directories create a cluster, unless an existing one contacts "
+        "them; never: such a node only waits to be admitted. Has no effect on a node that has a "
+        "cluster, or on restore and adopt"),
     ROW("cluster-name", OPTION_TEXT, cluster_name, "", 0, 0, "NAME[:COLOUR]",
         "name of the cluster for people, the same on every node: 1 to 40 letters, digits, dots, "
         "underscores or hyphens. COLOUR marks it in the console: red, orange, yellow, green, blue, "
@@ -445,6 +449,20 @@ static enum error check_peer_address(const struct options *options, struct failu
     return ERROR_OK;
 }
 
+bool options_may_create_cluster(const struct options *options)
+{
+    return strcmp(options->create_cluster, "never") != 0;
+}
+
+static enum error check_create_cluster(const struct options *options, struct failure *failure)
+{
+    if (!options_may_create_cluster(options) || strcmp(options->create_cluster, "auto") == 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "--create-cluster is \"%.300s\"; it must be auto or never",
+                       options->create_cluster);
+}
+
 enum console_mode options_console(const struct options *options)
 {
     if (strcmp(options->console, "read-only") == 0)
@@ -527,6 +545,8 @@ static enum error parse(int argc, char **argv, struct options *options, struct f
         error = client_url_check(options->client_url, failure);
     if (error == ERROR_OK)
         error = check_console(options, failure);
+    if (error == ERROR_OK)
+        error = check_create_cluster(options, failure);
     if (error == ERROR_OK)
         error = check_tls(options, failure);
     if (error == ERROR_OK)

@@ -32,11 +32,12 @@ struct options {
     const char *data_dir;
     const char *live_dir; // empty: "live" below data_dir
     const char *listen;
-    uint64_t id;              // 0: the stored number, else this host's number in `peers`, else 1
-    const char *peers;        // empty: a cluster of one
-    const char *peer_address; // empty: see addresses_own
-    const char *cluster_name; // NAME or NAME:COLOUR; empty: none
-    struct cluster_name name; // `cluster_name`, parsed
+    uint64_t id;                // 0: the stored number, else this host's number in `peers`, else 1
+    const char *peers;          // empty: a cluster of one
+    const char *peer_address;   // empty: see addresses_own
+    const char *create_cluster; // "auto" or "never"
+    const char *cluster_name;   // NAME or NAME:COLOUR; empty: none
+    struct cluster_name name;   // `cluster_name`, parsed
     const char *peer_certificate;
     const char *peer_key;
     const char *peer_authority;
@@ -106,6 +107,8 @@ enum error options_check_paths(const struct options *options, bool only_director
 // Logs the value and source of each option that was set, but nothing that may be a secret. Warns
 // about each unknown environment variable that begins with CURLEW_.
 void options_log(const struct options *options);
+// Returns false if --create-cluster is "never".
+bool options_may_create_cluster(const struct options *options);
 // Returns the mode that --console selects.
 enum console_mode options_console(const struct options *options);
 // Returns the limits that the HTTP API enforces.

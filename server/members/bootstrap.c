@@ -21,6 +21,10 @@ enum {
     LINGER_MS = 500,
 };
 
+static const char held_back[] =
+    "this node has no cluster, and --create-cluster is never: start a member that can admit it, "
+    "stop it and restore a backup here, or remove the setting to create an empty cluster";
+
 // Another node in the list or, once this node is admitted, a member that knows it.
 struct other {
     uint16_t node;
@@ -56,12 +60,17 @@ static struct other *other_of(struct bootstrap *bootstrap, uint16_t node)
     return NULL;
 }
 
+static bool may_create(const struct bootstrap *bootstrap)
+{
+    return !bootstrap->cluster_exists && !bootstrap->settings->only_joins;
+}
+
 // Returns whether this node asks to join a cluster instead of creating one.
 static bool joins(const struct bootstrap *bootstrap)
 {
     const struct peer_list *list = bootstrap->settings->network.list;
 
-    return bootstrap->cluster_exists ||
+    return !may_create(bootstrap) ||
            (list->count > 0 && peer_list_find(list, bootstrap->identity->node) == NULL);
 }
 
@@ -117,7 +126,7 @@ static bool all_are_connected_and_new(const struct bootstrap *bootstrap)
 // member is that it dials its voters.
 static bool is_quiet(const struct bootstrap *bootstrap)
 {
-    return !bootstrap->cluster_exists &&
+    return may_create(bootstrap) &&
            bootstrap->ticks >= (bootstrap->other_count > 0 ? QUIET_TICKS : ALONE_TICKS);
 }
 
@@ -228,8 +237,8 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         peers_refuse(bootstrap->peers, token, why.text);
         return;
     }
-    if (bootstrap->cluster_exists && hello_has_no_cluster(hello))
-        return; // a cluster exists, so do not help new nodes to create another
+    if (!may_create(bootstrap) && hello_has_no_cluster(hello))
+        return; // do not help new nodes to create a cluster
     note_successor(bootstrap, hello);
     other->hello = *hello;
     peers_accept(bootstrap->peers, token);
@@ -381,6 +390,21 @@ static bool explain_unlisted_cluster(const struct bootstrap *bootstrap, struct b
     return true;
 }
 
+// Returns whether only --create-cluster keeps this node from creating a cluster with the others.
+static bool is_held_back(const struct bootstrap *bootstrap)
+{
+    const struct peer_list *list = bootstrap->settings->network.list;
+
+    if (!bootstrap->settings->only_joins || bootstrap->cluster_exists ||
+        (list->count > 0 && peer_list_find(list, bootstrap->identity->node) == NULL))
+        return false;
+    for (size_t i = 0; i < bootstrap->other_count; i++) {
+        if (bootstrap->others[i].hello.node != 0) // only hellos with a cluster are accepted
+            return false;
+    }
+    return true;
+}
+
 static void update_start_status(const struct bootstrap *bootstrap)
 {
     struct buffer missing = {0};
@@ -393,6 +417,10 @@ static void update_start_status(const struct bootstrap *bootstrap)
         start_status_set(bootstrap->settings->start, "this node has an empty data directory: %s",
                          (const char *)missing.data);
         buffer_deinit(&missing);
+        return;
+    }
+    if (is_held_back(bootstrap)) {
+        start_status_set(bootstrap->settings->start, "%s", held_back);
         return;
     }
     if (!joins(bootstrap) && is_first(bootstrap) && all_are_connected_and_new(bootstrap)) {
@@ -426,6 +454,8 @@ static void report(struct bootstrap *bootstrap)
     struct buffer missing = {0};
     char quoted[LOG_QUOTED_MAX];
 
+    if (is_held_back(bootstrap))
+        buffer_printf(&missing, "%s", held_back);
     explain_unlisted_cluster(bootstrap, &missing);
     for (size_t i = 0; i < bootstrap->other_count; i++) {
         struct peer_state state;

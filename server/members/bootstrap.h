@@ -14,6 +14,7 @@
 struct bootstrap_settings {
     struct disk *disk;
     struct network_settings network;
+    bool only_joins;            // the node neither creates a cluster nor helps others to create one
     struct start_status *start; // receives the text that says what the node waits for
 };
 

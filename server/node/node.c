@@ -64,13 +64,20 @@ static enum error found(struct node *node, struct failure *failure)
 {
     struct cluster_member self = {.node = node->identity.node};
     uint8_t cluster[16];
-    struct bootstrap_settings settings = {
-        .disk = node->disk, .network = network_of(node), .start = &node->start};
+    struct bootstrap_settings settings = {.disk = node->disk,
+                                          .network = network_of(node),
+                                          .only_joins = !options_may_create_cluster(node->options),
+                                          .start = &node->start};
 
     if (node->identity.member_count > 0)
         return bootstrap_check_list(&node->identity, &node->list, failure);
     if (node->self.port != 0)
         return bootstrap_run(&settings, &node->identity, failure);
+    if (settings.only_joins)
+        return failure_set(failure, ERROR_MISSING,
+                           "this node has no cluster, --create-cluster is never, and no member can "
+                           "admit it: check --data-dir, restore a backup here, give --peers, or "
+                           "remove the setting to create an empty cluster");
     memcpy(self.incarnation, node->identity.incarnation, sizeof self.incarnation);
     random_bytes(cluster, sizeof cluster);
     return identity_bootstrap(node->disk, &node->identity, cluster, &self, 1, failure);
