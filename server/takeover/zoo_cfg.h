@@ -4,6 +4,7 @@
 
 #include "base/failure.h"
 #include "base/host_port.h"
+#include "server/takeover/properties.h"
 
 enum { ZOO_SERVERS_MAX = 32 };
 
@@ -12,18 +13,25 @@ struct zoo_server {
     bool votes;
     struct host_port election; // the host as the file has it, in lower case
     uint16_t quorum_port;
+    bool has_more_addresses;         // `election` is the first of several
+    struct host_port client, secure; // the port is 0 if the line has none
 };
 
 struct zoo_cfg {
     char *data_dir; // absolute
     char *log_dir;  // absolute; `data_dir` if there is no dataLogDir
-    // Where this server listens for clients; an empty host means all addresses.
+    // Where this server listens for clients; an empty host means all addresses. This is the
+    // port for TLS if the server has no other.
     struct host_port client;
+    uint16_t secure_port;                       // for TLS; 0: none
     size_t server_count;                        // 0: ZooKeeper runs standalone
     struct zoo_server servers[ZOO_SERVERS_MAX]; // in ascending order of number
     const struct zoo_server *self;              // by myid; NULL if ZooKeeper runs standalone
+    struct properties properties;               // of both files
 };
 
+// Parses the value of a key server.N into all members but `number`.
+bool zoo_server_parse(const char *text, struct zoo_server *server);
 // Errors: MISSING, IO, USAGE, with a message. Ownership: zoo_cfg_deinit, even after an error.
 enum error zoo_cfg_read(const char *path, struct zoo_cfg *cfg, struct failure *failure);
 // Accepts a zeroed struct.
