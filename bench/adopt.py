@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Benchmark of `curlewd adopt`: how long clients get no reply while three nodes replace three ZooKeepers, all on one
+"""Benchmark of `curlewd take-over`: how long clients get no reply while three nodes replace three ZooKeepers, all on one
 machine. The "silence" is the longest time between two acknowledged writes of a client that retries immediately."""
 import logging
 import pathlib
@@ -11,8 +11,8 @@ import zlib
 
 from harness.zookeeper import ensemble
 from harness.zookeeper.raw import SET, Raw, put, text
-from harness.zookeeper.switch import Switch
 from harness.zookeeper.switch_clients import TIMEOUT_S, Clients
+from harness.zookeeper.takeover import Takeover
 from measure import row
 
 SMALL = 1000
@@ -68,41 +68,35 @@ def longest_gap(times, since):
     return max(later - earlier for earlier, later in zip(times, times[1:]) if later > since)
 
 
-def one_switch(directory, content, znodes, prepare):
-    with Switch(directory, zookeepers(directory, content)) as switch, Clients() as clients:
-        clients.thread("eager", lambda: write_eagerly(clients, [server.port for server in switch.zookeepers]))
-        clients.java("java", switch.hosts, "write")
-        clients.kazoo_writer("kazoo", switch.hosts, retry=None)
+def one_takeover(directory, content, znodes):
+    with Takeover(directory, zookeepers(directory, content)) as site, Clients() as clients:
+        clients.thread("eager", lambda: write_eagerly(clients, [server.port for server in site.zookeepers.values()]))
+        clients.java("java", site.hosts, "write")
+        clients.kazoo_writer("kazoo", site.hosts, retry=None)
         clients.wait_for_work(CLIENTS, WRITES)
-        if prepare:
-            began = time.monotonic()
-            switch.adopt("--prepare")
-            prepare_s = time.monotonic() - began
-            clients.wait_for_work(CLIENTS, WRITES)
+        site.arm()
+        site.wait_until_armed(deadline_s=300)
+        clients.wait_for_work(CLIENTS, WRITES)
         began = time.monotonic()
-        steps = switch.run()
-        switch.wait_for_three_voters()
-        voting_s = time.monotonic() - switch.adopted_at
+        site.stop_zookeeper()
+        stop_s = time.monotonic() - began
         clients.wait_for_work(CLIENTS, WRITES, deadline_s=120)
-        last = switch.get(f"/v1/znodes/big/p{znodes // PER_PARENT - 1}?view=stat")["stat"]
+        site.wait_until_all_vote(deadline_s=300)
+        voting_s = time.monotonic() - began
+        last = site.get(f"/v1/znodes/big/p{znodes // PER_PARENT - 1}?view=stat")["stat"]
         if last["numChildren"] != PER_PARENT:
             sys.exit("the adopted tree is incomplete")
         gaps = {name: longest_gap(list(clients.records[name].done), began) for name in CLIENTS}
-    row(f"{znodes:,} znodes{', --prepare' if prepare else ''}: silence", gaps["eager"] * 1000, "ms", aim="<= 2000" if prepare or znodes == SMALL else "")
-    for step, seconds in steps.items():
-        row(f"  {step}", seconds * 1000, "ms")
+    row(f"{znodes:,} znodes: silence", gaps["eager"] * 1000, "ms", aim="<= 2000")
+    row("  stopping the ZooKeepers", stop_s * 1000, "ms")
     row("  silence for Java's client, with its back-off", gaps["java"] * 1000, "ms")
     row("  silence for kazoo, with its back-off", gaps["kazoo"] * 1000, "ms")
-    row("  from the start until three nodes vote", voting_s * 1000, "ms")
-    if prepare:
-        row("  --prepare, while ZooKeeper serves", prepare_s * 1000, "ms")
+    row("  from the stop until three nodes vote", voting_s * 1000, "ms")
 
 
 def table(directory, most_znodes):
     logging.getLogger("kazoo").setLevel(logging.CRITICAL)
     for znodes in sorted({max(SMALL, size // PER_PARENT * PER_PARENT) for size in (SMALL, most_znodes // 10, most_znodes)}):
-        content = snapshot(znodes)
-        for prepare in (False, True):
-            place = pathlib.Path(directory) / "switch"
-            one_switch(place, content, znodes, prepare)
-            shutil.rmtree(place)
+        place = pathlib.Path(directory) / "takeover"
+        one_takeover(place, snapshot(znodes), znodes)
+        shutil.rmtree(place)

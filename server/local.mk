@@ -6,6 +6,7 @@ server_libserver_a_SOURCES = \
 	server/adopt/draft.c server/adopt/draft.h \
 	server/adopt/files.c server/adopt/files.h \
 	server/adopt/input.c server/adopt/input.h \
+	server/adopt/ports.c server/adopt/ports.h \
 	server/adopt/reading.c server/adopt/reading.h \
 	server/adopt/replay.c server/adopt/replay.h \
 	server/adopt/running.c server/adopt/running.h \
@@ -105,8 +106,13 @@ server_libserver_a_SOURCES = \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_expiry.c server/sessions/session_expiry.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h \
+	server/takeover/armed.c server/takeover/armed.h \
+	server/takeover/host.c server/takeover/host.h \
 	server/takeover/order.c server/takeover/order.h \
-	server/takeover/zoo_cfg.h \
+	server/takeover/pact.c server/takeover/pact.h \
+	server/takeover/properties.c server/takeover/properties.h \
+	server/takeover/small_file.c server/takeover/small_file.h \
+	server/takeover/zoo_cfg.c server/takeover/zoo_cfg.h \
 	server/tools/health.c server/tools/health.h \
 	server/tools/task.c server/tools/task.h
 

@@ -201,8 +201,14 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
                       struct door **door, struct failure *failure)
 {
     struct door *made = memory_zalloc(sizeof *made);
+    enum error error = ERROR_OK;
 
-    enum error error = listener_bind(settings->listen, &made->listener, failure);
+    if (settings->bound != NULL && settings->bound->count > 0) {
+        made->listener = *settings->bound;
+        settings->bound->count = 0;
+    } else {
+        error = listener_bind(settings->listen, &made->listener, failure);
+    }
     if (error != ERROR_OK) {
         listener_release(&made->listener);
         free(made);

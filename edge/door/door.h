@@ -9,6 +9,7 @@
 
 #include "base/failure.h"
 #include "base/credentials/tls.h"
+#include "edge/door/listener.h"
 #include "edge/frontend.h"
 #include "edge/protocol.h"
 
@@ -21,7 +22,8 @@ enum {
 };
 
 struct door_settings {
-    const char *listen; // listen_address.h; port 0 takes a free one
+    const char *listen;     // listen_address.h; port 0 takes a free one
+    struct listener *bound; // if it has sockets, door_start takes them instead of binding; or NULL
     // The door asks them in this order. The last one gets every connection that no other claims.
     struct protocol protocols[DOOR_PROTOCOLS_MAX];
     size_t protocol_count;

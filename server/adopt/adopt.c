@@ -29,6 +29,7 @@ struct adopt {
     const struct options *options;
     const struct adopt_request *request;
     bool final; // neither --prepare nor --dry-run
+    bool in_node;
     struct server_files servers[ADOPT_SERVERS_MAX];
     const struct server_files *chosen;
     struct new_cluster cluster;
@@ -130,6 +131,8 @@ static enum error require_majority(const struct adopt *adopt, struct failure *fa
     struct voters voters = count_voters(adopt);
     size_t needed = adopt->survey.has_groups ? voters.all : voters.all / 2 + 1;
 
+    if (adopt->request->by_nodes)
+        return ERROR_OK;
     if (voters.chosen_observes && voters.named == 0)
         return failure_set(
             failure, ERROR_MISSING,
@@ -174,6 +177,11 @@ static enum error require_keepable(struct adopt *adopt)
 
     if (survey->odd == 0 || adopt->request->leave_out)
         return ERROR_OK;
+    if (adopt->in_node)
+        return failure_set(&adopt->failure, ERROR_TOO_MANY_NODES,
+                           "%" PRIu64
+                           " znode%s cannot be kept: run curlewd take-over again, which names them",
+                           survey->odd, plural(survey->odd));
     fprintf(stderr, "curlewd: %" PRIu64 " znode%s cannot be kept:%s\n", survey->odd,
             plural(survey->odd), (const char *)survey->faults.data);
     return failure_set(&adopt->failure, ERROR_TOO_MANY_NODES,
@@ -183,8 +191,9 @@ static enum error require_keepable(struct adopt *adopt)
 
 static enum error judge(struct adopt *adopt)
 {
-    // Clients wait during the final run, so it does not inspect every znode.
-    enum error error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
+    // Only the report needs every znode, and clients wait during the final run.
+    bool whole = !adopt->final && !adopt->in_node;
+    enum error error = survey_run(adopt->cluster.state, whole, &adopt->survey);
 
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt, &adopt->failure);
@@ -309,7 +318,8 @@ static enum error read_and_judge(struct adopt *adopt)
 
 static enum error run(struct adopt *adopt)
 {
-    enum error error = require_target(adopt);
+    const atomic_bool *agreed = adopt->request->agreed;
+    enum error error = adopt->in_node ? ERROR_OK : require_target(adopt);
 
     if (error == ERROR_OK)
         error = find_servers(adopt);
@@ -319,6 +329,8 @@ static enum error run(struct adopt *adopt)
         error = read_and_judge(adopt);
     if (error == ERROR_OK && adopt->final)
         error = complete(adopt);
+    if (error == ERROR_OK && agreed != NULL && !atomic_load(agreed))
+        error = failure_set(&adopt->failure, ERROR_LOCKED, "another node has left the takeover");
     bool refused = error != ERROR_OK;
     if (error == ERROR_OK && adopt->final) {
         adopt->position = *state_writing_position(adopt->cluster.state);
@@ -427,18 +439,30 @@ static void report(const struct adopt *adopt)
                (const char *)survey->quotas.data);
 }
 
-static int refuse(const struct adopt *adopt, enum error error)
+static void explain(struct adopt *adopt, enum error error)
 {
     if (error == ERROR_DISK_FULL)
-        fputs("curlewd: the tree does not fit: free some disk space, or raise --map-size\n",
-              stderr);
-    else if (adopt->failure.text[0] != '\0')
-        fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
-    else
-        fprintf(stderr, "curlewd: the tree cannot be stored: %s\n", error_entry(error)->title);
+        failure_set(&adopt->failure, error,
+                    "the tree does not fit: free some disk space, or raise --map-size");
+    else if (adopt->failure.text[0] == '\0')
+        failure_set(&adopt->failure, error, "the tree cannot be stored: %s",
+                    error_entry(error)->title);
+}
+
+static int refuse(struct adopt *adopt, enum error error)
+{
+    explain(adopt, error);
+    fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
     if (error == ERROR_USAGE)
         return EXIT_USAGE;
     return error == ERROR_CORRUPT ? EXIT_DAMAGED : EXIT_FAILURE;
+}
+
+static void adopt_deinit(struct adopt *adopt)
+{
+    survey_deinit(&adopt->survey);
+    for (size_t i = 0; i < adopt->request->count; i++)
+        server_files_deinit(&adopt->servers[i]);
 }
 
 int adopt_run(const struct options *options, const struct adopt_request *request)
@@ -453,8 +477,27 @@ int adopt_run(const struct options *options, const struct adopt_request *request
         report(&adopt);
     else
         status = refuse(&adopt, error);
-    survey_deinit(&adopt.survey);
-    for (size_t i = 0; i < request->count; i++)
-        server_files_deinit(&adopt.servers[i]);
+    adopt_deinit(&adopt);
     return status;
+}
+
+enum error adopt_in_node(const struct options *options, const struct adopt_request *request,
+                         struct failure *failure)
+{
+    struct adopt adopt = {
+        .options = options, .request = request, .final = !request->prepare, .in_node = true};
+
+    enum error error = run(&adopt);
+    if (error != ERROR_OK) {
+        explain(&adopt, error);
+        *failure = adopt.failure;
+    } else if (adopt.final) {
+        log_write(LOG_INFO, "adopted ZooKeeper's data",
+                  "zxid=0x%" PRIx64 " digest_matched_at=0x%" PRIx64 " sessions=%" PRIu64
+                  " left_out=%" PRIu64,
+                  adopt.progress.zxid, adopt.progress.proven,
+                  (uint64_t)adopt.position.session_count, adopt.survey.odd);
+    }
+    adopt_deinit(&adopt);
+    return error;
 }

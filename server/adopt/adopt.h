@@ -4,6 +4,8 @@
 // failure. ZooKeeper's files are only read.
 #pragma once
 
+#include <stdatomic.h>
+
 #include "server/config/options.h"
 
 enum { ADOPT_SERVERS_MAX = 16 };
@@ -17,7 +19,14 @@ struct adopt_request {
     bool dry_run;      // read a running server, and write nothing
     bool leave_out;    // continue without the znodes that cannot be kept
     bool stopped_last; // the operator asserts that a directory has every acknowledged write
+    bool by_nodes;     // the nodes of a takeover compare their servers, so one directory suffices
+    // For a final run `by_nodes`: it fails with LOCKED if this is false when the data is complete.
+    const atomic_bool *agreed;
 };
+
+// Does the work of adopt_run inside a node, and prints no report. Errors have a message.
+enum error adopt_in_node(const struct options *options, const struct adopt_request *request,
+                         struct failure *failure);
 
 // Runs the subcommand and returns its exit status. A refusal creates no cluster in
 // options->data_dir.

@@ -193,27 +193,19 @@ enum error server_files_require_same(const struct server_files *files, struct fa
 
 // ---- Choosing ----------------------------------------------------------------------------------
 
-// Fields are compared in this order. A server that received its data as a snapshot may have no log
-// for it.
-struct rank {
-    uint64_t epoch;
-    uint64_t zxid;
-    uint64_t logged;
-};
-
 static enum error note_zxid(void *context, const struct txn *txn)
 {
     *(uint64_t *)context = txn->zxid;
     return ERROR_OK;
 }
 
-static enum error rank_of(const struct server_files *files, struct rank *rank,
+enum error server_rank_of(const struct server_files *files, struct server_rank *rank,
                           struct failure *failure)
 {
     const struct file_list *snapshots = &files->snapshots;
     enum error error = ERROR_OK;
 
-    *rank = (struct rank){.epoch = (uint64_t)(files->epoch + 1)};
+    *rank = (struct server_rank){.epoch = (uint64_t)(files->epoch + 1)};
     for (size_t i = files->logs.count; i > 0 && rank->logged == 0 && error == ERROR_OK; i--)
         error = txn_log_read(files->logs.files[i - 1].path, note_zxid, &rank->logged, failure);
     rank->zxid = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
@@ -223,7 +215,7 @@ static enum error rank_of(const struct server_files *files, struct rank *rank,
     return error;
 }
 
-static bool is_higher(struct rank a, struct rank b)
+bool server_rank_is_higher(struct server_rank a, struct server_rank b)
 {
     if (a.epoch != b.epoch)
         return a.epoch > b.epoch;
@@ -257,14 +249,14 @@ enum error server_files_choose(const struct server_files *servers, size_t count,
                                const struct server_files **chosen, struct failure *failure)
 {
     enum error error = ERROR_OK;
-    struct rank best = {0}, rank;
+    struct server_rank best = {0}, rank;
 
     *chosen = &servers[0];
     for (size_t i = 0; i < count && count > 1 && error == ERROR_OK; i++) {
         error = require_different(servers, i, failure);
         if (error == ERROR_OK)
-            error = rank_of(&servers[i], &rank, failure);
-        if (error == ERROR_OK && is_higher(rank, best)) {
+            error = server_rank_of(&servers[i], &rank, failure);
+        if (error == ERROR_OK && server_rank_is_higher(rank, best)) {
             best = rank;
             *chosen = &servers[i];
         }

@@ -38,6 +38,18 @@ void server_files_deinit(struct server_files *files);
 // Errors: LOCKED, with a message, if a file has changed since server_files_list.
 enum error server_files_require_same(const struct server_files *files, struct failure *failure);
 
+// How far a server's files go. The fields are compared in this order. A server that received its
+// data as a snapshot may have no log for it.
+struct server_rank {
+    uint64_t epoch;
+    uint64_t zxid;
+    uint64_t logged;
+};
+// Errors: those of txn_log_read.
+enum error server_rank_of(const struct server_files *files, struct server_rank *rank,
+                          struct failure *failure);
+bool server_rank_is_higher(struct server_rank a, struct server_rank b);
+
 // Chooses the server with the newest data, as ZooKeeper's election does: by epoch, then by zxid. A
 // former leader may have zxids that no other server has accepted.
 // Errors: USAGE (a server is named twice), MISSING (no myid), and those of txn_log_read.

@@ -233,6 +233,41 @@ static enum error remove_marker(struct disk *disk)
     return error == ERROR_OK ? disk->operations->sync_directory(disk, "") : error;
 }
 
+static bool has_file(const char *directory, const char *name)
+{
+    char *path = memory_format("%s/%s", directory, name);
+    bool there = access(path, F_OK) == 0;
+
+    free(path);
+    return there;
+}
+
+bool new_cluster_has_node(const char *data_dir)
+{
+    return has_file(data_dir, "identity") && !has_file(data_dir, marker);
+}
+
+enum error new_cluster_abandon(const struct options *options, struct failure *failure)
+{
+    struct disk *disk = NULL;
+    bool there = false;
+
+    enum error error = disk_posix_open(options->data_dir, &disk, failure);
+    if (error != ERROR_OK)
+        return error;
+    remove_prepared(options);
+    error = find_marker(disk, &there);
+    if (error == ERROR_OK && there)
+        error = empty(disk);
+    if (error == ERROR_OK && there)
+        error = remove_marker(disk);
+    disk_posix_close(disk);
+    return error == ERROR_OK
+               ? error
+               : failure_set(failure, error, "the data directory cannot be emptied: %s",
+                             error_entry(error)->title);
+}
+
 enum error new_cluster_write(struct new_cluster *cluster)
 {
     struct checkpoint_info info;

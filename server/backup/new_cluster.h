@@ -30,6 +30,11 @@ struct new_cluster {
 // Fails if a restore or adopt has not completed the directory. Errors: FOREIGN, IO, with a message.
 enum error new_cluster_require_complete(struct disk *disk, struct failure *failure);
 
+// Returns whether the directory has an identity, and no restore or adopt is under way in it.
+bool new_cluster_has_node(const char *data_dir);
+// Removes what an incomplete restore or adopt has left, so that a new node can start there.
+enum error new_cluster_abandon(const struct options *options, struct failure *failure);
+
 // Returns the voters of the new cluster: one node, with the number that a node started with these
 // options expects.
 struct paxos_members new_cluster_members(const struct options *options);

@@ -323,6 +323,7 @@ static enum error start_door(struct node *node, struct failure *failure)
     struct api_limits limits = options_api_limits(options);
     struct door_settings settings = {
         .listen = options->listen,
+        .bound = &node->takeover.client,
         .protocols = {zookeeper_protocol(node->zookeeper), api_protocol(node->api)},
         .protocol_count = 2,
         .silence_ms = limits.idle_timeout_ms,
@@ -430,6 +431,38 @@ static enum error load_credentials(struct node *node, struct failure *failure)
     return error;
 }
 
+static void drop_credentials(struct node *node)
+{
+    loader_stop(node->loader);
+    secret_free(node->peer_secret);
+    access_setup_close(&node->access_setup);
+    certificates_close(node->certificates);
+    node->loader = NULL;
+    node->peer_secret = NULL;
+    node->access_setup = (struct access_setup){0};
+    node->certificates = NULL;
+}
+
+// Waits for the takeover, if the directory is armed. All credentials are loaded for that time, so
+// that a mistake in them shows while ZooKeeper still serves.
+static enum error take_over(struct node *node, struct failure *failure)
+{
+    struct armed_settings settings = {.options = node->options};
+
+    enum error error = armed_find_order(node->options, &settings.order, failure);
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_OK : error;
+    settings.node = node->identity.node = new_cluster_members(node->options).node[0];
+    find_own_address(node);
+    error = load_credentials(node, failure);
+    if (error == ERROR_OK) {
+        settings.network = network_of(node);
+        error = armed_run(&settings, &node->takeover, failure);
+    }
+    drop_credentials(node);
+    return error;
+}
+
 // Clears `*started`. If node_abort_start has taken the node already, blocks until the process
 // exits.
 static void unpublish_or_block(struct node *node, _Atomic(struct node *) *started)
@@ -459,6 +492,8 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
         error = audit_open(&node->frontend->audit, options->audit, failure);
     if (error == ERROR_OK)
         error = peer_list_parse(options->peers, &node->list, failure);
+    if (error == ERROR_OK)
+        error = take_over(node, failure);
     if (error == ERROR_OK)
         error = open_directory(node, &owner, failure);
     if (error == ERROR_OK)
@@ -529,10 +564,8 @@ void node_stop(struct node *node)
     bind_times_free(node->bind_times);
     audit_drain(&node->frontend->audit);
     frontend_stop(node->frontend);
-    loader_stop(node->loader);
-    secret_free(node->peer_secret);
-    access_setup_close(&node->access_setup);
-    certificates_close(node->certificates);
+    drop_credentials(node);
+    listener_release(&node->takeover.client);
     live_free(node->live);
     installer_deinit(&node->installer);
     journal_close(node->journal);

@@ -22,6 +22,8 @@ enum frame_kind {
     // Used by server/replication/shortcut.c. Releases up to 0.3.0 ignore both.
     FRAME_WHEN_CHANGED = 10, // ids of rows that waiting renewals read
     FRAME_LAST_CHANGED = 11, // the slots that last changed them
+    // Used by server/takeover/pact.c, before there is a cluster.
+    FRAME_TAKEOVER = 12,
 };
 
 // Starts a forward frame for the leader of a ballot; an encoded batch follows.

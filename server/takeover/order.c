@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,6 @@
 
 #define ORDER  "take-over"
 #define STATUS "take-over.status"
-#define FRESH  "take-over.new"
 
 static const char *const modes[] = {"keep-all\n", "leave-out\n"};
 
@@ -36,6 +36,15 @@ static enum error refuse(const char *data_dir, const char *name, int number,
                        "cannot use %s/%s: %s", data_dir, name, strerror(number));
 }
 
+static bool exists(const char *data_dir, const char *name)
+{
+    char *path = memory_format("%s/%s", data_dir, name);
+    bool there = access(path, F_OK) == 0;
+
+    free(path);
+    return there;
+}
+
 static void remove_in(const char *data_dir, const char *name)
 {
     char *path = memory_format("%s/%s", data_dir, name);
@@ -44,45 +53,62 @@ static void remove_in(const char *data_dir, const char *name)
     free(path);
 }
 
-// Root writes the order and the service's user reads it, so the mode must not depend on the umask.
-static bool store(int directory, int fd, const struct order *order)
+// Replaces a file durably, and frees `text`. Root writes the order and the service's user reads it,
+// so the mode must not depend on the umask.
+static enum error store(const char *data_dir, const char *name, char *text, struct failure *failure)
 {
-    return fd >= 0 && fchmod(fd, 0644) == 0 &&
-           dprintf(fd, "%s%s\n", modes[order->leave_out], order->zoo_cfg) > 0 && fsync(fd) == 0 &&
-           renameat(directory, FRESH, directory, ORDER) == 0 && fsync(directory) == 0;
+    char *fresh = memory_format(ORDER ".%d", (int)getpid());
+    int directory = open_in(data_dir, ".", O_RDONLY | O_DIRECTORY);
+    int fd = directory < 0 ? -1 : open_in(data_dir, fresh, O_WRONLY | O_CREAT | O_TRUNC);
+    bool stored = fd >= 0 && fchmod(fd, 0644) == 0 && dprintf(fd, "%s", text) > 0 &&
+                  fsync(fd) == 0 && renameat(directory, fresh, directory, name) == 0 &&
+                  fsync(directory) == 0;
+    enum error error = stored ? ERROR_OK : refuse(data_dir, name, errno, failure);
+
+    if (fd >= 0)
+        close(fd);
+    if (directory >= 0)
+        close(directory);
+    remove_in(data_dir, fresh);
+    free(fresh);
+    free(text);
+    return error;
 }
+
+// Reads the start of a file as a string. Errors: MISSING; IO, with a message.
+static enum error load(const char *data_dir, const char *name, char *text, size_t size,
+                       struct failure *failure)
+{
+    int fd = open_in(data_dir, name, O_RDONLY);
+    ssize_t length = fd >= 0 ? read(fd, text, size - 1) : -1;
+    int saved = errno;
+
+    text[length > 0 ? length : 0] = '\0';
+    if (fd >= 0)
+        close(fd);
+    if (length >= 0)
+        return ERROR_OK;
+    return exists(data_dir, name) ? refuse(data_dir, name, saved, failure) : ERROR_MISSING;
+}
+
+// ---- The order ---------------------------------------------------------------------------------
 
 enum error order_write(const char *data_dir, const struct order *order, struct failure *failure)
 {
     if (mkdir(data_dir, 0700) != 0 && errno != EEXIST)
         return refuse(data_dir, ORDER, errno, failure);
-    int directory = open_in(data_dir, ".", O_RDONLY | O_DIRECTORY);
-    if (directory < 0)
-        return refuse(data_dir, ORDER, errno, failure);
-    int fd = open_in(data_dir, FRESH, O_WRONLY | O_CREAT | O_TRUNC);
-    enum error error =
-        store(directory, fd, order) ? ERROR_OK : refuse(data_dir, ORDER, errno, failure);
-    if (fd >= 0)
-        close(fd);
-    close(directory);
-    remove_in(data_dir, FRESH);
-    return error;
+    return store(data_dir, ORDER, memory_format("%s%s\n", modes[order->leave_out], order->zoo_cfg),
+                 failure);
 }
 
 enum error order_read(const char *data_dir, struct order *order, struct failure *failure)
 {
     char text[sizeof order->zoo_cfg + 16];
-    int fd = open_in(data_dir, ORDER, O_RDONLY);
 
-    // Opening the directory reports all other problems with it, and explains them better.
-    if (fd < 0)
-        return ERROR_MISSING;
-    ssize_t length = read(fd, text, sizeof text - 1);
-    int saved = errno;
-    close(fd);
-    if (length < 0)
-        return refuse(data_dir, ORDER, saved, failure);
-    text[length] = '\0';
+    enum error error = load(data_dir, ORDER, text, sizeof text, failure);
+    if (error != ERROR_OK)
+        return error;
+    size_t length = strlen(text);
     order->leave_out = strncmp(text, modes[true], strlen(modes[true])) == 0;
     const char *mode = modes[order->leave_out], *path = text + strlen(mode);
     if (strncmp(text, mode, strlen(mode)) != 0 || path[0] != '/' || text[length - 1] != '\n')
@@ -98,14 +124,45 @@ void order_remove(const char *data_dir)
     remove_in(data_dir, STATUS);
 }
 
+// ---- The fence ---------------------------------------------------------------------------------
+
+enum error order_pledge(const char *data_dir, struct order_pledge pledge, struct failure *failure)
+{
+    return store(data_dir, ORDER_FENCE,
+                 memory_format("%" PRIu64 " %" PRIu64 "\n", pledge.server, pledge.round), failure);
+}
+
+enum error order_read_pledge(const char *data_dir, struct order_pledge *pledge,
+                             struct failure *failure)
+{
+    char text[64], *end;
+
+    enum error error = load(data_dir, ORDER_FENCE, text, sizeof text, failure);
+    pledge->server = strtoull(text, &end, 10);
+    pledge->round = strtoull(end, &end, 10);
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_OK : error;
+    if (pledge->round != 0 && *end == '\n')
+        return ERROR_OK;
+    return failure_set(failure, ERROR_CORRUPT,
+                       "%s/" ORDER_FENCE
+                       " is damaged: if another node has taken over, empty the data directory; "
+                       "otherwise remove the file",
+                       data_dir);
+}
+
+// A pledge that returns after a power failure is to a past round, and ends again.
+void order_unpledge(const char *data_dir)
+{
+    remove_in(data_dir, ORDER_FENCE);
+}
+
 bool order_is_fenced(const char *data_dir)
 {
-    char *path = memory_format("%s/" ORDER_FENCE, data_dir);
-    bool fenced = access(path, F_OK) == 0;
-
-    free(path);
-    return fenced;
+    return exists(data_dir, ORDER_FENCE);
 }
+
+// ---- The status --------------------------------------------------------------------------------
 
 enum error order_status_open(const char *data_dir, int *fd, struct failure *failure)
 {

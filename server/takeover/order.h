@@ -6,6 +6,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/failure.h"
 
@@ -24,6 +25,19 @@ enum error order_write(const char *data_dir, const struct order *order, struct f
 enum error order_read(const char *data_dir, struct order *order, struct failure *failure);
 // Removes the order and the status.
 void order_remove(const char *data_dir);
+
+// The content of ORDER_FENCE.
+struct order_pledge {
+    uint64_t server; // the winner's myid
+    uint64_t round;  // 0: there is no pledge
+};
+
+// Creates the fence durably. Errors: IO, DISK_FULL, with a message.
+enum error order_pledge(const char *data_dir, struct order_pledge pledge, struct failure *failure);
+// Errors: CORRUPT, IO, with a message.
+enum error order_read_pledge(const char *data_dir, struct order_pledge *pledge,
+                             struct failure *failure);
+void order_unpledge(const char *data_dir);
 bool order_is_fenced(const char *data_dir);
 
 enum order_stage {

@@ -13,6 +13,7 @@
 
 #include "api/wire/json_reader.h"
 #include "edge/door/listen_address.h"
+#include "server/takeover/order.h"
 
 enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
 
@@ -146,13 +147,26 @@ static enum error ask(const char *listen, struct health_check *health_check,
     return ERROR_STARTING;
 }
 
+// ZooKeeper has the client port of an armed node. Without options, the package's service is meant.
+static bool is_armed(const struct options *options, struct order_status *status)
+{
+    return order_status_read(options->data_dir, status) ||
+           (!options_is_given(options, "data-dir") && !options_is_given(options, "listen") &&
+            order_status_read("/var/lib/curlew", status));
+}
+
 int health_run(const struct options *options)
 {
     struct health_check health_check = {.length = 0};
     struct failure failure = {0};
+    struct order_status armed;
 
     signal(SIGALRM, on_timeout);
     alarm(TIMEOUT_S);
+    if (is_armed(options, &armed)) {
+        printf("not ready: %s\n", armed.text);
+        return EXIT_FAILURE;
+    }
     if (ask(options->listen, &health_check, &failure) == ERROR_OK) {
         puts("ready");
         return EXIT_SUCCESS;

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Replaces real ZooKeepers with three Curlew nodes (--access closed) at the same addresses, as an operator would.
-Used by tests and benchmarks."""
+"""Replaces real ZooKeepers with three Curlew nodes (--access closed) at the same addresses, as an operator would
+with `curlewd adopt`."""
 import contextlib
 import subprocess
 import time
@@ -65,18 +65,14 @@ class Switch:
             server.process.wait(patience(STEP_DEADLINE_S))
 
     def run(self):
-        """Stops the ZooKeepers, adopts, and starts the nodes. Returns the seconds that each step took. The last step
-        ends when node 1 is ready."""
-        began = time.monotonic()
+        """Stops the ZooKeepers, adopts, and starts the nodes. Returns when node 1 is ready."""
         self.stop(*self.followers)
         self.stop(self.leader)
-        stopped = time.monotonic()
         self.adopt(*(['--stopped-last'] if self.followers else []))
         self.adopted_at = time.monotonic()
         for node in self.nodes.values():
             node.spawn()
         self.nodes[1].await_ready()
-        return {'stop': stopped - began, 'adopt': self.adopted_at - stopped, 'start': time.monotonic() - self.adopted_at}
 
     def root(self, number=1):
         """Returns an HTTP client of this node that uses its root token."""

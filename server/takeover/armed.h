@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first step of a node that `curlewd take-over` has armed. It carries out the rules of pact.h,
+// and returns when the node can start as usual: with the adopted cluster, or empty to join it.
+// The process may be ended at any time.
+#pragma once
+
+#include "edge/door/listener.h"
+#include "server/config/options.h"
+#include "server/members/network.h"
+#include "server/takeover/order.h"
+
+struct armed_settings {
+    const struct options *options;
+    struct order order;
+    uint16_t node; // this node's number in the list
+    struct network_settings network;
+};
+
+struct armed_result {
+    bool adopted;           // this node has made the cluster
+    struct listener client; // the client port, if this node holds it; the caller owns it
+};
+
+// Reads the order. Errors: MISSING if there is none, or if its takeover is done already; those of
+// order_read, and FOREIGN; with a message.
+enum error armed_find_order(const struct options *options, struct order *order,
+                            struct failure *failure);
+// Errors: those of peers_open, of order_status_open and of the data directory, with a message.
+enum error armed_run(const struct armed_settings *settings, struct armed_result *result,
+                     struct failure *failure);

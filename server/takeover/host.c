@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+// The client port shows whether ZooKeeper runs. Its process and its election port are checked too,
+// because a node in another network namespace would find the client port free.
+#include "server/takeover/host.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/hash.h"
+#include "edge/door/listen_address.h"
+#include "server/adopt/adopt.h"
+#include "server/adopt/ports.h"
+#include "server/adopt/running.h"
+#include "server/takeover/zoo_cfg.h"
+
+enum {
+    ELECTION_PORT_MS = 200, // timeout of a connection to this host's own server
+    ENDING_MS = 2000,       // time between the client port and the process, at a start or a stop
+    ENDING_POLL_US = 20000,
+};
+
+// ---- The client port ---------------------------------------------------------------------------
+
+// Returns 0 or an errno. A socket that is only bound is no obstacle for another one.
+static int try_bind(const struct addrinfo *info)
+{
+    int on = 1, fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return errno;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    int number = bind(fd, info->ai_addr, info->ai_addrlen) == 0 ? 0 : errno;
+    close(fd);
+    return number;
+}
+
+bool host_port_is_taken(const struct addrinfo *listen)
+{
+    for (const struct addrinfo *info = listen; info != NULL; info = info->ai_next) {
+        if (try_bind(info) == EADDRINUSE)
+            return true;
+    }
+    return false;
+}
+
+// A wrong --listen must show while ZooKeeper still serves.
+static enum error find_listen(struct host *host, const struct listen_address *address)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
+                                   .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
+    struct addrinfo *found;
+    int number = 0;
+
+    int wrong =
+        getaddrinfo(address->host[0] != '\0' ? address->host : NULL, address->port, &hints, &found);
+    if (wrong != 0)
+        return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s",
+                           host->options->listen, gai_strerror(wrong));
+    for (const struct addrinfo *info = found; info != NULL; info = info->ai_next) {
+        number = try_bind(info);
+        if (number == 0 || number == EADDRINUSE) {
+            host->listen = found;
+            return ERROR_OK;
+        }
+    }
+    freeaddrinfo(found);
+    return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s", host->options->listen,
+                       failure_of_listening(number));
+}
+
+// ---- zoo.cfg -----------------------------------------------------------------------------------
+
+// Leaves out the hosts, because each zoo.cfg may name them in its own way.
+static uint64_t hash_voters(const struct zoo_cfg *cfg, size_t *voters)
+{
+    uint64_t hash = 0;
+
+    *voters = cfg->server_count == 0;
+    for (size_t i = 0; i < cfg->server_count; i++) {
+        const struct zoo_server *server = &cfg->servers[i];
+        const int64_t facts[] = {server->number, server->quorum_port, server->election.port};
+        if (server->votes)
+            hash = hash64(facts, sizeof facts, hash);
+        *voters += server->votes;
+    }
+    return hash | 1;
+}
+
+// Ownership: zoo_cfg_deinit, even after an error.
+static enum error read_cfg(struct host *host, struct zoo_cfg *cfg)
+{
+    static const char again[] = "run curlewd take-over again, and use the settings that it gives";
+    const char *path = host->order.zoo_cfg;
+    struct listen_address address;
+    size_t voters;
+
+    host->failure = (struct failure){0};
+    enum error error = zoo_cfg_read(path, cfg, &host->failure);
+    if (error != ERROR_OK)
+        return error;
+    host->ensemble = hash_voters(cfg, &voters);
+    host->server = cfg->self != NULL ? (uint64_t)cfg->self->number : 0;
+    if (cfg->self != NULL && !cfg->self->votes)
+        return failure_set(&host->failure, ERROR_USAGE, "this host's server is an observer in %s",
+                           path);
+    if (voters != host->node_count)
+        return failure_set(&host->failure, ERROR_USAGE,
+                           "the number of voters is %zu in %s, but %zu in --peers: %s", voters,
+                           path, host->node_count, again);
+    if (!listen_address_parse(host->options->listen, &address) ||
+        strtoul(address.port, NULL, 10) != cfg->client.port)
+        return failure_set(&host->failure, ERROR_USAGE,
+                           "--listen %s lacks the client port of %s, %u: %s", host->options->listen,
+                           path, (unsigned)cfg->client.port, again);
+    return host->listen == NULL ? find_listen(host, &address) : ERROR_OK;
+}
+
+// ---- The server --------------------------------------------------------------------------------
+
+static bool shows_life(const struct zoo_cfg *cfg, const struct server_files *files)
+{
+    struct failure ignored;
+    size_t which;
+
+    return server_require_stopped(files, &ignored) != ERROR_OK ||
+           (cfg->self != NULL &&
+            ports_any_accepts(&cfg->self->election, 1, ELECTION_PORT_MS, &which));
+}
+
+// Errors: LOCKED if the server stays alive although it does not have the client port.
+static enum error require_port_or_end(struct host *host, const struct zoo_cfg *cfg, bool holds)
+{
+    uint64_t deadline_ns = clock_monotonic_ns() + ENDING_MS * 1000000ull;
+    struct server_files files;
+
+    enum error error = server_files_list(cfg->data_dir, cfg->log_dir, &files, &host->failure);
+    while (error == ERROR_OK && (holds || !host_port_is_taken(host->listen)) &&
+           shows_life(cfg, &files)) {
+        usleep(ENDING_POLL_US);
+        if (clock_monotonic_ns() > deadline_ns)
+            error = failure_set(&host->failure, ERROR_LOCKED,
+                                "ZooKeeper runs, but does not listen on %s: give this node "
+                                "ZooKeeper's address and network namespace",
+                                host->options->listen);
+    }
+    server_files_deinit(&files);
+    return error;
+}
+
+static struct adopt_request request_for(const struct host *host, const struct zoo_cfg *cfg)
+{
+    return (struct adopt_request){.directories = {cfg->data_dir},
+                                  .count = 1,
+                                  .log_directories = {cfg->log_dir},
+                                  .log_count = 1,
+                                  .leave_out = host->order.leave_out,
+                                  .by_nodes = true};
+}
+
+enum error host_prepare(struct host *host, bool holds)
+{
+    struct zoo_cfg cfg = {0};
+
+    enum error error = read_cfg(host, &cfg);
+    if (error == ERROR_OK)
+        error = require_port_or_end(host, &cfg, holds);
+    struct adopt_request request = request_for(host, &cfg);
+    request.prepare = true;
+    if (error == ERROR_OK)
+        error = adopt_in_node(host->options, &request, &host->failure);
+    zoo_cfg_deinit(&cfg);
+    return error;
+}
+
+enum error host_rank(struct host *host)
+{
+    struct server_files files = {0};
+    struct zoo_cfg cfg = {0};
+
+    enum error error = read_cfg(host, &cfg);
+    if (error == ERROR_OK)
+        error = require_port_or_end(host, &cfg, true);
+    if (error == ERROR_OK)
+        error = server_files_list(cfg.data_dir, cfg.log_dir, &files, &host->failure);
+    if (error == ERROR_OK)
+        error = server_rank_of(&files, &host->rank, &host->failure);
+    server_files_deinit(&files);
+    zoo_cfg_deinit(&cfg);
+    return error;
+}
+
+enum error host_adopt(struct host *host, const atomic_bool *agreed)
+{
+    struct zoo_cfg cfg = {0};
+
+    enum error error = read_cfg(host, &cfg);
+    struct adopt_request request = request_for(host, &cfg);
+    request.agreed = agreed;
+    if (error == ERROR_OK)
+        error = adopt_in_node(host->options, &request, &host->failure);
+    zoo_cfg_deinit(&cfg);
+    return error;
+}
+
+void host_deinit(struct host *host)
+{
+    if (host->listen != NULL)
+        freeaddrinfo(host->listen);
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// The work of an armed node on the ZooKeeper server of its own host.
+#pragma once
+
+#include <netdb.h>
+#include <stdatomic.h>
+
+#include "server/adopt/files.h"
+#include "server/config/options.h"
+#include "server/takeover/order.h"
+
+struct host {
+    const struct options *options;
+    struct order order;
+    size_t node_count;       // nodes that take part
+    struct addrinfo *listen; // the addresses of --listen; NULL until a check has found them
+    // Results:
+    uint64_t server;   // myid
+    uint64_t ensemble; // hash of the voters; 0: not known yet
+    struct server_rank rank;
+    struct failure failure;
+};
+
+// The next three block, and only one may run at a time. Each reads zoo.cfg again, and checks that
+// the node's options fit it. They describe their errors in `host->failure`.
+
+// Does what `adopt --prepare` does. `holds`: this node has the client port.
+enum error host_prepare(struct host *host, bool holds);
+// Checks that the server has stopped, and sets `rank`.
+enum error host_rank(struct host *host);
+// Makes the cluster, unless `*agreed` is false just before it is written. Errors: LOCKED in that
+// case, or if the server seems to run; those of adopt.
+enum error host_adopt(struct host *host, const atomic_bool *agreed);
+
+// Returns whether a program listens at one of these addresses. Does not block, and does not keep a
+// program from binding them.
+bool host_port_is_taken(const struct addrinfo *listen);
+void host_deinit(struct host *host);

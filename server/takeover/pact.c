@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+// tests/unit/server/takeover/test_pact.c runs these rules with lost messages and crashes.
+#include "server/takeover/pact.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "server/replication/forward.h"
+
+static const struct pact_state *own_state(const struct pact *pact)
+{
+    return &pact->nodes[pact->self].state;
+}
+
+// ---- The next step -----------------------------------------------------------------------------
+
+// Returns an earlier node that stands for the same server, or NULL if there is none.
+static const struct pact_node *twin_of(const struct pact *pact, const struct pact_node *node)
+{
+    for (const struct pact_node *other = pact->nodes; other < node; other++) {
+        if (other->heard && other->state.ensemble != 0 && other->state.server == node->state.server)
+            return other;
+    }
+    return NULL;
+}
+
+// Each node checks that there are as many nodes as voters, and that its own server votes. So if all
+// take part, every voter has its node.
+static bool takes_part(const struct pact *pact, const struct pact_node *node)
+{
+    return node->heard && node->state.phase >= PACT_RUNS &&
+           node->state.ensemble == own_state(pact)->ensemble && twin_of(pact, node) == NULL;
+}
+
+static bool all_have_reached(const struct pact *pact, enum pact_phase phase)
+{
+    for (size_t i = 0; i < pact->count; i++) {
+        if (!takes_part(pact, &pact->nodes[i]) || pact->nodes[i].state.phase < phase)
+            return false;
+    }
+    return true;
+}
+
+static const struct pact_node *winner_of(const struct pact *pact)
+{
+    const struct pact_node *winner = pact->nodes;
+
+    for (size_t i = 1; i < pact->count; i++) {
+        if (server_rank_is_higher(pact->nodes[i].state.rank, winner->state.rank))
+            winner = &pact->nodes[i];
+    }
+    return winner;
+}
+
+static bool all_are_pledged(const struct pact *pact, struct order_pledge pledge)
+{
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct order_pledge *theirs = &pact->nodes[i].state.pledge;
+        if (theirs->server != pledge.server || theirs->round != pledge.round)
+            return false;
+    }
+    return true;
+}
+
+// Returns the node to which this one is pledged, or NULL if it is not heard.
+static const struct pact_node *pledged_node(const struct pact *pact)
+{
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct pact_node *node = &pact->nodes[i];
+        if (node->heard && node->state.ensemble != 0 &&
+            node->state.server == own_state(pact)->pledge.server)
+            return node;
+    }
+    return NULL;
+}
+
+static const struct pact_node *node_with_cluster(const struct pact *pact)
+{
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct pact_node *node = &pact->nodes[i];
+        if (node->has_a_cluster || (node->heard && node->state.phase == PACT_ADOPTED))
+            return node;
+    }
+    return NULL;
+}
+
+// A node that is pledged to another one decides nothing itself.
+static enum pact_step follow(const struct pact *pact)
+{
+    return own_state(pact)->phase == PACT_STOPPED ? PACT_HOLD : PACT_WAIT;
+}
+
+enum pact_step pact_next(const struct pact *pact, struct order_pledge *pledge)
+{
+    const struct pact_state *own = own_state(pact);
+    const struct pact_node *pledged = own->pledge.round != 0 ? pledged_node(pact) : NULL;
+
+    if (pledged != NULL && pledged->state.round != own->pledge.round)
+        return PACT_UNPLEDGE;
+    if (own->pledge.round != 0 && pledged != &pact->nodes[pact->self])
+        return node_with_cluster(pact) != NULL ? PACT_JOIN : follow(pact);
+    if (!all_have_reached(pact, PACT_STOPPED) || node_with_cluster(pact) != NULL)
+        return own->phase >= PACT_HOLDS ? PACT_RELEASE : PACT_WAIT;
+    if (own->phase == PACT_STOPPED)
+        return PACT_HOLD;
+    if (!all_have_reached(pact, PACT_RANKED))
+        return PACT_WAIT;
+    const struct pact_node *winner = winner_of(pact);
+    *pledge = (struct order_pledge){.server = winner->state.server, .round = winner->state.round};
+    if (own->pledge.round == 0)
+        return PACT_PLEDGE;
+    if (winner != pledged)
+        return PACT_RELEASE;
+    return all_are_pledged(pact, *pledge) ? PACT_ADOPT : PACT_WAIT;
+}
+
+// ---- The frame ---------------------------------------------------------------------------------
+
+void pact_encode(const struct pact_state *state, struct buffer *into)
+{
+    buffer_clear(into);
+    buffer_u8(into, FRAME_TAKEOVER);
+    buffer_u8(into, (uint8_t)state->phase);
+    buffer_u64(into, state->server);
+    buffer_u64(into, state->ensemble);
+    buffer_u64(into, state->round);
+    buffer_u64(into, state->rank.epoch);
+    buffer_u64(into, state->rank.zxid);
+    buffer_u64(into, state->rank.logged);
+    buffer_u64(into, state->pledge.server);
+    buffer_u64(into, state->pledge.round);
+    buffer_string(into, state->trouble, strlen(state->trouble));
+}
+
+bool pact_decode(const void *data, size_t length, struct pact_state *state)
+{
+    struct reader reader;
+    size_t trouble_length;
+
+    reader_init(&reader, data, length);
+    uint8_t kind = reader_u8(&reader), phase = reader_u8(&reader);
+    *state = (struct pact_state){.phase = (enum pact_phase)phase};
+    state->server = reader_u64(&reader);
+    state->ensemble = reader_u64(&reader);
+    state->round = reader_u64(&reader);
+    state->rank.epoch = reader_u64(&reader);
+    state->rank.zxid = reader_u64(&reader);
+    state->rank.logged = reader_u64(&reader);
+    state->pledge.server = reader_u64(&reader);
+    state->pledge.round = reader_u64(&reader);
+    const uint8_t *trouble = reader_string(&reader, sizeof state->trouble - 1, &trouble_length);
+    if (reader.failed || kind != FRAME_TAKEOVER || phase > PACT_ADOPTED || state->round == 0)
+        return false;
+    for (size_t i = 0; i < trouble_length; i++)
+        state->trouble[i] = trouble[i] < ' ' || trouble[i] == 0x7f ? '?' : (char)trouble[i];
+    return true;
+}
+
+// ---- The status --------------------------------------------------------------------------------
+
+static void name(const struct pact_node *node, struct buffer *into)
+{
+    buffer_printf(into, "node %u", (unsigned)node->entry.node);
+    if (node->entry.port != 0)
+        buffer_printf(into, " (%s)", node->entry.host);
+}
+
+// Names the nodes whose phase is from `first` to `last`, and returns how many there are.
+static size_t name_all(const struct pact *pact, enum pact_phase first, enum pact_phase last,
+                       struct buffer *into)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct pact_node *node = &pact->nodes[i];
+        if (!node->heard || node->state.phase < first || node->state.phase > last)
+            continue;
+        buffer_text(into, count++ > 0 ? ", " : "");
+        name(node, into);
+    }
+    return count;
+}
+
+static void explain_absence(const struct pact *pact, const struct pact_node *node,
+                            struct buffer *into)
+{
+    name(node, into);
+    if (node->has_a_cluster)
+        buffer_text(into,
+                    " has a Curlew cluster already. To join that cluster, stop this node and empty "
+                    "its data directory; otherwise empty the other one, and run curlewd take-over "
+                    "there");
+    else if (!node->heard && node->refused[0] != '\0')
+        buffer_printf(into, " cannot take part: %s", node->refused);
+    else if (!node->heard)
+        buffer_printf(into,
+                      " does not answer: run curlewd take-over there, and open port %u between "
+                      "the hosts",
+                      (unsigned)node->entry.port);
+    else if (node->state.phase == PACT_CHECKING)
+        buffer_text(into, " is reading ZooKeeper's files");
+    else if (node->state.phase == PACT_TROUBLE)
+        buffer_printf(into, " cannot take part: %s", node->state.trouble);
+    else if (node->state.ensemble != own_state(pact)->ensemble)
+        buffer_text(into, " has other servers in its zoo.cfg than this node");
+    else
+        buffer_printf(into, " has the same myid as another node, %" PRIu64, node->state.server);
+}
+
+// Returns false if all other nodes take part.
+static bool describe_absent(const struct pact *pact, struct buffer *into)
+{
+    struct buffer stopped = {0};
+
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct pact_node *node = &pact->nodes[i];
+        if (takes_part(pact, node) && !node->has_a_cluster)
+            continue;
+        buffer_text(into, into->length > 0 ? "; " : "do not stop ZooKeeper yet: ");
+        explain_absence(pact, node, into);
+    }
+    if (into->length > 0 && name_all(pact, PACT_STOPPED, PACT_RANKED, &stopped) > 0)
+        buffer_printf(into, ". ZooKeeper is stopped at %.*s, and can be started again",
+                      (int)stopped.length, (const char *)stopped.data);
+    buffer_deinit(&stopped);
+    return into->length > 0;
+}
+
+static enum order_stage describe(const struct pact *pact, struct buffer *into)
+{
+    const struct pact_state *own = own_state(pact);
+
+    if (own->phase == PACT_TROUBLE) {
+        buffer_printf(into, "this node cannot take over: %s", own->trouble);
+        return ORDER_TROUBLE;
+    }
+    if (own->phase == PACT_CHECKING) {
+        buffer_text(into, "this node is reading ZooKeeper's files");
+        return ORDER_CHECKING;
+    }
+    if (own->pledge.round != 0 && pledged_node(pact) == NULL) {
+        buffer_printf(into,
+                      "the node beside ZooKeeper's server %" PRIu64
+                      " may have taken over, but does not answer: start curlewd there, and leave "
+                      "ZooKeeper stopped",
+                      own->pledge.server);
+        return ORDER_SWITCHING;
+    }
+    if (describe_absent(pact, into))
+        return ORDER_WAITING;
+    if (all_have_reached(pact, PACT_STOPPED)) {
+        buffer_text(into, "ZooKeeper has stopped: taking over");
+        return ORDER_SWITCHING;
+    }
+    buffer_text(into, pact->count > 1 ? "all nodes are ready" : "this node is ready");
+    buffer_text(into, " to take over: stop ZooKeeper");
+    if (pact->count > 1) {
+        buffer_text(into, " at ");
+        name_all(pact, PACT_RUNS, PACT_RUNS, into);
+    }
+    return ORDER_READY;
+}
+
+void pact_describe(const struct pact *pact, struct order_status *status)
+{
+    struct buffer text = {0};
+
+    *status = (struct order_status){.stage = describe(pact, &text)};
+    snprintf(status->text, sizeof status->text, "%.*s", (int)text.length, (const char *)text.data);
+    buffer_deinit(&text);
+}

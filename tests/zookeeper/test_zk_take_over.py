@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Armed nodes replace an ensemble. The servers here are made-up files and a listening socket."""
+import shutil
+import socket
+import types
+
+import pytest
+
+from harness.zookeeper import ensemble
+from harness.zookeeper.takeover import Takeover
+from harness.zookeeper.zk_files import Server
+
+LONG_NAME = '/' + 'n' * 9000  # longer than Curlew's limit for paths
+
+
+class FakeZooKeeper:
+    def __init__(self, directory, port, number, servers):
+        self.directory, self.port, self.socket = directory, port, None
+        self.files = Server(directory / 'data', voters=len(servers), myid=number, now=0)
+        self.files.create('/app', b'all have this')
+        lines = [f'dataDir={directory}/data', f'clientPort={port}', 'clientPortAddress=127.0.0.1', *servers]
+        (directory / 'zoo.cfg').write_text('\n'.join(lines))
+        self.process = types.SimpleNamespace(poll=lambda: None if self.socket else 0, terminate=self.stop, wait=lambda _: 0)
+        self.spawn()
+
+    def spawn(self):
+        self.socket = socket.create_server(('127.0.0.1', self.port))
+
+    def stop(self):
+        if self.socket:
+            self.socket.close()
+        self.socket = None
+
+
+@pytest.fixture
+def site(request, tmp_path):
+    count = getattr(request, 'param', 3)
+    ports = ensemble.free_ports(3 * count)
+    servers = [f'server.{i + 1}=127.0.0.1:{ports[count + i]}:{ports[2 * count + i]}' for i in range(count) if count > 1]
+    with Takeover(tmp_path, [FakeZooKeeper(tmp_path / f'zookeeper{i + 1}', ports[i], i + 1, servers) for i in range(count)]) as made:
+        yield made
+
+
+def value(site, path, number=1):
+    return site.get(f'/v1/znodes{path}', number)['data']
+
+
+def wait_until_ready(site):
+    for number in site.nodes:
+        site.cluster.wait(lambda: site.status(number) == 'ready\n', f'node {number} is ready')
+    assert len({site.get('/v1/cluster', number)['cluster'] for number in site.nodes}) == 1
+
+
+@pytest.mark.parametrize('site', [1], indirect=True)
+def test_one_server_is_taken_over_when_it_stops_and_only_once(site):
+    site.arm()
+    site.wait_until_armed()
+    site.zookeepers[1].files.create('/late', b'after the preparation')
+    site.stop_zookeeper()
+    wait_until_ready(site)
+    assert value(site, '/late') == 'after the preparation' and site.is_fenced(1)
+
+    site.nodes[1].terminate()
+    shutil.rmtree(site.nodes[1].directory)
+    site.nodes[1].expected_faults = 'create-cluster is never'
+    assert site.nodes[1].spawn().process.wait(30) == 78, 'without its directory, the node must not read the old files again'
+    site.nodes[1].kill()
+    site.nodes[1].strange.clear()
+
+
+def test_nothing_happens_until_the_last_host_is_armed_and_the_newest_files_win(site):
+    site.arm(1, 2)
+    site.wait_status(1, 'do not stop ZooKeeper yet: node 3 ')
+    site.stop_zookeeper()
+    site.wait_status(1, f'ZooKeeper is stopped at node 1 ({site.cluster.network.address}), node 2')
+    for number in site.nodes:
+        site.start_zookeeper(number)
+        assert site.zookeepers[number].socket, 'ZooKeeper can return'
+
+    site.zookeepers[2].files.create('/newest', b'only server 2 has this')
+    site.stop_zookeeper(2, 3)
+    site.arm(3, 1)
+    site.wait_status(3, 'all nodes are ready to take over: stop ZooKeeper at node 1 (')
+    site.stop_zookeeper(1)
+    wait_until_ready(site)
+    assert [value(site, '/newest', number) for number in site.nodes] == ['only server 2 has this'] * 3
+    assert all(map(site.is_fenced, site.nodes))
+    site.arm()  # changes nothing
+    assert not any((node.directory / 'take-over').exists() for node in site.cluster)
+
+
+@pytest.mark.takes_turns
+def test_a_refusal_after_the_stop_frees_all_ports_and_a_second_attempt_has_the_later_writes(site):
+    site.arm()
+    site.wait_until_armed()
+    for node in site.cluster:
+        node.expected_faults = 'cannot be kept'
+    site.zookeepers[3].files.create(LONG_NAME)
+    site.stop_zookeeper()
+    site.wait_status(1, '1 znode cannot be kept')
+    site.cluster.wait(lambda: all('can be started again' in site.status(number) and not site.is_fenced(number) for number in (1, 2)),
+                      'the other nodes have let go')
+    for number in site.nodes:
+        site.start_zookeeper(number)
+
+    site.zookeepers[3].files.delete(LONG_NAME)
+    site.zookeepers[3].files.create('/later', b'written after the return')
+    site.wait_until_armed()
+    site.stop_zookeeper()
+    wait_until_ready(site)
+    assert value(site, '/later') == 'written after the return'
+
+
+@pytest.mark.takes_turns
+def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
+    site.arm()
+    site.wait_until_armed()
+    order = (site.nodes[3].directory / 'take-over').read_bytes()
+    site.stop_zookeeper()
+    site.cluster.wait(lambda: site.status(1) == 'ready\n', 'node 1 has taken over')
+    site.nodes[3].kill()
+    fence = (site.nodes[3].directory / 'zookeeper-replaced').read_bytes()
+    shutil.rmtree(site.nodes[3].directory)
+    site.nodes[3].directory.mkdir()
+    (site.nodes[3].directory / 'take-over').write_bytes(order)
+    (site.nodes[3].directory / 'zookeeper-replaced').write_bytes(fence)
+    site.nodes[3].spawn().wait_line('joining its cluster')
+
+
+def test_a_node_that_is_not_armed_creates_no_cluster_with_the_armed_ones(site):
+    site.arm(2, 3)
+    site.stop_zookeeper(1)
+    for node in site.cluster:
+        node.expected_faults = 'take over ZooKeeper|different lists'
+    site.nodes[1].spawn()
+    site.wait_status(2, 'run curlewd take-over for node 1 too')
+    site.wait_status(1, 'run curlewd take-over for node 1 too')
+
+
+@pytest.mark.parametrize('site', [1], indirect=True)
+def test_a_node_with_another_port_takes_nothing_over(site):
+    site.arm()
+    node = site.nodes[1]
+    node.terminate()
+    node.listen, node.expected_faults = '127.0.0.1:0', 'lacks the client port'
+    node.spawn()
+    site.wait_status(1, 'lacks the client port')
