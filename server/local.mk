@@ -6,11 +6,14 @@ server_libserver_a_SOURCES = \
 	server/adopt/draft.c server/adopt/draft.h \
 	server/adopt/files.c server/adopt/files.h \
 	server/adopt/input.c server/adopt/input.h \
+	server/adopt/others.c server/adopt/others.h \
 	server/adopt/ports.c server/adopt/ports.h \
+	server/adopt/provenance.c server/adopt/provenance.h \
 	server/adopt/reading.c server/adopt/reading.h \
 	server/adopt/replay.c server/adopt/replay.h \
 	server/adopt/running.c server/adopt/running.h \
 	server/adopt/snapshot.c server/adopt/snapshot.h \
+	server/adopt/stale.c server/adopt/stale.h \
 	server/adopt/survey.c server/adopt/survey.h \
 	server/adopt/txn_log.c server/adopt/txn_log.h \
 	server/backup/check.c server/backup/check.h \

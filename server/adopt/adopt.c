@@ -10,8 +10,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "server/adopt/others.h"
+#include "server/adopt/provenance.h"
 #include "server/adopt/reading.h"
 #include "server/adopt/running.h"
+#include "server/adopt/stale.h"
 #include "server/adopt/survey.h"
 #include "server/backup/check.h"
 #include "server/backup/new_cluster.h"
@@ -34,8 +37,11 @@ struct adopt {
     const struct server_files *chosen;
     struct new_cluster cluster;
     bool prepared; // the state holds the draft of an earlier run
+    bool replaces; // the stale result of an earlier run was removed
+    uint64_t replaced_zxid;
     struct progress progress;
     struct survey survey;
+    struct buffer others; // the report's lines about the other servers
     struct adopted_start start;
     struct state_position position;
     struct failure failure;
@@ -97,8 +103,9 @@ static enum error require_same_files(struct adopt *adopt)
 }
 
 struct voters {
-    size_t all;   // 0: not known
-    size_t named; // voters whose directories the operator has named
+    size_t all;    // 0: not known
+    size_t named;  // voters whose directories the operator has named
+    size_t needed; // directories that are certain to have every acknowledged write
     bool chosen_observes;
 };
 
@@ -118,6 +125,7 @@ static struct voters count_voters(const struct adopt *adopt)
             voters.named += server->number == adopt->servers[i].number && server->votes;
         }
     }
+    voters.needed = adopt->survey.has_groups ? voters.all : voters.all / 2 + 1;
     return listed >= adopt->request->count ? voters : (struct voters){0};
 }
 
@@ -129,7 +137,6 @@ static enum error require_majority(const struct adopt *adopt, struct failure *fa
         "or give --stopped-last if this server was the leader and was stopped last; any other "
         "server may lack acknowledged writes";
     struct voters voters = count_voters(adopt);
-    size_t needed = adopt->survey.has_groups ? voters.all : voters.all / 2 + 1;
 
     if (adopt->request->by_nodes)
         return ERROR_OK;
@@ -140,7 +147,7 @@ static enum error require_majority(const struct adopt *adopt, struct failure *fa
             "name that of the leader",
             adopt->chosen->directory);
     if (adopt->request->stopped_last || adopt->chosen->epoch < 0 ||
-        (voters.all > 0 ? voters.named >= needed : adopt->request->count > 1))
+        (voters.all > 0 ? voters.named >= voters.needed : adopt->request->count > 1))
         return ERROR_OK;
     if (voters.all == 0)
         return failure_set(failure, ERROR_MISSING,
@@ -151,7 +158,20 @@ static enum error require_majority(const struct adopt *adopt, struct failure *fa
         failure, ERROR_MISSING,
         "the ensemble has %zu servers that vote, and you have named the directory of "
         "%zu: name %zu or more, %s",
-        voters.all, voters.named, needed, way_out);
+        voters.all, voters.named, voters.needed, way_out);
+}
+
+// With the directories of a majority, nothing rests on --stopped-last, and the other servers may
+// run: they have no quorum.
+static enum error require_stopped_last(struct adopt *adopt)
+{
+    struct voters voters = count_voters(adopt);
+
+    if (!adopt->request->stopped_last || adopt->chosen->epoch < 0 ||
+        (voters.all > 0 && voters.named >= voters.needed))
+        return ERROR_OK;
+    return others_require_stopped(&adopt->survey, adopt->chosen->number, &adopt->others,
+                                  &adopt->failure);
 }
 
 // Checks the free disk space. With --prepare, a shortage shows while ZooKeeper still runs.
@@ -197,6 +217,8 @@ static enum error judge(struct adopt *adopt)
 
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt, &adopt->failure);
+    if (error == ERROR_OK && adopt->final)
+        error = require_stopped_last(adopt);
     if (error == ERROR_OK && !adopt->request->dry_run)
         error = require_room(adopt);
     return error == ERROR_OK ? require_keepable(adopt) : error;
@@ -276,6 +298,32 @@ static enum error complete(struct adopt *adopt)
 
 // ---- The run -----------------------------------------------------------------------------------
 
+static enum error replace_stale(struct adopt *adopt)
+{
+    enum error error = stale_require_replaceable(
+        adopt->cluster.disk, adopt->options->data_dir, adopt->servers, adopt->request->count,
+        adopt->chosen, &adopt->replaced_zxid, &adopt->failure);
+
+    if (error != ERROR_OK)
+        return error;
+    adopt->failure = (struct failure){0};
+    error = new_cluster_replace(&adopt->cluster);
+    adopt->replaces = error == ERROR_OK;
+    return error;
+}
+
+static enum error write_directory(struct adopt *adopt)
+{
+    struct new_cluster *cluster = &adopt->cluster;
+    enum error error = new_cluster_fill(cluster);
+
+    if (error == ERROR_OK)
+        error = provenance_write(cluster->disk, &cluster->identity, adopt->servers,
+                                 adopt->request->count, adopt->chosen, adopt->progress.zxid,
+                                 &adopt->failure);
+    return error == ERROR_OK ? new_cluster_complete(cluster) : error;
+}
+
 static enum error open_state(struct adopt *adopt)
 {
     const struct options *options = adopt->options;
@@ -283,13 +331,9 @@ static enum error open_state(struct adopt *adopt)
     if (adopt->request->dry_run)
         return scratch_state_open(options->map_bytes, &adopt->cluster.state, &adopt->failure);
     enum error error = new_cluster_open(&adopt->cluster, options, &adopt->failure);
-    if (error == ERROR_FOREIGN && file_number(options->data_dir, "identity") != -1)
-        return failure_set(
-            &adopt->failure, error,
-            "%s belongs to a node already. If adopt has made it, start that node. If "
-            "curlewd was only started there too early, remove the directory: that "
-            "node would serve an empty tree",
-            options->data_dir);
+    if (error == ERROR_FOREIGN && adopt->cluster.disk != NULL &&
+        file_number(options->data_dir, "identity") != -1)
+        error = replace_stale(adopt);
     if (error == ERROR_OK)
         error = state_resume(adopt->cluster.state, PREPARED_STATE);
     adopt->prepared = error == ERROR_OK;
@@ -334,7 +378,7 @@ static enum error run(struct adopt *adopt)
     bool refused = error != ERROR_OK;
     if (error == ERROR_OK && adopt->final) {
         adopt->position = *state_writing_position(adopt->cluster.state);
-        error = new_cluster_write(&adopt->cluster);
+        error = write_directory(adopt);
         if (error == ERROR_OK) // if saving fails, the first start only takes longer
             state_save(adopt->cluster.state, FIRST_STATE);
     }
@@ -406,6 +450,19 @@ static void report_assumptions(const struct adopt *adopt)
         puts(
             "do not adopt on the other hosts: start their nodes with empty directories, and they "
             "join");
+    else if (adopt->request->prepare && adopt->chosen->epoch >= 0)
+        puts("adopt on one host only; if that is not this one, empty the data directory here");
+    if (adopt->others.length > 0)
+        fwrite(adopt->others.data, 1, adopt->others.length, stdout);
+}
+
+static void report_replacement(const struct adopt *adopt, FILE *to, const char *prefix)
+{
+    if (adopt->replaces)
+        fprintf(to,
+                "%sZooKeeper has written since the earlier adopt at zxid 0x%" PRIx64
+                ", so its result was removed\n",
+                prefix, adopt->replaced_zxid);
 }
 
 static void report(const struct adopt *adopt)
@@ -415,6 +472,7 @@ static void report(const struct adopt *adopt)
     report_result(adopt);
     report_proof(&adopt->progress);
     report_assumptions(adopt);
+    report_replacement(adopt, stdout, "");
     if (adopt->final)
         puts(
             "the user anonymous has write permission on /, so clients need no token, even over "
@@ -453,6 +511,7 @@ static int refuse(struct adopt *adopt, enum error error)
 {
     explain(adopt, error);
     fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
+    report_replacement(adopt, stderr, "curlewd: ");
     if (error == ERROR_USAGE)
         return EXIT_USAGE;
     return error == ERROR_CORRUPT ? EXIT_DAMAGED : EXIT_FAILURE;
@@ -461,6 +520,7 @@ static int refuse(struct adopt *adopt, enum error error)
 static void adopt_deinit(struct adopt *adopt)
 {
     survey_deinit(&adopt->survey);
+    buffer_deinit(&adopt->others);
     for (size_t i = 0; i < adopt->request->count; i++)
         server_files_deinit(&adopt->servers[i]);
 }

@@ -28,6 +28,12 @@ struct adopt_request {
 enum error adopt_in_node(const struct options *options, const struct adopt_request *request,
                          struct failure *failure);
 
+// Keeps the first start after adopt from serving data that ZooKeeper has changed since. Call it
+// before the data directory is opened. Succeeds if ZooKeeper's files cannot be read, and only logs
+// a warning if that ZooKeeper still runs. Errors: FOREIGN and those of disk_posix_open, with a
+// message.
+enum error adopt_require_current(const struct options *options, struct failure *failure);
+
 // Runs the subcommand and returns its exit status. A refusal creates no cluster in
 // options->data_dir.
 int adopt_run(const struct options *options, const struct adopt_request *request);

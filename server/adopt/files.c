@@ -263,3 +263,15 @@ enum error server_files_choose(const struct server_files *servers, size_t count,
     }
     return error;
 }
+
+enum error server_files_last_zxid(const struct server_files *files, uint64_t *zxid,
+                                  struct failure *failure)
+{
+    const struct file_list *snapshots = &files->snapshots;
+    uint64_t named = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
+    struct server_rank rank;
+    enum error error = server_rank_of(files, &rank, failure);
+
+    *zxid = named > rank.logged ? named : rank.logged;
+    return error;
+}

@@ -59,3 +59,8 @@ enum error server_files_choose(const struct server_files *servers, size_t count,
 // Returns the number in a small file: -1 if the file does not exist, -2 if it is unreadable or has
 // no number.
 int64_t file_number(const char *directory, const char *name);
+
+// Finds the zxid at which adopt would end; reads only the newest log that has a record.
+// Errors: those of txn_log_read. `*zxid` then covers the records before the damage.
+enum error server_files_last_zxid(const struct server_files *files, uint64_t *zxid,
+                                  struct failure *failure);

@@ -75,6 +75,21 @@ static void take_odd(struct survey *survey, const struct note *note, struct jute
 
 // ---- /zookeeper --------------------------------------------------------------------------------
 
+// Finds "a" and 3888 in "server.1=a:2888:3888:participant". More addresses may follow a "|".
+static struct host_port election_address(const char *line)
+{
+    const char *host = line + strcspn(line, "=");
+    struct host_port address = {0};
+
+    host += *host == '=';
+    const char *colon = strchr(host + (*host == '[' ? strcspn(host, "]") : 0), ':');
+    const char *second = colon != NULL ? strchr(colon + 1, ':') : NULL;
+    if (second != NULL)
+        host_port_parse(host, (size_t)(colon - host),
+                        host_port_number(second + 1, strcspn(second + 1, ":;|")), &address);
+    return address;
+}
+
 // Parses lines such as "server.1=a:2888:3888:participant;0.0.0.0:2181".
 static void take_config(struct survey *survey, char *text)
 {
@@ -84,8 +99,9 @@ static void take_config(struct survey *survey, char *text)
          line = strtok_r(NULL, "\n", &rest)) {
         survey->has_groups |= strncmp(line, "group.", 6) == 0;
         if (strncmp(line, "server.", 7) == 0 && survey->server_count < SURVEY_SERVERS_MAX)
-            survey->servers[survey->server_count++] = (struct listed_server){
-                strtoll(line + 7, NULL, 10), strstr(line, ":observer") == NULL};
+            survey->servers[survey->server_count++] =
+                (struct listed_server){strtoll(line + 7, NULL, 10),
+                                       strstr(line, ":observer") == NULL, election_address(line)};
     }
 }
 

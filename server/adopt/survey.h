@@ -2,6 +2,7 @@
 // Collects what the operator must know about a finished draft.
 #pragma once
 
+#include "base/host_port.h"
 #include "server/adopt/draft.h"
 
 enum { SURVEY_SERVERS_MAX = 255 };
@@ -9,6 +10,7 @@ enum { SURVEY_SERVERS_MAX = 255 };
 struct listed_server {
     int64_t number;
     bool votes;
+    struct host_port election; // its first address; port 0: not known
 };
 
 struct survey {

@@ -56,7 +56,9 @@ enum error new_cluster_require_complete(struct disk *disk, struct failure *failu
     if (there)
         return failure_set(failure, ERROR_FOREIGN,
                            "curlewd restore or curlewd adopt in this data directory was only "
-                           "prepared or was interrupted: run it again, without --prepare");
+                           "prepared or was interrupted: run it again, without --prepare, only on "
+                           "the one host that creates the cluster. On a host that is to join, "
+                           "empty the directory");
     return ERROR_OK;
 }
 
@@ -88,8 +90,10 @@ static void remove_file(void *context, const char *name)
 static enum error empty(struct disk *disk)
 {
     static const char *const directories[] = {"journal", "checkpoint"};
-    enum error error = disk->operations->remove(disk, "identity");
+    enum error error = disk->operations->remove(disk, PROVENANCE_FILE);
 
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        error = disk->operations->remove(disk, "identity");
     for (size_t i = 0; i < 2 && (error == ERROR_OK || error == ERROR_MISSING); i++) {
         struct emptying emptying = {.disk = disk, .directory = directories[i]};
         error = disk->operations->list(disk, directories[i], remove_file, &emptying);
@@ -147,6 +151,33 @@ enum error new_cluster_open(struct new_cluster *cluster, const struct options *o
         error = prepare_directory(cluster);
     if (error == ERROR_OK)
         error = state_open(live, options->map_bytes, &cluster->state, failure);
+    free(live);
+    return error;
+}
+
+// Removes a database that an earlier adopt has left in the live directory.
+static void remove_saved(const struct options *options, const char *name)
+{
+    char *live = options_live_dir(options), *file = memory_format("%s/%s", live, name);
+
+    unlink(file);
+    free(file);
+    free(live);
+}
+
+enum error new_cluster_replace(struct new_cluster *cluster)
+{
+    enum error error = disk_replace(cluster->disk, "", marker, "", 0);
+
+    if (error != ERROR_OK)
+        return failure_set(cluster->failure, error, "the file \"%s\" could not be written: %s",
+                           marker, error_entry(error)->title);
+    remove_saved(cluster->options, FIRST_STATE);
+    error = prepare_directory(cluster);
+    if (error != ERROR_OK)
+        return error;
+    char *live = options_live_dir(cluster->options);
+    error = state_open(live, cluster->options->map_bytes, &cluster->state, cluster->failure);
     free(live);
     return error;
 }
@@ -216,16 +247,6 @@ static enum error write_checkpoint(struct new_cluster *cluster, struct checkpoin
     return ERROR_OK;
 }
 
-// Removes the database that an earlier `adopt --prepare` left, because a restore does not use it.
-static void remove_prepared(const struct options *options)
-{
-    char *live = options_live_dir(options), *file = memory_format("%s/" PREPARED_STATE, live);
-
-    unlink(file);
-    free(file);
-    free(live);
-}
-
 static enum error remove_marker(struct disk *disk)
 {
     enum error error = disk->operations->remove(disk, marker);
@@ -268,22 +289,33 @@ enum error new_cluster_abandon(const struct options *options, struct failure *fa
                              error_entry(error)->title);
 }
 
-enum error new_cluster_write(struct new_cluster *cluster)
+enum error new_cluster_fill(struct new_cluster *cluster)
 {
     struct checkpoint_info info;
 
-    remove_prepared(cluster->options);
+    remove_saved(cluster->options, PREPARED_STATE); // a restore does not use it
     enum error error = found(cluster, new_cluster_members(cluster->options).node[0]);
     if (error == ERROR_OK)
         error = write_checkpoint(cluster, &info);
     if (error == ERROR_OK)
         error = write_journal(cluster, &info.position);
-    if (error != ERROR_OK)
-        return error;
-    error = remove_marker(cluster->disk);
+    return error;
+}
+
+enum error new_cluster_complete(struct new_cluster *cluster)
+{
+    enum error error = remove_marker(cluster->disk);
+
     return error == ERROR_OK ? error
                              : failure_set(cluster->failure, error,
                                            "the file \"%s\" could not be removed", marker);
+}
+
+enum error new_cluster_write(struct new_cluster *cluster)
+{
+    enum error error = new_cluster_fill(cluster);
+
+    return error == ERROR_OK ? new_cluster_complete(cluster) : error;
 }
 
 void new_cluster_close(struct new_cluster *cluster, bool undo)

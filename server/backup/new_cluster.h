@@ -13,15 +13,20 @@
 #define PREPARED_STATE "prepared.mdb" // for the next adopt
 #define FIRST_STATE    "first.mdb" // for the first start, which then need not load the checkpoint
 
-enum { NEW_CLUSTER_CREATED_PATHS = 3 };
+#define PROVENANCE_FILE "adopted-from" // in the data directory; see server/adopt/provenance.h
+
+enum {
+    NEW_CLUSTER_CREATED_PATHS = 3,
+    NEW_CLUSTER_BOOTS = 1, // the boot count of a directory in which no node was started
+};
 
 struct new_cluster {
-    struct state *state; // initially empty
+    struct state *state;      // initially empty
+    struct disk *disk;        // NULL if the directory could not be locked
+    struct identity identity; // set by new_cluster_fill
     // Private:
     const struct options *options;
     struct failure *failure;
-    struct disk *disk;
-    struct identity identity;
     bool marked; // this process created the file "restoring"
     char *
         created_paths[NEW_CLUSTER_CREATED_PATHS]; // directories and files that this process created
@@ -43,8 +48,14 @@ struct paxos_members new_cluster_members(const struct options *options);
 // error messages to `failure`. Ownership: call new_cluster_close, even after an error.
 enum error new_cluster_open(struct new_cluster *cluster, const struct options *options,
                             struct failure *failure);
+// Continues a new_cluster_open that has refused a node's directory, and deletes that node's data.
+// The directory is incomplete from the first step on, and stays so after `undo`.
+enum error new_cluster_replace(struct new_cluster *cluster);
 // Makes the state durable and completes the directory.
 enum error new_cluster_write(struct new_cluster *cluster);
+// The two halves of new_cluster_write, for a caller that adds a file.
+enum error new_cluster_fill(struct new_cluster *cluster);
+enum error new_cluster_complete(struct new_cluster *cluster);
 // Closes the cluster. `undo` removes what new_cluster_open created; it must be false after
 // new_cluster_write. Accepts a zeroed struct.
 void new_cluster_close(struct new_cluster *cluster, bool undo);

@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "edge/door/listen_address.h"
 #include "paxos/net/secret.h"
+#include "server/adopt/adopt.h"
 #include "server/backup/new_cluster.h"
 #include "server/members/directory.h"
 #include "server/host/fatal.h"
@@ -494,6 +495,8 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
         error = peer_list_parse(options->peers, &node->list, failure);
     if (error == ERROR_OK)
         error = take_over(node, failure);
+    if (error == ERROR_OK)
+        error = adopt_require_current(options, failure);
     if (error == ERROR_OK)
         error = open_directory(node, &owner, failure);
     if (error == ERROR_OK)

@@ -455,6 +455,23 @@ enum error identity_boot(struct disk *disk, uint16_t node, struct identity *iden
     return try_restore(disk, error) ? boot(disk, node, identity, failure) : error;
 }
 
+bool identity_peek(struct disk *disk, struct identity *identity)
+{
+    struct copy copies[COPIES];
+    const struct copy *newest;
+    struct disk_file *file;
+    struct failure ignored;
+
+    if (disk->operations->open(disk, file_name, DISK_READ, &file) != ERROR_OK)
+        return false;
+    bool intact = read_copies(file, copies, &ignored) == ERROR_OK && copies[0].valid &&
+                  copies[1].valid && choose_copy(copies, &newest, &ignored) == ERROR_OK;
+    disk->operations->close(file);
+    if (intact)
+        *identity = newest->identity;
+    return intact;
+}
+
 static enum error write_times(struct disk *disk, const struct identity *identity, unsigned times,
                               struct failure *failure)
 {

@@ -27,6 +27,8 @@ enum error identity_require_none(struct disk *disk, struct failure *failure);
 // format version or node), DISK_FULL, IO.
 enum error identity_boot(struct disk *disk, uint16_t node, struct identity *identity,
                          struct failure *failure);
+// Reads the identity without changing it. Returns false unless both of its copies are intact.
+bool identity_peek(struct disk *disk, struct identity *identity);
 // Durably makes the node an initial member of a new cluster. `members` must be in ascending order
 // of node. It must include this node with its incarnation (asserted). The identity must come from
 // identity_boot. It must belong to no cluster yet (asserted).

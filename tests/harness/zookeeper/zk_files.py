@@ -326,7 +326,7 @@ class Server:
 
 
 def configuration(voters: int, observers: int = 0) -> bytes:
-    """The value of /zookeeper/config."""
+    """The value of /zookeeper/config. It names no host, so that `adopt --stopped-last` contacts none."""
     roles = ['participant'] * voters + ['observer'] * observers
-    lines = [f'server.{number}=zk{number}.example:2888:3888:{role};0.0.0.0:2181\n' for number, role in enumerate(roles, 1)]
+    lines = [f'server.{number}=0.0.0.0:2888:3888:{role};0.0.0.0:2181\n' for number, role in enumerate(roles, 1)]
     return ''.join(lines).encode() + b'version=100000000'

@@ -134,6 +134,9 @@ tests_unit_server_replication_test_fitness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/host/test_memory_limit
 tests_unit_server_host_test_memory_limit_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/adopt/test_ports
+tests_unit_server_adopt_test_ports_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/backup/test_choice
 tests_unit_server_backup_test_choice_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
