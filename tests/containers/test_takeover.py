@@ -15,6 +15,7 @@ from .lib.reader import WORKSTATION, Reader, blocks
 
 GUIDE = 'docs/from-zookeeper.md'
 SETTINGS = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'dataDir=/var/lib/zookeeper', 'clientPort=2181']
+FENCE = '/var/lib/curlew/zookeeper-replaced'
 LONG_NAME = '/' + 'n' * 9000  # longer than Curlew's limit for paths
 
 
@@ -54,11 +55,11 @@ class Site:
                                     f'echo {number} >/var/lib/zookeeper/myid; systemctl enable zookeeper; systemctl start zookeeper')
         self.await_servers('zookeeper')
 
-    def await_servers(self, service):
-        """Checks that only this service runs on each host, and waits until it serves clients."""
+    def await_servers(self, service, *armed):
+        """Checks that only these services run on each host, and waits until the first one serves clients."""
         ask = "timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; printf srvr >&3; cat <&3' || true"
         for name in self.names:
-            assert self.machines.run(name, 'for each in zookeeper curlewd; do systemctl -q is-active $each && echo $each; done; true') == service
+            assert self.machines.run(name, 'for each in zookeeper curlewd; do systemctl -q is-active $each && echo $each; done; true').split() == [service, *armed]
             wait_until(lambda: 'Mode: ' in self.machines.run(name, ask), 90, f'{name} serves clients')
             assert ('curlew' in self.machines.run(name, ask)) == (service == 'curlewd')
 
@@ -77,28 +78,28 @@ class Site:
         return f'''python3 -c "from kazoo.client import KazooClient
 client = KazooClient('{self.hosts}'); client.start(60); client.{method}('{path}'); client.stop()"'''
 
-    def reboot(self, service):
+    def reboot(self, *services):
         self.machines.reboot(self.names[0])
-        self.reader.shell.run(f'on {self.names[0]}.example -O exit || true')  # the shared ssh connection is dead
-        self.await_servers(service)
+        self.await_servers(*services)
 
-    def refuse_after_the_stop(self, switch):
-        """Creates a znode that Curlew cannot store, after the preparation. The switch must fail and leave ZooKeeper
-        running and enabled."""
+    def await_status(self, text):
         for name in self.names:
-            self.machines.run(name, f'''cat >/usr/local/bin/curlewd <<'END'
-#!/bin/sh
-/usr/bin/curlewd "$@" || exit
-{self.request("create", LONG_NAME)}
-END
-chmod +x /usr/local/bin/curlewd''')
-        self.reader.type(*switch)
-        assert 'cannot be kept' in self.reader.shell.stderr()
-        self.await_servers('zookeeper')
+            wait_until(lambda: text in self.machines.run(name, 'curlewd health || true'), 60, f'{name} says "{text}"')
+
+    def everywhere(self, script):
         for name in self.names:
-            assert self.machines.run(name, 'systemctl is-enabled zookeeper curlewd || true').split() == ['enabled', 'disabled']
-            self.machines.run(name, 'rm -rf /usr/local/bin/curlewd /var/lib/private/curlew')
+            self.machines.run(name, script)
+
+    def refuse_after_the_stop(self, stop):
+        """Creates a znode that Curlew cannot store. The nodes must leave the way free for ZooKeeper."""
+        self.machines.run(WORKSTATION, self.request('create', LONG_NAME))
+        self.reader.type(*stop)
+        self.await_status('cannot be kept')
+        wait_until(lambda: not any(self.machines.run(name, f'ls {FENCE} 2>/dev/null || true') for name in self.names), 60, 'no fence is left')
+        self.everywhere('systemctl enable zookeeper; systemctl start zookeeper')
+        self.await_servers('zookeeper', 'curlewd')
         self.machines.run(WORKSTATION, self.request('delete', LONG_NAME))
+        self.await_status('ready to take over')
 
 
 @pytest.fixture
@@ -120,31 +121,31 @@ def site(names, packages, tmp_path):
 @pytest.mark.parametrize('names', ['a', 'abc'])
 def test_takeover_and_return_to_zookeeper_work(site, names):
     reader = site.reader
-    (three_hosts, one_server), (switch_one, switch_three) = blocks(GUIDE, '1. Name the hosts'), blocks(GUIDE, '4. Switch')
-    ways = [(one_server, switch_one), (three_hosts, switch_three)]
-    name_hosts, switch = ways.pop(len(names) > 1)
+    (arm, ready), stop = blocks(GUIDE, 'The three commands')
+    if len(names) == 1:
+        arm, ready = arm.replace(' b.example c.example', ''), ['...', 'this node is ready to take over: stop ZooKeeper']
     site.start_zookeeper()
-    reader.type(*name_hosts)
-    reader.follow(GUIDE, '2. Install Curlew without starting it')
-    site.reboot('zookeeper')
     site.start_program()
-    reader.follow(GUIDE, '3. Try it')
-    site.refuse_after_the_stop(switch)
+    reader.type(arm, ready)
+    site.check_program('armed')
+    if len(names) > 1:  # a single server would be taken over
+        site.reboot('zookeeper', 'curlewd')
+        site.await_status('ready to take over')
+    site.refuse_after_the_stop(stop)
     site.check_program('refused')
 
-    reader.type(*switch)
-    site.await_servers('curlewd')
-    reader.type(switch[0], ['a.example has switched'])  # running the switch again changes nothing
-    site.await_servers('curlewd')
-    reader.type('for host in $hosts; do on $host systemctl stop curlewd; done')
-    reader.type(switch[0], ['a.example has switched'])  # even while Curlew is down
-    reader.type('for host in $hosts; do on $host systemctl start curlewd; done')
+    reader.type(*stop)
     site.await_servers('curlewd')
     site.check_program('switched')
-    reader.follow(GUIDE, '5. Check the cluster')
+    reader.follow(GUIDE, 'Check the cluster')
+    site.everywhere('curlewd take-over /etc/zookeeper/conf/zoo.cfg')  # changes nothing
+    site.everywhere('systemctl stop curlewd')
+    site.everywhere('systemctl enable zookeeper; systemctl start zookeeper; ! systemctl -q is-active zookeeper')
+    site.everywhere('systemctl start curlewd')
+    site.await_servers('curlewd')
     reader.type(f'curlew sessions | grep {site.owner:x}', ['...adopted...'])
     reader.type('env -u CURLEW_TOKEN_FILE curlew put /outside open')
-    reader.follow(GUIDE, '6. Restrict access')
+    reader.follow(GUIDE, 'Restrict access')
     reader.type('! env -u CURLEW_TOKEN_FILE curlew put /outside closed && curlew get /outside', ['open'])
     site.reboot('curlewd')
     site.check_program('rebooted')
@@ -155,4 +156,4 @@ def test_takeover_and_return_to_zookeeper_work(site, names):
     site.reboot('zookeeper')
     site.start_program()
     site.check_program('back')
-    assert reader.untyped(GUIDE) == [command for command, _ in ways[0]]
+    assert len(reader.untyped(GUIDE)) == (len(names) == 1)
