@@ -620,6 +620,28 @@ bool options_is_given(const struct options *options, const char *name)
     return options->sources[row - rows] != OPTION_PRESET;
 }
 
+bool options_next_given(const struct options *options, struct option_given *given)
+{
+    size_t at = given->next_row, used = 0;
+
+    while (at < ROW_COUNT && options->sources[at] == OPTION_PRESET)
+        at++;
+    if (at == ROW_COUNT)
+        return false;
+    *given = (struct option_given){.next_row = at + 1,
+                                   .is_input = rows[at].type == OPTION_INPUT,
+                                   .is_output = rows[at].type == OPTION_OUTPUT};
+    environment_name(&rows[at], given->variable);
+    const void *field = (const char *)options + rows[at].offset;
+    const char *const *values = rows[at].type == OPTION_LIST
+                                    ? ((const struct option_list *)field)->values
+                                    : (const char *const[]){options->texts[at], NULL};
+    for (; *values != NULL; values++)
+        used += (size_t)snprintf(given->text + used, sizeof given->text - used, "%s%s",
+                                 used > 0 ? "," : "", *values);
+    return true;
+}
+
 char *options_live_dir(const struct options *options)
 {
     if (options->live_dir[0] != '\0')
@@ -676,6 +698,8 @@ void options_help(FILE *to)
         "                       [--up-to-damage] [OPTION]...\n"
         "   or: curlewd adopt DIR... [--log-dir DIR]... [--dry-run] [--prepare]\n"
         "                     [--stopped-last] [--leave-out] [OPTION]...\n"
+        "   or: curlewd take-over ZOO_CFG [--dry-run] [--leave-out] [--without KEY]...\n"
+        "                         [OPTION]...\n"
         "Run a node of Curlew, a coordination service for HTTP and ZooKeeper clients.\n\n"
         "Subcommands:\n"
         "  health   Check whether the node at --listen is ready. Prints one line and\n"
@@ -700,6 +724,13 @@ void options_help(FILE *to)
         "           --stopped-last    one directory is enough: its server led, and was\n"
         "                             stopped after the others\n"
         "           --leave-out       go on without what cannot be kept\n"
+        "  take-over\n"
+        "           Check this host's ZooKeeper, translate its settings, and arm the\n"
+        "           service curlewd, which takes over when all ZooKeepers have stopped.\n"
+        "           With --data-dir, arm that directory and print the settings.\n"
+        "           --dry-run         only check, and print the settings\n"
+        "           --leave-out       as for adopt\n"
+        "           --without KEY     go on without this security setting of ZooKeeper\n"
         "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
         "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
         "the environment; both are read at each start. In a variable, separate the values\n"

@@ -4,6 +4,7 @@
 // default.
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 
@@ -92,12 +93,22 @@ struct options {
     const char *texts[OPTIONS_MAX]; // the value as given; the last one if repeated
 };
 
+// An option that the command line or the environment has set.
+struct option_given {
+    size_t next_row; // 0 before the first call of options_next_given
+    char variable[64];
+    char text[OPTION_TEXT_MAX + PATH_MAX]; // as the variable would have it
+    bool is_input, is_output;              // it is a path that the node reads, or creates
+};
+
 // Fills every field. Strings point into argv, the environment, static memory or *options itself.
 // Errors: USAGE, with a message that names the option and its bounds, or a similar option.
 enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure);
 void options_help(FILE *to);
 // Returns whether the command line or the environment has set the option `name`, such as "id".
 bool options_is_given(const struct options *options, const char *name);
+// Advances to the next option that is set. Returns false after the last one.
+bool options_next_given(const struct options *options, struct option_given *given);
 // Returns the path of the live directory. Ownership: the caller frees it.
 char *options_live_dir(const struct options *options);
 // Checks the options that name paths, as paths.h says. Call it before any of them is used.

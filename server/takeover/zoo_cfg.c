@@ -9,7 +9,7 @@
 #include <strings.h>
 
 #include "base/memory.h"
-#include "server/takeover/small_file.h"
+#include "server/takeover/text_file.h"
 
 #define SERVER "server."
 
@@ -89,7 +89,7 @@ static enum error load(const char *path, struct zoo_cfg *cfg, struct failure *fa
 {
     char *text;
     size_t length;
-    enum error error = small_file_read(path, &text, &length, failure);
+    enum error error = text_file_read(path, &text, &length, failure);
 
     if (error != ERROR_OK)
         return error;
@@ -158,7 +158,7 @@ static enum error add_server(const char *path, const struct property *line, stru
 static enum error find_self(const char *path, struct zoo_cfg *cfg, struct failure *failure)
 {
     char *file = memory_format("%s/myid", cfg->data_dir), *text;
-    enum error error = small_file_read(file, &text, NULL, failure);
+    enum error error = text_file_read(file, &text, NULL, failure);
     int64_t number;
 
     if (error == ERROR_OK) {

@@ -97,10 +97,16 @@ static int run_adopt(const struct task *task, const struct options *options)
     return adopt_run(options, &task->adopt);
 }
 
+static int run_takeover(const struct task *task, const struct options *options)
+{
+    return takeover_run(options, &task->takeover);
+}
+
 static const struct task_kind kinds[] = {
-    {"health", false, false, run_health}, {"token", false, false, run_token},
-    {"check", true, false, run_check},    {"export", true, false, run_export},
-    {"restore", true, true, run_restore}, {"adopt", false, true, run_adopt},
+    {"health", false, false, run_health},     {"token", false, false, run_token},
+    {"check", true, false, run_check},        {"export", true, false, run_export},
+    {"restore", true, true, run_restore},     {"adopt", false, true, run_adopt},
+    {"take-over", false, true, run_takeover},
 };
 
 static const struct task_kind *find_kind(const char *name)
@@ -223,6 +229,27 @@ static enum error take_adoption(int *argc, char ***argv, struct adopt_request *r
     return ERROR_OK;
 }
 
+static enum error take_takeover(int *argc, char ***argv, struct takeover_request *request,
+                                struct failure *failure)
+{
+    const char *keys;
+
+    request->dry_run = take_flag(argc, *argv, "--dry-run");
+    request->leave_out = take_flag(argc, *argv, "--leave-out");
+    while ((keys = take_value(argc, *argv, "--without")) != NULL) {
+        size_t used = strlen(request->without), room = sizeof request->without - used;
+        if (keys[0] == '\0' || is_option(keys) || strlen(keys) + 1 >= room)
+            return failure_set(failure, ERROR_USAGE,
+                               "--without takes keys of zoo.cfg, as in --without skipACL");
+        snprintf(request->without + used, room, "%s%s", used > 0 ? "," : "", keys);
+    }
+    request->zoo_cfg = take(argc, argv);
+    if (request->zoo_cfg == NULL || request->zoo_cfg[0] == '\0' || is_option(request->zoo_cfg))
+        return failure_set(failure, ERROR_USAGE,
+                           "take-over needs ZooKeeper's zoo.cfg: name it before the options");
+    return ERROR_OK;
+}
+
 enum error task_take(int *argc, char ***argv, struct task *task, struct failure *failure)
 {
     *task = (struct task){.kind = *argc > 1 ? find_kind((*argv)[1]) : NULL};
@@ -233,6 +260,8 @@ enum error task_take(int *argc, char ***argv, struct task *task, struct failure 
         return ERROR_OK;
     if (task->kind->run == run_adopt)
         return take_adoption(argc, argv, &task->adopt, failure);
+    if (task->kind->run == run_takeover)
+        return take_takeover(argc, argv, &task->takeover, failure);
     if (!task->kind->reads_backup)
         return ERROR_OK;
     task->source = (struct restore_source){.names = {take(argc, argv)}, .count = 1};

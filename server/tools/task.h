@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The subcommands of curlewd, which it runs instead of a node: `health`, `token`, `check BACKUP`,
-// `export BACKUP [PATH]`, `restore SOURCE... [--lost LIST] [--up-to-damage] [--without-tokens]` and
-// `adopt DIR...`.
+// `export BACKUP [PATH]`, `restore SOURCE... [--lost LIST] [--up-to-damage] [--without-tokens]`,
+// `adopt DIR...` and `take-over ZOO_CFG`.
 #pragma once
 
 #include "server/adopt/adopt.h"
 #include "server/backup/restore.h"
+#include "server/takeover/command.h"
 
 struct task_kind;
 
@@ -14,6 +15,7 @@ struct task {
     struct restore_source source; // the input; one backup, except for `restore`
     const char *path;             // subtree to export; NULL: not given
     struct adopt_request adopt;
+    struct takeover_request takeover;
 };
 
 // Removes the subcommand, its operands and its own options from the arguments. Afterwards argv[0]

@@ -8,4 +8,4 @@
 
 // Reads a regular file of less than 1 MiB, and appends a NUL. `length` may be NULL. Errors:
 // MISSING, IO, with a message; *text is then NULL. Ownership: free.
-enum error small_file_read(const char *path, char **text, size_t *length, struct failure *failure);
+enum error text_file_read(const char *path, char **text, size_t *length, struct failure *failure);

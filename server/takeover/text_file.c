@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/takeover/small_file.h"
+#include "server/takeover/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +25,7 @@ static const char *fill(int fd, char *text, size_t *length)
     return got < 0 ? strerror(errno) : *length == BYTES_MAX ? strerror(EFBIG) : NULL;
 }
 
-enum error small_file_read(const char *path, char **text, size_t *length, struct failure *failure)
+enum error text_file_read(const char *path, char **text, size_t *length, struct failure *failure)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     size_t used = 0;

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+// All checks come before the first write. Standard output has only the settings.
+#include "server/takeover/command.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "server/adopt/adopt.h"
+#include "server/config/debris.h"
+#include "server/config/paths.h"
+#include "server/takeover/keys.h"
+#include "server/takeover/process.h"
+#include "server/takeover/settings.h"
+#include "server/takeover/target.h"
+
+struct takeover {
+    const struct takeover_request *request;
+    const char *data_dir;
+    struct order order;
+    struct zoo_cfg cfg;
+    long process;               // of ZooKeeper; 0: none is visible
+    struct properties flags;    // from its command line
+    struct properties own;      // the operator's variables
+    struct properties settings; // the variables that the command stores or prints
+    struct options node;        // what the node will get
+    struct failure failure;
+};
+
+// Keeps symbolic links, because their targets may change. Ownership: free.
+static char *absolute(const char *path)
+{
+    char *here = path[0] != '/' ? getcwd(NULL, 0) : NULL;
+    char *whole = here != NULL ? memory_format("%s/%s", here, path) : memory_string(path);
+
+    free(here);
+    return whole;
+}
+
+// systemd, Docker and the shell would each read some characters in their own way.
+static bool is_plain(const char *text)
+{
+    for (const char *at = text; *at != '\0'; at++) {
+        if ((unsigned char)*at < ' ' || strchr("\"'\\", *at) != NULL)
+            return false;
+    }
+    return true;
+}
+
+// ---- The settings ------------------------------------------------------------------------------
+
+static enum error take_option(struct takeover *takeover, const struct option_given *given)
+{
+    bool is_path = given->is_input || (given->is_output && strcmp(given->text, "-") != 0);
+
+    if (given->is_input && path_check_input(given->variable, given->text, &takeover->failure))
+        return ERROR_IO;
+    char *value =
+        is_path && given->text[0] != '\0' ? absolute(given->text) : memory_string(given->text);
+    bool plain = is_plain(value);
+    properties_set(&takeover->own, given->variable, value);
+    properties_set(&takeover->settings, given->variable, value);
+    free(value);
+    if (plain)
+        return ERROR_OK;
+    return failure_set(&takeover->failure, ERROR_IO,
+                       "%s cannot be stored with a quote, a backslash or a control character",
+                       given->variable);
+}
+
+static void export_all(const struct properties *variables)
+{
+    for (size_t i = 0; i < variables->count; i++)
+        setenv(variables->items[i].key, variables->items[i].value, 1);
+}
+
+static enum error translate(struct takeover *takeover, const struct options *options)
+{
+    struct translation translation = {.cfg = &takeover->cfg,
+                                      .flags = &takeover->flags,
+                                      .own = &takeover->own,
+                                      .audit = "-",
+                                      .notes = stderr};
+    struct option_given given = {0};
+    enum error error = zoo_cfg_read(takeover->order.zoo_cfg, &takeover->cfg, &takeover->failure);
+
+    takeover->process = process_find(takeover->order.zoo_cfg, &takeover->flags);
+    while (error == ERROR_OK && options_next_given(options, &given))
+        error = take_option(takeover, &given);
+    if (error == ERROR_OK)
+        error = settings_translate(&translation, &takeover->settings, &takeover->failure);
+    if (error != ERROR_OK)
+        return error;
+    export_all(&takeover->own);
+    export_all(&takeover->settings);
+    return options_parse(0, NULL, &takeover->node, &takeover->failure);
+}
+
+static void print_settings(const struct takeover *takeover)
+{
+    for (size_t i = 0; i < takeover->settings.count; i++)
+        printf("%s=%s\n", takeover->settings.items[i].key, takeover->settings.items[i].value);
+    fflush(stdout);
+}
+
+// ---- The checks --------------------------------------------------------------------------------
+
+static enum error judge(struct takeover *takeover)
+{
+    const struct options *node = &takeover->node;
+    struct keys_case given = {.cfg = &takeover->cfg,
+                              .flags = &takeover->flags,
+                              .options = node,
+                              .without = takeover->request->without};
+
+    if (takeover->process == 0)
+        fputs(
+            "curlewd: no ZooKeeper with this zoo.cfg is visible, so the -D settings of its "
+            "command line are not checked\n",
+            stderr);
+    enum error error = keys_judge(&given, stderr, &takeover->failure);
+    if (error == ERROR_OK && node->peers[0] != '\0' && node->peer_secret[0] == '\0' &&
+        node->peer_certificate[0] == '\0')
+        fputs(
+            "curlewd: the peer port has no secret: open it only between the hosts, or give "
+            "--peer-secret\n",
+            stderr);
+    return error;
+}
+
+// Returns the exit status of adopt's dry run, whose report goes to standard error.
+static int try_adopting(const struct takeover *takeover)
+{
+    struct adopt_request request = {.directories = {takeover->cfg.data_dir},
+                                    .count = 1,
+                                    .log_directories = {takeover->cfg.log_dir},
+                                    .log_count = 1,
+                                    .dry_run = true,
+                                    .leave_out = takeover->order.leave_out,
+                                    .by_nodes = true};
+    int output = dup(STDOUT_FILENO);
+
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    int status = adopt_run(&takeover->node, &request);
+    fflush(stdout);
+    dup2(output, STDOUT_FILENO);
+    close(output);
+    return status;
+}
+
+// ---- The run -----------------------------------------------------------------------------------
+
+static int refuse(const struct takeover *takeover)
+{
+    debris_print(&takeover->failure);
+    return EXIT_FAILURE;
+}
+
+static void say_fenced(const struct takeover *takeover)
+{
+    fprintf(stderr,
+            "curlewd: the takeover is under way or done (%s/" ORDER_FENCE
+            " exists); nothing was changed\n",
+            takeover->data_dir);
+}
+
+static int arm_directory(struct takeover *takeover)
+{
+    if (target_arm(&takeover->node, &takeover->order, &takeover->failure) != ERROR_OK)
+        return refuse(takeover);
+    print_settings(takeover);
+    fprintf(stderr,
+            "curlewd: %s is armed: start curlewd with these settings, or restart it. The "
+            "supervisor must not start ZooKeeper while %s/" ORDER_FENCE " exists\n",
+            takeover->data_dir, takeover->data_dir);
+    return EXIT_SUCCESS;
+}
+
+static int run(struct takeover *takeover, const struct options *options)
+{
+    if (translate(takeover, options) != ERROR_OK)
+        return refuse(takeover);
+    if (order_is_fenced(takeover->data_dir)) {
+        print_settings(takeover);
+        say_fenced(takeover);
+        return EXIT_SUCCESS;
+    }
+    if (judge(takeover) != ERROR_OK)
+        return refuse(takeover);
+    int status = try_adopting(takeover);
+    if (status != EXIT_SUCCESS)
+        return status;
+    if (!takeover->request->dry_run)
+        return arm_directory(takeover);
+    print_settings(takeover);
+    return EXIT_SUCCESS;
+}
+
+int takeover_run(const struct options *options, const struct takeover_request *request)
+{
+    struct takeover takeover = {
+        .request = request, .data_dir = options->data_dir, .order.leave_out = request->leave_out};
+    char *zoo_cfg = absolute(request->zoo_cfg);
+
+    snprintf(takeover.order.zoo_cfg, sizeof takeover.order.zoo_cfg, "%s", zoo_cfg);
+    free(zoo_cfg);
+    if (!options_is_given(options, "data-dir") && !request->dry_run) {
+        fputs("curlewd: name the data directory of the new node with --data-dir\n", stderr);
+        return EXIT_FAILURE;
+    }
+    int status = run(&takeover, options);
+    zoo_cfg_deinit(&takeover.cfg);
+    properties_deinit(&takeover.flags);
+    properties_deinit(&takeover.own);
+    properties_deinit(&takeover.settings);
+    return status;
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decides what becomes of each of ZooKeeper's settings, and tells the operator.
+#pragma once
+
+#include <stdio.h>
+
+#include "server/config/options.h"
+#include "server/takeover/zoo_cfg.h"
+
+enum { KEYS_CONNECTIONS = 10000 }; // the default of both limits for connections
+
+struct keys_case {
+    const struct zoo_cfg *cfg;
+    const struct properties *flags; // from the server's command line (process.h)
+    const struct options *options;  // of the new node
+    const char *without;            // keys that the operator gives up, separated by commas
+};
+
+// Writes a line for each key that is not kept, never with its value. Errors: USAGE, with a
+// message, if such a key concerns security and is not in `without`.
+enum error keys_judge(const struct keys_case *given, FILE *notes, struct failure *failure);
