@@ -276,7 +276,7 @@ enum error new_cluster_abandon(const struct options *options, struct failure *fa
     enum error error = disk_posix_open(options->data_dir, &disk, failure);
     if (error != ERROR_OK)
         return error;
-    remove_prepared(options);
+    remove_saved(options, PREPARED_STATE);
     error = find_marker(disk, &there);
     if (error == ERROR_OK && there)
         error = empty(disk);

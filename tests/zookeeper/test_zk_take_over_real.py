@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Armed nodes replace three real ZooKeepers, while clients write and hold a lock. The operator does the steps in a
 random order, repeats them, starts ZooKeeper again and kills nodes."""
+import os
 import random
 import time
 
@@ -15,6 +16,13 @@ pytestmark = [pytest.mark.optimised, pytest.mark.filterwarnings('ignore::Depreca
 
 WRITERS = ('kazoo-1', 'kazoo-2')
 STEPS = 14
+
+
+@pytest.fixture
+def seed():
+    value = int(os.environ.get('CURLEW_SEED') or 1)
+    print(f'repeat with CURLEW_SEED={value}')
+    return value
 
 
 def restart(site, number):

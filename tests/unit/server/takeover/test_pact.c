@@ -7,7 +7,7 @@
 
 #include "tests/unit/cmocka_test.h"
 
-enum { HOSTS = 3, QUEUE_MAX = 8, SEEDS = 3000, STEPS = 600, ENSEMBLE = 77 };
+enum { HOSTS = 3, QUEUE_MAX = 8, SEEDS = 1500, STEPS = 2000, ENSEMBLE = 77 };
 
 struct link {
     struct pact_state queue[QUEUE_MAX];
@@ -212,7 +212,7 @@ static void run_with_faults(struct world *world, uint64_t seed)
 
 static void settle(struct world *world)
 {
-    for (unsigned step = 0; step < 3 * STEPS; step++) {
+    for (unsigned step = 0; step < STEPS; step++) {
         work(world, false);
         check(world);
     }
