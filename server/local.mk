@@ -18,6 +18,7 @@ server_libserver_a_SOURCES = \
 	server/adopt/txn_log.c server/adopt/txn_log.h \
 	server/backup/check.c server/backup/check.h \
 	server/backup/choice.c server/backup/choice.h \
+	server/backup/erase.c server/backup/erase.h \
 	server/backup/export.c server/backup/export.h \
 	server/backup/file_kind.c server/backup/file_kind.h \
 	server/backup/new_cluster.c server/backup/new_cluster.h \
@@ -26,6 +27,7 @@ server_libserver_a_SOURCES = \
 	server/backup/source.c server/backup/source.h \
 	server/backup/survivor.c server/backup/survivor.h \
 	server/backup/survivors.c server/backup/survivors.h \
+	server/backup/unused_cluster.c server/backup/unused_cluster.h \
 	server/catchup/catchup_tasks.c server/catchup/catchup_tasks.h \
 	server/catchup/catchup_thread.c server/catchup/catchup_thread.h \
 	server/catchup/growth.c server/catchup/growth.h \
@@ -43,6 +45,7 @@ server_libserver_a_SOURCES = \
 	server/config/limits.c server/config/limits.h \
 	server/config/names.c server/config/names.h \
 	server/config/options.c server/config/options.h \
+	server/config/own_number.c server/config/own_number.h \
 	server/config/paths.c server/config/paths.h \
 	server/config/peer_list.c server/config/peer_list.h \
 	server/config/protocols.c \
@@ -80,6 +83,7 @@ server_libserver_a_SOURCES = \
 	server/node/node_room.c \
 	server/node/node_upgrade.c \
 	server/node/prefault.c server/node/prefault.h \
+	server/node/traces.c server/node/traces.h \
 	server/replication/backlog.c server/replication/backlog.h \
 	server/replication/bulk_queue.c server/replication/bulk_queue.h \
 	server/replication/bulk_window.c server/replication/bulk_window.h \

@@ -113,6 +113,7 @@ static int run(struct options *options)
     static struct signals signals;
     struct failure failure = {0};
     enum log_level level;
+    bool port_taken = false;
 
     if (log_parse_level(options->log_level, &level))
         log_set_level(level);
@@ -127,15 +128,19 @@ static int run(struct options *options)
     if (error == ERROR_OK)
         error = limits_fit(options, &failure);
     if (error == ERROR_OK)
-        error = node_start(options, &signals.node, &failure);
+        error = node_start(options, &signals.node, &port_taken, &failure);
     if (error != ERROR_OK) {
         char quoted[LOG_QUOTED_MAX];
         const char *action =
             error == ERROR_CORRUPT
                 ? " action=\"keep the directory; docs/troubleshooting.md, Files are damaged\""
                 : "";
+        if (port_taken)
+            action = " action=\"to replace a ZooKeeper at this port, use curlewd take-over\"";
         log_write(LOG_ERROR, "cannot start", "error=%s reason=%s%s", error_entry(error)->slug,
                   log_quote(quoted, failure.text), action);
+        if (port_taken)
+            return (int)options->port_taken_status;
         return error == ERROR_USAGE ? EXIT_USAGE : EXIT_CANNOT_START;
     }
     wait_for_stop(&signals);

@@ -19,7 +19,7 @@
 #include "server/backup/check.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/scratch.h"
-#include "server/config/peer_list.h"
+#include "server/config/own_number.h"
 #include "storage/state/restart.h"
 #include "storage/view/sessions.h"
 
@@ -69,7 +69,7 @@ static enum error require_target(struct adopt *adopt)
     if (error != ERROR_OK || peers.count == 0)
         return error;
     gethostname(host, sizeof host - 1);
-    uint16_t number = options->id != 0 ? (uint16_t)options->id : peer_list_by_host(&peers, host);
+    uint16_t number = own_number(options, &peers);
     if (peer_list_find(&peers, number) != NULL)
         return ERROR_OK;
     return failure_set(

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "server/config/peer_list.h"
+#include "server/backup/erase.h"
+#include "server/config/own_number.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
@@ -22,14 +22,11 @@ static const char marker[] = "restoring";
 
 struct paxos_members new_cluster_members(const struct options *options)
 {
-    uint16_t number = (uint16_t)options->id;
-    char host[PEER_HOST_MAX] = "";
-    struct peer_list peers;
-    struct failure failure;
+    struct peer_list peers = {0};
+    struct failure ignored;
 
-    gethostname(host, sizeof host - 1);
-    if (number == 0 && peer_list_parse(options->peers, &peers, &failure) == ERROR_OK)
-        number = peer_list_by_host(&peers, host);
+    peer_list_parse(options->peers, &peers, &ignored); // options_parse has checked the list
+    uint16_t number = own_number(options, &peers);
     return (struct paxos_members){.epoch = EPOCH, .count = 1, .node = {number != 0 ? number : 1}};
 }
 
@@ -64,43 +61,23 @@ enum error new_cluster_require_complete(struct disk *disk, struct failure *failu
 
 // ---- The directory -----------------------------------------------------------------------------
 
-struct emptying {
-    struct disk *disk;
-    const char *directory;
-    enum error error;
-};
-
-// Skips lost+found, because the journal may be on a file system of its own.
-static void remove_file(void *context, const char *name)
-{
-    struct emptying *emptying = context;
-    struct buffer path = {0};
-
-    if (strcmp(name, "lost+found") == 0)
-        return;
-    buffer_printf(&path, "%s/%s", emptying->directory, name);
-    buffer_u8(&path, 0);
-    if (emptying->error == ERROR_OK)
-        emptying->error =
-            emptying->disk->operations->remove(emptying->disk, (const char *)path.data);
-    buffer_deinit(&path);
-}
-
 // Removes what an earlier attempt has written.
 static enum error empty(struct disk *disk)
 {
-    static const char *const directories[] = {"journal", "checkpoint"};
     enum error error = disk->operations->remove(disk, PROVENANCE_FILE);
 
     if (error == ERROR_OK || error == ERROR_MISSING)
         error = disk->operations->remove(disk, "identity");
-    for (size_t i = 0; i < 2 && (error == ERROR_OK || error == ERROR_MISSING); i++) {
-        struct emptying emptying = {.disk = disk, .directory = directories[i]};
-        error = disk->operations->list(disk, directories[i], remove_file, &emptying);
-        if (error == ERROR_OK)
-            error = emptying.error;
-    }
-    return error == ERROR_MISSING ? ERROR_OK : error;
+    return error == ERROR_OK || error == ERROR_MISSING ? erase_data(disk) : error;
+}
+
+// Returns whether the directory has an identity, but never had a cluster. A cluster may have
+// admitted that identity, but the node has promised nothing, so it counts as a lost disk there.
+static bool has_only_waited(struct disk *disk)
+{
+    struct identity identity;
+
+    return identity_peek(disk, &identity) && identity.member_count == 0 && !erase_finds_data(disk);
 }
 
 // Claims the directory: creates the marker, or cleans up after an interrupted attempt.
@@ -111,7 +88,7 @@ static enum error prepare_directory(struct new_cluster *cluster)
     enum error error = find_marker(disk, &interrupted);
 
     if (error == ERROR_OK && !interrupted) {
-        error = identity_require_none(disk, cluster->failure);
+        error = has_only_waited(disk) ? ERROR_OK : identity_require_none(disk, cluster->failure);
         if (error != ERROR_OK)
             return error;
         error = disk_replace(disk, "", marker, "", 0);
@@ -147,6 +124,8 @@ enum error new_cluster_open(struct new_cluster *cluster, const struct options *o
                                                if_new(memory_format("%s/lock", options->data_dir)),
                                                if_new(memory_string(options->data_dir))}};
     enum error error = disk_posix_open(options->data_dir, &cluster->disk, failure);
+    if (error == ERROR_OK)
+        error = erase_resume(cluster->disk, failure);
     if (error == ERROR_OK)
         error = prepare_directory(cluster);
     if (error == ERROR_OK)
@@ -190,7 +169,10 @@ static enum error found(struct new_cluster *cluster, uint16_t node)
     struct cluster_member self = {.node = node};
     uint8_t id[16];
 
-    enum error error = identity_format(cluster->disk, node, identity, cluster->failure);
+    // An identity without a cluster stays until here, so that a refusal changes nothing.
+    enum error error = erase_node(cluster->disk, cluster->failure);
+    if (error == ERROR_OK)
+        error = identity_format(cluster->disk, node, identity, cluster->failure);
     if (error == ERROR_OK)
         error = identity_boot(cluster->disk, node, identity, cluster->failure);
     if (error != ERROR_OK)

@@ -44,8 +44,9 @@ enum error new_cluster_abandon(const struct options *options, struct failure *fa
 // options expects.
 struct paxos_members new_cluster_members(const struct options *options);
 
-// Opens options->data_dir, which must be empty or incomplete. This call and later ones write their
-// error messages to `failure`. Ownership: call new_cluster_close, even after an error.
+// Opens options->data_dir, which must be empty or incomplete, or never have had a cluster. This
+// call and later ones write their error messages to `failure`. Ownership: call new_cluster_close,
+// even after an error.
 enum error new_cluster_open(struct new_cluster *cluster, const struct options *options,
                             struct failure *failure);
 // Continues a new_cluster_open that has refused a node's directory, and deletes that node's data.

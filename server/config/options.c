@@ -86,8 +86,8 @@ static const struct option_row rows[] = {
         "output. If the file is moved, a new one is created"),
     ROW("id", OPTION_COUNT, id, "0", 0, 65535, "N",
         "number of this node; 0 uses the stored number or, for a new data directory, this host's "
-        "number in --peers. Without --peers it is 1; a host that is not in --peers joins as a new "
-        "member"),
+        "number in --peers, found by its name or --peer-address. Without --peers it is 1; a host "
+        "that is not in --peers joins as a new member"),
     ROW("peers", OPTION_TEXT, peers, "", 0, 0, "LIST",
         "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
         "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "
@@ -200,6 +200,9 @@ static const struct option_row rows[] = {
         "asks for 90s"),
     ROW("slow-request", OPTION_DURATION, slow_request_ms, "500ms", 0, 3600000, "TIME",
         "log requests that take longer than this, with the time of each phase; 0ms: never"),
+    ROW("port-taken-status", OPTION_COUNT, port_taken_status, "78", 1, 125, "N",
+        "exit status of a node without a cluster if another process has its client port. The "
+        "systemd unit sets one that it does not restart"),
     ROW("log-format", OPTION_TEXT, log_format, "logfmt", 0, 0, "FORMAT",
         "format of the log: logfmt or json"),
     ROW("log-level", OPTION_TEXT, log_level, "info", 0, 0, "LEVEL",

@@ -83,6 +83,7 @@ struct options {
     uint64_t slow_request_ms;
     uint64_t zookeeper_timeout_min_ms;
     uint64_t zookeeper_timeout_max_ms;
+    uint64_t port_taken_status;
     const char *console; // on, off, read-only
     const char *log_format;
     const char *log_level;

@@ -7,41 +7,42 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
+#include "server/backup/unused_cluster.h"
+#include "server/config/own_number.h"
 #include "storage/durable/disk_posix.h"
 
-// Chooses the number for a directory that has none: from --id, or by the host name.
+// Chooses the number for a directory that has no cluster. `*id` is its stored number, or 0.
 static enum error choose_id(const struct directory_owner *owner, uint16_t *id,
                             struct failure *failure)
 {
-    char host[PEER_HOST_MAX] = "";
+    uint16_t number = own_number(owner->options, owner->list);
 
-    *id = (uint16_t)owner->id;
-    if (*id == 0 && owner->list->count > 0) {
-        gethostname(host, sizeof host - 1);
-        *id = peer_list_by_host(owner->list, host);
-    } else if (*id == 0) {
+    if (number != 0)
+        *id = number;
+    else if (*id == 0 && owner->list->count == 0)
         *id = 1;
-    }
-    if (*id != 0 && owner->list->count > 0 && peer_list_find(owner->list, *id) == NULL)
+    if (number != 0 && owner->list->count > 0 && peer_list_find(owner->list, number) == NULL)
         return failure_set(failure, ERROR_USAGE, "--peers has no node %u, which --id names",
-                           (unsigned)*id);
+                           (unsigned)number);
     return ERROR_OK;
 }
 
-static enum error format(const struct directory_owner *owner, struct disk *disk,
+static enum error format(struct directory_owner *owner, struct disk *disk,
                          struct identity *identity, struct failure *failure)
 {
-    uint16_t id;
+    uint16_t id = 0;
     enum error error = choose_id(owner, &id, failure);
 
+    owner->formatted = error == ERROR_OK;
     if (error == ERROR_OK)
         error = identity_format(disk, id, identity, failure);
     if (error != ERROR_OK)
         return error;
     char quoted[LOG_QUOTED_MAX];
     log_write(LOG_INFO, "the data directory was empty: starting as a new node",
-              "directory=%s node=%u", log_quote(quoted, owner->path), id);
+              "directory=%s node=%u", log_quote(quoted, owner->options->data_dir), id);
     return identity_boot(disk, id, identity, failure);
 }
 
@@ -52,7 +53,7 @@ static enum error check_host(const struct directory_owner *owner, const struct i
 {
     char host[PEER_HOST_MAX] = "";
 
-    if (owner->id != 0)
+    if (owner->options->id != 0)
         return ERROR_OK;
     gethostname(host, sizeof host - 1);
     uint16_t named = peer_list_by_host(owner->list, host);
@@ -63,7 +64,8 @@ static enum error check_host(const struct directory_owner *owner, const struct i
         return failure_set(
             failure, ERROR_FOREIGN,
             "the data directory belongs to node %u, which was alone until now, but this host, %s, "
-            "is node %u in --peers: if its data is not needed, start with an empty directory",
+            "is node %u in --peers: if its data is not needed, start with an empty directory; "
+            "to keep the data, see \"A node does not start, or stops\" in docs/troubleshooting.md",
             (unsigned)identity->node, host, (unsigned)named);
     return failure_set(failure, ERROR_FOREIGN,
                        "the data directory belongs to node %u, but this host, %s, is node %u in "
@@ -71,19 +73,53 @@ static enum error check_host(const struct directory_owner *owner, const struct i
                        (unsigned)identity->node, host, (unsigned)named);
 }
 
-enum error directory_open(const struct directory_owner *owner, struct disk **disk,
+// Returns whether the options tell a cluster of one to join others. Only the first node in the list
+// grows into the new cluster, or else two could. Without a number or an address, a host that is not
+// in the list may be that node under another name.
+static bool is_to_join(const struct directory_owner *owner, const struct identity *stored)
+{
+    uint16_t number = own_number(owner->options, owner->list);
+
+    if (owner->list->count == 0)
+        return false;
+    if (number == 0)
+        return owner->options->peer_address[0] != '\0';
+    return peer_list_find(owner->list, number) != NULL &&
+           (number != stored->node || number != owner->list->entries[0].node);
+}
+
+// Errors: those of identity_boot, so MISSING if the directory is empty now.
+static enum error boot(const struct directory_owner *owner, struct disk *disk,
+                       struct identity *identity, struct failure *failure)
+{
+    struct identity stored;
+    bool is_read = identity_peek(disk, &stored), discarded;
+    enum error error = ERROR_OK;
+
+    if (is_read && is_to_join(owner, &stored))
+        error = unused_cluster_discard_in(disk, owner->options, &discarded, failure);
+    if (error != ERROR_OK)
+        return error;
+    // Without a cluster, the node has promised nothing under its stored number.
+    uint16_t required = is_read && stored.member_count == 0 ? 0 : (uint16_t)owner->options->id;
+    error = identity_boot(disk, required, identity, failure);
+    if (error != ERROR_OK)
+        return error;
+    return identity->member_count == 0 ? choose_id(owner, &identity->node, failure)
+                                       : check_host(owner, identity, failure);
+}
+
+enum error directory_open(struct directory_owner *owner, struct disk **disk,
                           struct identity *identity, struct failure *failure)
 {
-    enum error error = disk_posix_open(owner->path, disk, failure);
+    enum error error = disk_posix_open(owner->options->data_dir, disk, failure);
 
     if (error == ERROR_OK)
         error = new_cluster_require_complete(*disk, failure);
     if (error == ERROR_OK)
-        error = identity_boot(*disk, owner->id, identity, failure);
-    if (error == ERROR_MISSING)
-        error = format(owner, *disk, identity, failure);
-    // The directory has no number yet: it was waiting to join, perhaps another cluster.
-    else if (error == ERROR_OK && identity->node == 0)
-        error = choose_id(owner, &identity->node, failure);
-    return error == ERROR_OK ? check_host(owner, identity, failure) : error;
+        error = erase_resume(*disk, failure);
+    if (error != ERROR_OK)
+        return error;
+    error = boot(owner, *disk, identity, failure);
+    return error == ERROR_MISSING ? format(owner, *disk, identity, failure) : error;
 }

@@ -3,6 +3,7 @@
 // node_parts.h describes.
 #include "server/node/node.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "edge/door/listen_address.h"
 #include "paxos/net/secret.h"
 #include "server/adopt/adopt.h"
+#include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
 #include "server/members/directory.h"
 #include "server/host/fatal.h"
@@ -26,6 +28,7 @@
 #include "server/config/client_url.h"
 #include "server/node/node_parts.h"
 #include "server/node/prefault.h"
+#include "server/node/traces.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/state/adopt.h"
@@ -405,7 +408,7 @@ static void find_own_address(struct node *node)
                   log_quote(quoted, source));
 }
 
-static enum error open_directory(struct node *node, const struct directory_owner *owner,
+static enum error open_directory(struct node *node, struct directory_owner *owner,
                                  struct failure *failure)
 {
     uint64_t began_ns = clock_monotonic_ns();
@@ -472,14 +475,39 @@ static void unpublish_or_block(struct node *node, _Atomic(struct node *) *starte
         pause();
 }
 
+static void stop_parts(struct node *node);
+
+// Stops and frees a node whose start has failed, and removes what that start has created. A new
+// identity stays if a peer may have seen it: bootstrap_run opens the peer port, and from then on it
+// returns only with members.
+static void undo_start(struct node *node, bool formatted, const struct traces *traces)
+{
+    bool may_be_seen = node->self.port != 0 && node->identity.member_count > 0;
+    struct failure ignored;
+
+    stop_parts(node);
+    if (formatted && !may_be_seen)
+        erase_node(node->disk, &ignored);
+    traces_remove(traces, node->disk != NULL);
+    disk_posix_close(node->disk);
+    free(node);
+}
+
+static bool is_new_and_lacks_port(const struct node *node, const struct failure *failure)
+{
+    return node->door == NULL && node->identity.member_count == 0 &&
+           strstr(failure->text, failure_of_listening(EADDRINUSE)) != NULL;
+}
+
 enum error node_start(const struct options *options, _Atomic(struct node *) *started,
-                      struct failure *failure)
+                      bool *port_taken, struct failure *failure)
 {
     struct node *node = memory_zalloc(sizeof *node);
     struct frontend_limits frontend_limits = options_frontend_limits(options);
-    struct directory_owner owner = {
-        .path = options->data_dir, .id = (uint16_t)options->id, .list = &node->list};
+    struct directory_owner owner = {.options = options, .list = &node->list};
+    struct traces traces;
 
+    traces_init(&traces, options);
     node->options = options;
     node->silence_ms = silence_ms(options);
     node->frontend = frontend_start(&frontend_limits);
@@ -511,10 +539,12 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     if (error == ERROR_OK && node_is_alone(node))
         core_loop_wait_serving(node->loop);
     unpublish_or_block(node, started);
-    if (error != ERROR_OK) {
-        node_stop(node);
+    *port_taken = error != ERROR_OK && is_new_and_lacks_port(node, failure);
+    if (error != ERROR_OK)
+        undo_start(node, owner.formatted, &traces);
+    traces_deinit(&traces);
+    if (error != ERROR_OK)
         return error;
-    }
     open_api(node);
     atomic_store(started, node);
     return ERROR_OK;
@@ -532,10 +562,9 @@ void node_abort_start(_Atomic(struct node *) *started)
 // Hands over leadership, refuses new requests, replies to pending ones, and then stops the threads
 // in the order of the ring.
 
-void node_stop(struct node *node)
+// Leaves the data directory locked.
+static void stop_parts(struct node *node)
 {
-    if (node == NULL)
-        return;
     atomic_store(&node->draining, true);
     no_space_give_up();
     voter_change_stop(node->voter_change);
@@ -572,6 +601,13 @@ void node_stop(struct node *node)
     live_free(node->live);
     installer_deinit(&node->installer);
     journal_close(node->journal);
+}
+
+void node_stop(struct node *node)
+{
+    if (node == NULL)
+        return;
+    stop_parts(node);
     disk_posix_close(node->disk);
     free(node);
 }

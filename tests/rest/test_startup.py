@@ -139,6 +139,7 @@ def test_a_directory_of_another_node_is_refused(start):
                                      ('--peers', f'1=a.invalid,2={socket.gethostname()}')])
 def test_a_former_single_node_cannot_start_as_another_member(start, options):
     daemon = start()
+    expect(Client(daemon.port).put('/a', 'x'), 201)
     daemon.terminate()
     result = run('--data-dir', daemon.directory, '--listen', '127.0.0.1:0', *options)
     assert result.returncode != 0

@@ -33,10 +33,12 @@ static int teardown(void **state)
 }
 
 // Opens the directory at `path` as a starting node does, and returns the node's number.
-static uint16_t start(const char *path, const char *peers, uint16_t id, enum error expected)
+static uint16_t start_at(const char *path, const char *peers, uint16_t id, const char *address,
+                         enum error expected)
 {
+    const struct options options = {.data_dir = path, .id = id, .peer_address = address};
     struct peer_list list = {0};
-    const struct directory_owner owner = {.path = path, .id = id, .list = &list};
+    struct directory_owner owner = {.options = &options, .list = &list};
     struct identity identity = {0};
     struct failure failure = {0};
     struct disk *disk = NULL;
@@ -45,6 +47,27 @@ static uint16_t start(const char *path, const char *peers, uint16_t id, enum err
     assert_int_equal(directory_open(&owner, &disk, &identity, &failure), expected);
     disk_posix_close(disk);
     return identity.node;
+}
+
+static uint16_t start(const char *path, const char *peers, uint16_t id, enum error expected)
+{
+    return start_at(path, peers, id, "", expected);
+}
+
+static void the_peer_address_selects_the_number(void **state)
+{
+    const char *peers = "a.invalid:7,a.invalid,b.invalid";
+
+    assert_int_equal(start_at(*state, peers, 0, "a.invalid:8", ERROR_OK), 0);
+    assert_int_equal(start_at(*state, peers, 0, "A.invalid", ERROR_OK), 2);
+    assert_int_equal(start_at(*state, peers, 3, "a.invalid", ERROR_OK), 3);
+}
+
+static void a_directory_without_a_cluster_may_change_its_number(void **state)
+{
+    assert_int_equal(start(*state, "a.invalid,b.invalid", 2, ERROR_OK), 2);
+    assert_int_equal(start(*state, "a.invalid,b.invalid", 0, ERROR_OK), 2);
+    assert_int_equal(start(*state, "a.invalid,b.invalid", 1, ERROR_OK), 1);
 }
 
 static void a_joining_node_has_no_number_yet(void **state)
@@ -76,6 +99,8 @@ static void a_node_without_peers_is_a_cluster_of_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_peer_address_selects_the_number),
+        TEST(a_directory_without_a_cluster_may_change_its_number),
         TEST(a_joining_node_has_no_number_yet),
         TEST(a_node_that_was_not_admitted_can_create_a_cluster),
         TEST(a_cluster_of_one_can_be_joined),
