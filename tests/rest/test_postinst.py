@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+"""When the Debian package starts its service. The script runs below a root of its own, with stubs for systemd's tools."""
+import contextlib
+import os
+import socket
+import subprocess
+
+import pytest
+
+from harness.node import SOURCE
+
+SCRIPT = SOURCE / 'debian/curlewd.postinst'
+STARTED = ['enable curlewd.service', 'start curlewd.service']
+NEXT_STEP = 'curlewd take-over /etc/zookeeper/conf/zoo.cfg'
+CFG, LOG = 'etc/zookeeper/conf/zoo.cfg', 'zk/version-2/log.1'
+
+pytestmark = pytest.mark.skipif(not SCRIPT.exists(), reason='this source has no Debian packaging')
+
+
+@pytest.fixture
+def bound():
+    """A socket that holds a port without listening on it."""
+    with contextlib.closing(socket.socket()) as made:
+        made.bind(('0.0.0.0', 0))
+        yield made
+
+
+def install(root, bound, files, old=''):
+    """Returns what the script has asked of systemd, and its output. PORT in a file stands for the port of `bound`."""
+    stub = f'#!/bin/sh\necho "$@" >>{root}/asked\n'
+    files = {'etc/default/curlewd': '#CURLEW_LISTEN=*:1\nCURLEW_LISTEN="*:PORT"\n', 'asked': '', 'run/systemd/system/unit': '',
+             'bin/deb-systemd-helper': stub, 'bin/deb-systemd-invoke': stub, 'bin/systemctl': '#!/bin/sh\nexit 3\n', **files}
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text.replace('PORT', str(bound.getsockname()[1])))
+        (root / name).chmod(0o700)
+    done = subprocess.run(['sh', SCRIPT, 'configure', old], capture_output=True, text=True, check=True,
+                          env={'DPKG_ROOT': str(root), 'PATH': f'{root}/bin:{os.defpath}'})
+    assert done.stderr == ''
+    return (root / 'asked').read_text().splitlines(), done.stdout
+
+
+@pytest.mark.parametrize('files', [
+    {}, {CFG: 'clientPort=PORT\ndataDir=/zk\n'}, {CFG: 'clientPort=2181\n#clientPort=PORT\ndataDir=/zk\n', LOG: ''}])
+def test_the_service_starts_if_its_port_belongs_to_nobody(tmp_path, bound, files):
+    assert install(tmp_path, bound, files) == (STARTED, '')
+
+
+@pytest.mark.parametrize('files', [
+    {CFG: 'clientPort=2181\ndataDir=/zk', 'etc/default/curlewd': ''},
+    {CFG: 'clientPort = PORT \r\ndataDir=/other\r\ndataLogDir: /zk\r\n'},
+    {CFG: 'dataDir=/zk\nserver.1=a:2888:3888;0.0.0.0:PORT\n'},
+    {CFG: 'dataDir=/zk\ndynamicConfigFile=/dynamic\n', 'dynamic': 'server.1=a:2888:3888:participant;PORT\n'},
+    {CFG: 'clientPort=PORT\ndataDir=/zk\n', 'etc/default/curlewd': '',
+     'etc/systemd/system/curlewd.service.d/a.conf': '[Service]\nEnvironment=CURLEW_LISTEN=[::]:PORT CURLEW_PUBLISHED=a:1\n'}])
+def test_the_service_does_not_take_the_port_of_a_stopped_zookeeper(tmp_path, bound, files):
+    asked, told = install(tmp_path, bound, {**files, LOG: ''})
+    assert asked == [] and 'a ZooKeeper with data' in told and NEXT_STEP in told
+
+
+def test_the_service_does_not_wait_for_a_port_in_use(tmp_path, bound):
+    bound.listen()
+    asked, told = install(tmp_path, bound, {})
+    assert asked == [] and 'another program listens' in told and NEXT_STEP in told
+    assert NEXT_STEP not in install(tmp_path, bound, {}, old='0.3.0')[1]
