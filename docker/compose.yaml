@@ -9,6 +9,7 @@
 # Port 2190, for connections between nodes, is not published.
 x-settings: &settings
   CURLEW_PEERS: n1,n2,n3
+  CURLEW_CREATE_CLUSTER: ${CURLEW_CREATE_CLUSTER:-auto} # once the cluster exists: never
   CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
   # The page of the profile `dashboard`.
   CURLEW_CORS_TOKEN_ORIGIN: http://${CURLEW_ADDRESS:-127.0.0.1}:2180,http://localhost:2180
