@@ -96,14 +96,11 @@ static void wait_for_stop(struct signals *signals)
 // ---- Name resolution ---------------------------------------------------------------------------
 
 // By default glibc's resolver waits ten seconds or more, longer than most faults last. A connecting
-// node retries anyway, and uses the last known address until then. libuv 1.44 resolves names on
-// half of its threads, two by default, so unanswered lookups would delay the others. Values that
-// the operator has set are kept. The pool size has no test, because that needs a name server that
-// ignores some names.
+// node retries anyway, and uses the addresses that it knows until then. A value that the operator
+// has set is kept.
 static void tune_resolving(void)
 {
     setenv("RES_OPTIONS", "timeout:1 attempts:2", 0);
-    setenv("UV_THREADPOOL_SIZE", "32", 0);
 }
 
 // ---- Running the node --------------------------------------------------------------------------

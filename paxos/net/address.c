@@ -17,20 +17,67 @@ enum {
     NOT_SENT_BYTES = 128 << 10, // unsent bytes that the kernel holds for a bulk connection
 };
 
-union any_address {
-    struct sockaddr any;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-    struct sockaddr_storage room;
-};
+union ip_address address_without_port(const struct sockaddr *address)
+{
+    union ip_address given, plain;
+
+    memset(&plain, 0, sizeof plain);
+    memcpy(&given, address, address->sa_family == AF_INET6 ? sizeof given.v6 : sizeof given.v4);
+    plain.any.sa_family = AF_INET;
+    if (address->sa_family != AF_INET6) {
+        plain.v4.sin_addr = given.v4.sin_addr;
+    } else if (IN6_IS_ADDR_V4MAPPED(&given.v6.sin6_addr)) {
+        memcpy(&plain.v4.sin_addr, &given.v6.sin6_addr.s6_addr[12], sizeof plain.v4.sin_addr);
+    } else {
+        plain.v6.sin6_family = AF_INET6;
+        plain.v6.sin6_addr = given.v6.sin6_addr;
+        plain.v6.sin6_scope_id = given.v6.sin6_scope_id;
+    }
+    return plain;
+}
+
+union ip_address address_with_port(const union ip_address *address, uint16_t port)
+{
+    union ip_address whole = *address;
+
+    if (whole.any.sa_family == AF_INET6)
+        whole.v6.sin6_port = htons(port);
+    else
+        whole.v4.sin_port = htons(port);
+    return whole;
+}
+
+bool address_is_same(const union ip_address *a, const union ip_address *b)
+{
+    if (a->any.sa_family != b->any.sa_family)
+        return false;
+    if (a->any.sa_family != AF_INET6)
+        return a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr;
+    return IN6_ARE_ADDR_EQUAL(&a->v6.sin6_addr, &b->v6.sin6_addr) &&
+           a->v6.sin6_scope_id == b->v6.sin6_scope_id;
+}
+
+union ip_address address_source(int fd)
+{
+    union ip_address address = {0};
+    socklen_t length = sizeof address;
+
+    return getpeername(fd, &address.any, &length) == 0 ? address_without_port(&address.any)
+                                                       : address;
+}
+
+static socklen_t length_of(const struct sockaddr *address)
+{
+    return address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                          : sizeof(struct sockaddr_in);
+}
 
 void address_text(const struct sockaddr *address, char text[ADDRESS_TEXT_MAX])
 {
     bool v6 = address->sa_family == AF_INET6;
-    socklen_t length = v6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
     char host[INET6_ADDRSTRLEN], port[8];
 
-    if (getnameinfo(address, length, host, sizeof host, port, sizeof port,
+    if (getnameinfo(address, length_of(address), host, sizeof host, port, sizeof port,
                     NI_NUMERICHOST | NI_NUMERICSERV) != 0)
         snprintf(text, ADDRESS_TEXT_MAX, "unknown");
     else
@@ -39,7 +86,7 @@ void address_text(const struct sockaddr *address, char text[ADDRESS_TEXT_MAX])
 
 void address_of_peer(int fd, char text[ADDRESS_TEXT_MAX])
 {
-    union any_address address = {0};
+    union ip_address address = {0};
     socklen_t length = sizeof address;
 
     if (getpeername(fd, &address.any, &length) != 0)
@@ -51,7 +98,7 @@ void address_of_peer(int fd, char text[ADDRESS_TEXT_MAX])
 bool address_is_own(int fd)
 {
     char ours[ADDRESS_TEXT_MAX], theirs[ADDRESS_TEXT_MAX];
-    union any_address address = {0};
+    union ip_address address = {0};
     socklen_t length = sizeof address;
 
     if (getsockname(fd, &address.any, &length) != 0)
@@ -85,74 +132,40 @@ void address_tune_bulk(int fd)
     set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, NOT_SENT_BYTES);
 }
 
-static int bind_and_listen(const struct addrinfo *info, uint16_t *port)
+// Closes the socket, and returns -1 with errno unchanged.
+static int discard(int fd)
 {
-    union any_address bound = {0};
-    socklen_t length = sizeof bound;
-    int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int saved = errno;
+
+    close(fd);
+    errno = saved;
+    return -1;
+}
+
+int address_connect(const union ip_address *address, uint16_t port)
+{
+    union ip_address target = address_with_port(address, port);
+    int fd = socket(target.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd >= 0 && connect(fd, &target.any, length_of(&target.any)) != 0 && errno != EINPROGRESS)
+        return discard(fd);
+    return fd;
+}
+
+int address_listen(const union ip_address *address, bool v6_only, uint16_t *port)
+{
+    union ip_address bound = address_with_port(address, *port);
+    socklen_t length = length_of(&bound.any);
+    int fd = socket(bound.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
         return -1;
     set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-    if (bind(fd, info->ai_addr, info->ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0 ||
-        getsockname(fd, &bound.any, &length) != 0) {
-        int saved = errno;
-        close(fd);
-        errno = saved;
-        return -1;
-    }
+    if (v6_only)
+        set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
+    if (bind(fd, &bound.any, length) != 0 || listen(fd, SOMAXCONN) != 0 ||
+        getsockname(fd, &bound.any, &length) != 0)
+        return discard(fd);
     *port = ntohs(bound.any.sa_family == AF_INET ? bound.v4.sin_port : bound.v6.sin6_port);
     return fd;
-}
-
-static bool has_only_ipv6(const char *name)
-{
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    bool only = true;
-
-    if (getaddrinfo(name, NULL, &hints, &found) != 0)
-        return false;
-    for (const struct addrinfo *info = found; info != NULL; info = info->ai_next)
-        only &= info->ai_family == AF_INET6;
-    freeaddrinfo(found);
-    return only;
-}
-
-// For a host name, listen on all addresses. The name's address may change, as in containers, or be
-// reachable only locally, like Debian's 127.0.1.1 for the host's own name. IPv6 is used only if the
-// name needs it, because a firewall may guard the port only for IPv4.
-static const char *host_to_bind(const char *host)
-{
-    struct in6_addr ignored;
-
-    if (inet_pton(AF_INET, host, &ignored) == 1 || inet_pton(AF_INET6, host, &ignored) == 1 ||
-        strcmp(host, "localhost") == 0)
-        return host;
-    return has_only_ipv6(host) ? "::" : "0.0.0.0";
-}
-
-enum error address_listen(const struct peer_address *address, int *fd, uint16_t *port,
-                          struct failure *failure)
-{
-    struct addrinfo hints = {.ai_family = AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    struct addrinfo *info = NULL;
-    char service[8];
-
-    snprintf(service, sizeof service, "%u", address->port);
-    int wrong = getaddrinfo(host_to_bind(address->host), service, &hints, &info);
-    if (wrong != 0)
-        return failure_set(failure, ERROR_IO, "cannot listen for other nodes on %s port %u: %s",
-                           address->host, address->port, gai_strerror(wrong));
-    int listening = bind_and_listen(info, port);
-    int saved = errno;
-    freeaddrinfo(info);
-    if (listening < 0)
-        return failure_set(failure, ERROR_IO, "cannot listen for other nodes on %s port %u: %s%s",
-                           address->host, address->port, failure_of_listening(saved),
-                           saved == EADDRINUSE ? " (that of --listen is for clients alone)" : "");
-    *fd = listening;
-    return ERROR_OK;
 }

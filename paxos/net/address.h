@@ -1,13 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sockets between nodes: their options, their addresses as text, and the listening socket.
+// Sockets between nodes: their addresses and options, and how they are opened.
 #pragma once
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "base/failure.h"
 #include "paxos/net/types.h"
 
 enum { ADDRESS_TEXT_MAX = 64 }; // bytes of an address and port as text, with NUL
+
+union ip_address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
+// Copies an IPv4 or IPv6 address. An IPv4 address in IPv6 form becomes a plain one.
+union ip_address address_without_port(const struct sockaddr *address);
+union ip_address address_with_port(const union ip_address *address, uint16_t port);
+// Compares two results of address_without_port.
+bool address_is_same(const union ip_address *a, const union ip_address *b);
+// Returns the address of a connection's other end without the port, or zero if it has disconnected.
+union ip_address address_source(int fd);
 
 // Formats an address: "10.0.0.1:2190", "[::1]:2190".
 void address_text(const struct sockaddr *address, char text[ADDRESS_TEXT_MAX]);
@@ -25,9 +39,8 @@ void address_tune_heartbeat(int fd);
 // Limits the unsent bytes that the kernel takes from a bulk connection.
 void address_tune_bulk(int fd);
 
-// Opens a non-blocking listening socket, and returns it with its port. It listens on `address`, or
-// on all IPv4 addresses if the host is a name other than "localhost". For a name with only IPv6
-// addresses, it also listens on all IPv6 addresses. Errors: IO, with a message that names the
-// address.
-enum error address_listen(const struct peer_address *address, int *fd, uint16_t *port,
-                          struct failure *failure);
+// Returns a non-blocking socket that has begun to connect, or -1 with errno.
+int address_connect(const union ip_address *address, uint16_t port);
+// Returns a non-blocking socket that listens on `*port`, or -1 with errno. A port of 0 is replaced
+// by the assigned one. With `v6_only`, an IPv6 socket leaves IPv4 to another socket.
+int address_listen(const union ip_address *address, bool v6_only, uint16_t *port);

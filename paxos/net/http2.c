@@ -27,6 +27,7 @@ enum {
 
 static const char log_end_name[] = "curlew-log-end";
 static const char format_name[] = "curlew-newest-format";
+static const char guess_name[] = "curlew-guess";
 
 static const char *const channel_paths[PEER_CHANNELS] = {
     [PEER_HEARTBEAT] = "/paxos/heartbeat",
@@ -67,8 +68,9 @@ struct http2 {
     char method[8];
     char path[32];
     int status;
-    char log_end[NUMBER_MAX];    // empty: the other node did not send it
-    char format[NUMBER_MAX];     // empty: the other node did not send it
+    char log_end[NUMBER_MAX]; // empty: the other node did not send it
+    char format[NUMBER_MAX];  // empty: the other node did not send it
+    bool is_guess;
     char sentence[SENTENCE_MAX]; // a refusal, or the body of a response other than 200
     size_t sentence_length;
 };
@@ -112,6 +114,7 @@ static void report_hello(struct http2 *http2)
     struct hello *hello = &http2->theirs.hello;
     hello->log_end = read_number(http2->log_end, LOG_END_UNKNOWN);
     hello->newest_format = (uint32_t)read_number(http2->format, hello->format);
+    hello->is_guess = http2->is_guess;
     http2->events->hello(http2->context, http2->channel, &http2->theirs);
 }
 
@@ -261,6 +264,8 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint
         keep_value(http2->method, sizeof http2->method, value, value_length);
     if (name_length == 5 && memcmp(name, ":path", 5) == 0)
         keep_value(http2->path, sizeof http2->path, value, value_length);
+    if (name_length == sizeof guess_name - 1 && memcmp(name, guess_name, name_length) == 0)
+        http2->is_guess = true;
     if (name_length == sizeof log_end_name - 1 && memcmp(name, log_end_name, name_length) == 0)
         keep_value(http2->log_end, sizeof http2->log_end, value, value_length);
     if (name_length == sizeof format_name - 1 && memcmp(name, format_name, name_length) == 0)
@@ -577,12 +582,13 @@ struct http2 *http2_dial(const struct hello *own, enum peer_channel channel, con
                                   header(":path", channel_paths[channel]),
                                   header("content-type", "application/octet-stream"),
                                   header(log_end_name, http2->own_end),
-                                  header(format_name, http2->own_format)};
+                                  header(format_name, http2->own_format),
+                                  header(guess_name, "1")};
+    size_t count = sizeof headers / sizeof headers[0] - (own->is_guess ? 0 : 1);
     const nghttp2_data_provider provider = {.read_callback = read_outbox};
 
     http2->channel = channel;
-    http2->stream = nghttp2_submit_request(http2->h2, NULL, headers,
-                                           sizeof headers / sizeof headers[0], &provider, NULL);
+    http2->stream = nghttp2_submit_request(http2->h2, NULL, headers, count, &provider, NULL);
     ASSERT(http2->stream > 0);
     return http2;
 }

@@ -130,6 +130,35 @@ void inbounds_end_of(struct peers *peers, uint16_t node)
 
 // ---- Handshake ---------------------------------------------------------------------------------
 
+static void suggest_source(const struct inbound *inbound, struct peer *peer)
+{
+    for (int channel = 0; channel < PEER_CHANNELS; channel++) {
+        struct dialler *dialler = &peer->links[channel].dialler;
+        if (inbound->channel == PEER_CONTROL && inbound->source.any.sa_family != 0)
+            dialler_suggest(dialler, &inbound->source);
+        else
+            dialler_hurry(dialler);
+    }
+}
+
+// A new node is accepted only after a member has reached it, so its incarnation must suffice.
+static void suggest_if_admitted(const struct inbound *inbound, struct peer *peer)
+{
+    static const uint8_t zero[sizeof inbound->incarnation];
+
+    if (memcmp(inbound->incarnation, zero, sizeof zero) != 0 &&
+        memcmp(inbound->incarnation, peer->address.incarnation, sizeof zero) == 0)
+        suggest_source(inbound, peer);
+}
+
+void inbounds_suggest_source(struct peer *peer)
+{
+    const struct inbound *inbound;
+
+    TAILQ_FOREACH (inbound, &peer->peers->pending, link)
+        suggest_if_admitted(inbound, peer);
+}
+
 // Asks the owner whether to accept the hello. There is no deadline for its answer.
 static void ask(struct inbound *inbound, const struct hello *hello,
                 void (*port)(void *context, uint64_t token, const struct hello *hello))
@@ -175,6 +204,17 @@ static bool seeks_former_node(const struct inbound *inbound, const struct hello 
            (sought == NULL || sought->address.port == 0);
 }
 
+// Whether the sender has guessed this address for another node. It reports nothing, and nor does
+// this node.
+static bool is_wrong_guess(const struct hello *own, const struct hello *hello)
+{
+    bool is_other_cluster = !hello_has_no_cluster(own) && !hello_has_no_cluster(hello) &&
+                            memcmp(own->cluster, hello->cluster, sizeof own->cluster) != 0;
+
+    return hello->is_guess && (is_other_cluster ||
+                               (hello->to != own->node && !hello_expects_other_number(own, hello)));
+}
+
 static void on_hello(void *context, enum peer_channel channel,
                      const struct introduction *introduction)
 {
@@ -183,6 +223,10 @@ static void on_hello(void *context, enum peer_channel channel,
     const struct hello *hello = &introduction->hello;
     char sentence[SENTENCE_MAX];
 
+    if (is_wrong_guess(&peers->hello, hello)) {
+        end_all(inbound, true, LINGER_MS);
+        return;
+    }
     inbound->peer = table_peer(peers, hello->node);
     inbound->channel = channel;
     inbound->node = hello->node;
@@ -200,6 +244,9 @@ static void on_hello(void *context, enum peer_channel channel,
     }
     if (is_unknown_peer(inbound, hello)) {
         inbound->peer = NULL;
+        memcpy(inbound->incarnation, hello->incarnation, sizeof inbound->incarnation);
+        for (size_t i = 0; i < peers->count; i++)
+            suggest_if_admitted(inbound, peers->table[i]);
         ask(inbound, hello, peers->ports.unknown_peer);
         return;
     }
@@ -243,8 +290,7 @@ void inbound_accept(struct inbound *inbound)
     http2_introduce(connection_http2(inbound->connection), &introduction);
     connection_wake(inbound->connection);
     peer_established(peer, inbound->channel);
-    for (int channel = 0; channel < PEER_CHANNELS; channel++)
-        dialler_hurry(&peer->links[channel].dialler);
+    suggest_source(inbound, peer);
 }
 
 static void on_frame(void *context, const void *data, size_t length)
@@ -278,6 +324,7 @@ void inbound_arrived(struct peers *peers, int fd)
 
     address_tune(fd, peers->silence_ms);
     address_of_peer(fd, inbound->address);
+    inbound->source = address_source(fd);
     inbound->peers = peers;
     inbound->number = ++peers->inbounds;
     struct http2 *http2 = http2_accept(&peers->hello, peers->secret, &http2_events, inbound);

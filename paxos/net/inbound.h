@@ -15,3 +15,5 @@ void inbounds_end(struct peers *peers, bool goodbye, uint64_t linger_ms);
 // Ends the inbound connections of a node that is added or removed as a peer. The node dials again,
 // and its hello is checked under its new status.
 void inbounds_end_of(struct peers *peers, uint16_t node);
+// Suggests to the links of a new peer the address from which it has asked to join, if it has.
+void inbounds_suggest_source(struct peer *peer);

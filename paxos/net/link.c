@@ -63,12 +63,24 @@ static void log_unreachable(struct link *link, const char *why)
               log_quote(quoted, why));
 }
 
+// Forgets a connection to a guessed address that has failed in the handshake. That is not reported,
+// because the address may be that of a proxy or of another node.
+static void pass_over(struct link *link)
+{
+    forget(link);
+    dialler_wait(&link->dialler, 0);
+}
+
 static void on_lost(void *context, enum loss how, const char *why)
 {
     struct link *link = context;
     char quoted[LOG_QUOTED_MAX];
     bool worked = link->up && now(link) >= link->up_since_ms + WORKED_MS;
 
+    if (!link->up && link->dialler.is_guess) {
+        pass_over(link);
+        return;
+    }
     bool was_up = forget(link);
     if (was_up)
         log_write(LOG_INFO, "connection to another node lost", "node=%u channel=%s reason=%s",
@@ -91,6 +103,10 @@ static void on_refused(void *context, const char *sentence)
     struct link *link = context;
 
     connection_end(link->connection, LINGER_MS);
+    if (link->dialler.is_guess) {
+        pass_over(link);
+        return;
+    }
     forget(link);
     dialler_wait(&link->dialler, REFUSED_RETRY_MS);
     peer_note_refusal(link->peer, sentence, false);
@@ -136,6 +152,7 @@ void link_accept(struct link *link)
 {
     link->token = 0;
     link->accepted = true;
+    dialler_confirm(&link->dialler);
     connection_wake(link->connection);
 }
 
@@ -183,9 +200,10 @@ static void on_connected(void *context, int fd)
         address_tune_bulk(fd);
     snprintf(authority, sizeof authority, v6 ? "[%.255s]:%u" : "%.255s:%u", address->host,
              address->port);
-    struct http2 *http2 = http2_dial(&peers->hello, link->channel, authority, peers->tls != NULL,
-                                     peers->secret, &http2_events, link);
     struct introduction introduction = table_introduction(peers, address->node);
+    introduction.hello.is_guess = link->dialler.is_guess;
+    struct http2 *http2 = http2_dial(&introduction.hello, link->channel, authority,
+                                     peers->tls != NULL, peers->secret, &http2_events, link);
     http2_introduce(http2, &introduction);
     link->connection =
         connection_new(&peers->connections, fd, tls_new(peers->tls, fd, address->host), http2,
@@ -201,6 +219,14 @@ static void on_failed(void *context, const char *why)
     log_unreachable(context, why);
 }
 
+static void on_stalled(void *context)
+{
+    struct link *link = context;
+
+    if (link->token == 0) // otherwise the node has answered, and the owner decides
+        link_restart(link);
+}
+
 static void on_closed(void *context)
 {
     struct link *link = context;
@@ -212,6 +238,7 @@ static const struct dialler_events dialler_events = {
     .connected = on_connected,
     .failed = on_failed,
     .closed = on_closed,
+    .stalled = on_stalled,
 };
 
 // ---- Lifecycle ---------------------------------------------------------------------------------

@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// The listening socket for connections from other nodes.
+// The listening sockets for connections from other nodes.
+//
+// A node with a host name listens on all IPv4 addresses. The name's address may change, as in
+// containers, or be reachable only locally, like Debian's 127.0.1.1 for the host's own name. The
+// node also listens on all IPv6 addresses, but only while the name has no others, because a
+// firewall may guard the port only for IPv4. With an IP address or "localhost", it listens there.
 #pragma once
 
 #include <uv.h>
 
 #include "base/failure.h"
-#include "paxos/net/types.h"
+#include "paxos/net/lookup.h"
+
+struct listening;
 
 struct listener {
-    uv_poll_t poll;
-    uv_timer_t pause; // runs while there are no file descriptors for new connections
-    int fd;
+    struct listening *first;
+    struct listening *ipv6; // the additional socket for a name; NULL: none
+    bool ipv6_failed;       // the last attempt to open it has failed, and that was logged
+    char host[HOST_MAX];
+    uv_timer_t again;      // delay before the next lookup of `host`
+    struct lookup *lookup; // NULL: none is in progress
     uint16_t port;
     void (*arrived)(void *context, int fd); // takes ownership of `fd`
     void *context;

@@ -3,6 +3,7 @@
 noinst_LIBRARIES += paxos/net/libpeers.a
 paxos_net_libpeers_a_SOURCES = \
 	paxos/net/address.c paxos/net/address.h \
+	paxos/net/candidates.c paxos/net/candidates.h \
 	paxos/net/connection.c paxos/net/connection.h \
 	paxos/net/dialler.c paxos/net/dialler.h \
 	paxos/net/frame.c paxos/net/frame.h \
@@ -10,6 +11,7 @@ paxos_net_libpeers_a_SOURCES = \
 	paxos/net/hello.c paxos/net/hello.h \
 	paxos/net/link.c paxos/net/link.h \
 	paxos/net/listener.c paxos/net/listener.h \
+	paxos/net/lookup.c paxos/net/lookup.h \
 	paxos/net/outbox.c paxos/net/outbox.h \
 	paxos/net/peers.c paxos/net/peers.h \
 	paxos/net/question.c paxos/net/question.h \

@@ -30,12 +30,13 @@ static void add_peer(struct peers *peers, const struct peer_address *address)
     struct peer *peer = memory_zalloc(sizeof *peer);
 
     ASSERT(peers->count < PAXOS_NODES_MAX);
-    inbounds_end_of(peers, address->node);
     peer->peers = peers;
     peer->since_ms = table_now(peers);
     set_address(peer, address);
     for (int channel = 0; channel < PEER_CHANNELS; channel++)
         link_init(&peer->links[channel], peer, (enum peer_channel)channel);
+    inbounds_suggest_source(peer);
+    inbounds_end_of(peers, address->node);
     peers->table[peers->count++] = peer;
 }
 

@@ -20,6 +20,9 @@
 // format. So is a hello that is meant for another node or does not come from a peer, unless the
 // `unknown_peer` port takes it. A peer that dials a former node at this address gets no answer.
 //
+// A peer's name may be stale or slow. So a node also dials the address from which the peer has last
+// connected, and marks that hello as a guess. Neither end reports a wrong guess.
+//
 // Bytes from a peer are untrusted: they are limited and checked, and never trigger an assertion.
 //
 // Thread: all functions and ports belong to the thread that runs the loop. Ports are called from

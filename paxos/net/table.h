@@ -53,6 +53,8 @@ struct inbound {
     uint64_t token;  // identifies the open question to the owner; 0: none
     bool is_pending;
     char address[ADDRESS_TEXT_MAX]; // the remote address
+    union ip_address source;        // the same, without the port; zero: unknown
+    uint8_t incarnation[16];        // from a hello that went to `unknown_peer`; otherwise zero
 };
 
 // Another node of the cluster.

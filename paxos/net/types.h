@@ -41,6 +41,7 @@ struct hello {
     // The remaining fields travel in HTTP headers, and the proof of the secret does not cover them.
     uint64_t log_end;       // last slot of its log when this run began
     uint32_t newest_format; // the newest that its program knows; `format` if not stated
+    bool is_guess;          // the sender dials an address that the expected node's name lacks
 };
 
 bool hello_has_no_cluster(const struct hello *hello);

@@ -24,3 +24,8 @@ tests_unit_paxos_net_test_tls_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/paxos/net/test_secret_forms
 tests_unit_paxos_net_test_secret_forms_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/paxos/net/test_candidates tests/unit/paxos/net/test_stale_names
+tests_unit_paxos_net_test_candidates_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
+tests_unit_paxos_net_test_stale_names_SOURCES = tests/unit/paxos/net/test_stale_names.c $(PEERS_FIXTURE)
+tests_unit_paxos_net_test_stale_names_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
