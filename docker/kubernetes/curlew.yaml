@@ -59,6 +59,9 @@ spec:
   replicas: 3
   serviceName: curlew-nodes
   podManagementPolicy: Parallel # the first pod becomes ready only when the others run
+  # A new pod has a new address, and DNS caches can keep the old one for 30 s. Two pods that have both moved within that
+  # time may not find each other.
+  minReadySeconds: 35
   selector:
     matchLabels: {app: curlew}
   template:
@@ -91,6 +94,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: CURLEW_LISTEN
+              value: "*:2181" # IPv4 and IPv6
             - name: CURLEW_PEERS
               value: curlew-0.curlew-nodes,curlew-1.curlew-nodes,curlew-2.curlew-nodes
             - name: CURLEW_PEER_ADDRESS

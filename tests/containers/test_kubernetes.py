@@ -44,7 +44,7 @@ SPECS = {
     ('networking.k8s.io/v1', 'NetworkPolicy'): {
         'podSelector': SELECTOR, 'ingress': [{'ports': [{'port': str}], 'from': [{'podSelector': SELECTOR}]}]},
     ('apps/v1', 'StatefulSet'): {
-        'replicas': int, 'serviceName': str, 'podManagementPolicy': str, 'selector': SELECTOR,
+        'replicas': int, 'serviceName': str, 'podManagementPolicy': str, 'minReadySeconds': int, 'selector': SELECTOR,
         'template': {'metadata': {'labels': LABELS}, 'spec': POD}, 'volumeClaimTemplates': [{'metadata': META, 'spec': CLAIM}]},
     ('batch/v1', 'CronJob'): {'schedule': str, 'concurrencyPolicy': str,
                               'jobTemplate': {'spec': {'backoffLimit': int, 'template': {'spec': POD}}}}}
