@@ -18,7 +18,7 @@ enum {
     BACKOFF_LAST_MS = 1000,
     TICK_MS = 25,
     CONNECT_MS = 1000,
-    LOOKUP_MS = 5000,       // an attempt without any address fails after this time
+    LOOKUP_MS = 5000,       // a lookup that takes longer is reported as a failure
     LOOKUP_LEAD_MS = 25,    // head start of a lookup over the addresses that are known
     SOCKET_LEAD_MS = 100,   // head start of an address over the next one
     MISSED_LEAD_MS = 500,   // the same, if the next one has missed: it may be near, and wrong
@@ -201,9 +201,11 @@ static void advance(struct dialler *dialler)
         return;
     if (dial_due(dialler))
         return;
-    if (dialler->lookup == NULL || dialler->has_dialled ||
-        now(dialler) >= dialler->since_ms + LOOKUP_MS)
+    if (dialler->lookup == NULL || dialler->error != 0 ||
+        now(dialler) >= dialler->lookup_ms + LOOKUP_MS)
         fail(dialler, reason(dialler));
+    else if (dialler->has_dialled) // only guesses have failed
+        dialler_retry(dialler);
 }
 
 // After a failure the old addresses stay, because the name service may be down while the node is
