@@ -48,7 +48,7 @@ bool reply_check_is_own(const struct reply_check *check, const char *method, con
     if (check->route[0] == '\0' || strncmp(target, API, strlen(API)) != 0)
         return check->own;
     snprintf(asked, sizeof asked, "%s %.*s", method,
-             (int)(strlen(API) + strcspn(target + strlen(API), "/?")), target);
+             (int)(strlen(API) + strcspn(target + strlen(API), "/?#")), target);
     return strcmp(check->route, asked) == 0 || strcmp(check->route, method) == 0;
 }
 

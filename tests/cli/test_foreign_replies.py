@@ -301,3 +301,7 @@ def test_a_full_cluster_behind_a_proxy_is_asked_once(daemon, top, tmp_path):
 
     with meddler(daemon, fault) as url:
         assert Curlew(url, home=tmp_path).run('put', top, 'x').returncode == UNKNOWN
+
+
+def test_a_fragment_is_not_part_of_the_route(curlew):
+    assert 'cluster_id' in json.loads(curlew('api', 'GET', '/v1/cluster#x'))
