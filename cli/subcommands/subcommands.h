@@ -41,5 +41,7 @@ enum status subcommand_watch(struct call *call);
 enum status subcommand_who(struct call *call);
 enum status subcommand_whoami(struct call *call);
 
+// Registers the token that `body` describes, with POST /v1/tokens. Otherwise like call_send.
+enum status token_register(struct call *call, struct json_object *body, struct reply *reply);
 // Prints a line about the `upgrade` of /v1/cluster.
 void upgrade_print(struct json_object *upgrade);

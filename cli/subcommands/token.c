@@ -75,6 +75,18 @@ static void report_owner(const struct reply *reply, int64_t ttl_ms)
     json_object_put(made);
 }
 
+enum status token_register(struct call *call, struct json_object *body, struct reply *reply)
+{
+    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
+    const struct request request = {.method = "POST",
+                                    .target = "/v1/tokens",
+                                    .body = text,
+                                    .length = strlen(text),
+                                    .secret = true};
+
+    return call_send(call, &request, reply);
+}
+
 static enum status make(struct call *call, const char *user, const char *label, int64_t ttl_ms)
 {
     struct json_object *body = json_object_new_object();
@@ -91,13 +103,7 @@ static enum status make(struct call *call, const char *user, const char *label, 
         json_add_text(body, "label", label);
     if (ttl_ms >= 0)
         json_add_number(body, "ttl_ms", ttl_ms);
-    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
-    const struct request request = {.method = "POST",
-                                    .target = "/v1/tokens",
-                                    .body = text,
-                                    .length = strlen(text),
-                                    .secret = true};
-    enum status status = call_send(call, &request, &reply);
+    enum status status = token_register(call, body, &reply);
     if (status == STATUS_DONE)
         puts(token);
     if (status == STATUS_DONE && user == NULL)

@@ -93,13 +93,7 @@ static enum status confirm_token(struct call *call, struct json_object *body)
 
     json_add_text(token, "user", call->operands.at[0]);
     json_add_text(token, "token", json_text(body, "token"));
-    const char *text = json_object_to_json_string_ext(token, JSON_C_TO_STRING_PLAIN);
-    const struct request request = {.method = "POST",
-                                    .target = "/v1/tokens",
-                                    .body = text,
-                                    .length = strlen(text),
-                                    .secret = true};
-    enum status status = call_send(call, &request, &reply);
+    enum status status = token_register(call, token, &reply);
     json_object_put(token);
     reply_deinit(&reply);
     return status == STATUS_DONE ? STATUS_DONE : STATUS_UNKNOWN; // the user exists
