@@ -425,7 +425,7 @@ static bool send_until_known(struct client *client, const struct request *reques
         renewed |= renews;
     }
     // Without a stored outcome, the retry of a delete cannot tell whether an earlier attempt has
-    // done it. A user who may write nowhere gets none.
+    // done it. Nodes store no outcomes for a user without any write permission.
     client->in_doubt &= (client->key[0] == '\0' || is_about_access(request)) &&
                         reply->status == 404 && strcmp(request->method, "DELETE") == 0;
     return is_done(reply);

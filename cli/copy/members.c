@@ -139,7 +139,7 @@ static const char *check_known(struct json_object *line, const struct member *me
                    ? NULL
                    : json_fault(place, "has an invalid %s. Expected %s", member->name,
                                 member->expected);
-    // Nobody writes `stat` by hand, and "state" or "stats" mean something else.
+    // Only an export writes `stat`, so a similar name such as "state" is not a misspelling of it.
     const char *name = member->kind != OBJECT ? members_find_misnamed(line, member->name) : NULL;
     if (name == NULL)
         return NULL;
