@@ -64,6 +64,12 @@ struct member_status {
     paxos_slot different_slot; // if DIFFERENT: the first slot at which a difference was seen
 };
 
+// Two members that both run, but have had no link to each other for some seconds.
+struct missing_link {
+    uint16_t low, high; // their numbers
+};
+enum { MISSING_LINKS_MAX = PAXOS_NODES_MAX * (PAXOS_NODES_MAX - 1) / 2 };
+
 struct node_status {
     uint8_t cluster[16];
     struct cluster_name name; // this node's --cluster-name
@@ -88,6 +94,8 @@ struct node_status {
     char secret_warning[2 * NODE_REASON_MAX]; // about this node's --peer-secret; empty: none
     size_t member_count;                      // spares included
     struct member_status members[PAXOS_NODES_MAX];
+    size_t missing_link_count;
+    struct missing_link missing_links[MISSING_LINKS_MAX]; // in ascending order
 };
 
 enum { CLUSTER_ID_TEXT_MAX = 33 };

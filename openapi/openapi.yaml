@@ -182,7 +182,8 @@ paths:
         send requests only to such nodes. Otherwise the reply is 503:
 
         - `no-leader`: there is no leader, or this node leads and reaches no majority.
-        - `starting`: the node is starting or catching up, or its leader does not respond.
+        - `starting`: the node is starting or catching up, or its leader does not respond. In its first 35 s, a voter
+          also waits for its links to the other voters that run.
         - `draining`: the node is shutting down.
 
         A node whose disk is nearly full is still ready. It serves reads, and refuses writes with 507.
@@ -564,6 +565,7 @@ paths:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 20, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
+                missing_links: []
                 upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: false, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -5306,8 +5308,9 @@ components:
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of this node's state.}
         max_value_bytes: {type: integer, format: int64, minimum: 1, description: The largest value that this node accepts (`--max-body-bytes`).}
         voters: {type: integer, format: int64, minimum: 1, description: The number of members that vote. More than half of them must be working.}
-        tolerates: {type: integer, format: int64, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
+        tolerates: {type: integer, format: int64, minimum: 0, description: 'The number of further voters that can fail without stopping the cluster, whichever they are. A missing link between two voters can lower it, even before `missing_links` lists that link.'}
         members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}
+        missing_links: {type: array, maxItems: 66, description: 'The pairs of members that both run, but have not been connected in both directions for 3 s. `warnings` says what to check. Nodes up to release 0.3.0 do not send it.', items: {type: array, minItems: 2, maxItems: 2, items: {type: integer, format: int64, minimum: 1}}}
         upgrade: {oneOf: [{$ref: '#/components/schemas/Upgrade'}, {type: 'null'}], description: Null while the node is starting.}
         warnings: {type: array, items: {type: string}, description: Messages for people about risks in a cluster that is otherwise working.}
     Member:
@@ -5321,7 +5324,7 @@ components:
         peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
         version: {type: [string, 'null'], description: The version of the member's `curlewd`. Null if unknown.}
         newest_format: {type: [integer, 'null'], format: int64, minimum: 18, description: The newest format of the state that the member's `curlewd` knows. Null if unknown.}
-        ready: {type: boolean, description: Whether the member's `/readyz` returns 200.}
+        ready: {type: boolean, description: 'Whether the member serves. Its `/readyz` then returns 200, unless the member has just started and waits for a link or for its vote.'}
         reason: {type: [string, 'null'], description: 'Why the member is not ready, for people: the message from its `/readyz`, or why this node does not know its status. Null if it is ready.'}
         replaced_in_ms: {type: [integer, 'null'], format: int64, minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the member's state.}

@@ -62,6 +62,7 @@ server_libserver_a_SOURCES = \
 	server/members/handover.c server/members/handover.h \
 	server/members/joining.c server/members/joining.h \
 	server/members/last_run.c server/members/last_run.h \
+	server/members/links.c server/members/links.h \
 	server/members/network.c server/members/network.h \
 	server/members/node_status.c server/members/node_status.h \
 	server/members/registration.c server/members/registration.h \

@@ -11,10 +11,9 @@
 
 #include "base/assert.h"
 #include "paxos/net/secret.h"
+#include "server/members/links.h"
 
 enum {
-    // A peer that is silent for this long is not ready; probes notice within a second.
-    SILENT_NS = 800000000,
     LAG_SLOTS = 10000,    // a node that lags more is not ready
     OLD_US = 5000000,     // nor is one whose state is older, however small its lag
     OLD_HEARTBEATS = 3,   // added to OLD_US, because the age is updated once per heartbeat
@@ -33,7 +32,7 @@ static const struct core_loop_peer *peer_of(const struct core_loop_status *loop,
 
 static bool heard_lately(const struct node_facts *facts, const struct core_loop_peer *peer)
 {
-    return peer != NULL && peer->heard_ns != 0 && facts->now_ns < peer->heard_ns + SILENT_NS;
+    return peer != NULL && links_is_heard(peer, facts->now_ns);
 }
 
 // ---- Why a node is not serving ------------------------------------------------------------------
@@ -249,7 +248,7 @@ static void explain_silence(const struct node_facts *facts, const struct core_lo
         snprintf(reason, NODE_REASON_MAX,
                  "node %u has not heard from this member for %" PRIu64 " s",
                  (unsigned)facts->identity->node,
-                 (facts->now_ns - peer->heard_ns + 1000000000 - SILENT_NS) / 1000000000);
+                 (facts->now_ns - peer->heard_ns + 1000000000 - LINK_SILENT_NS) / 1000000000);
 }
 
 // A node that is shutting down or has disconnected counts as silent immediately: it may come back
@@ -308,15 +307,25 @@ static void fill_lags(struct node_status *status)
         status->members[i].lag_zxids = highest - status->members[i].zxid;
 }
 
-// Returns how many more voters may fail. Spares do not count, because no quorum depends on them.
-static size_t count_tolerated(const struct node_status *status)
+// Spares do not count for `tolerates`, because no quorum depends on them.
+static void fill_links(const struct node_facts *facts, const struct core_loop_status *loop,
+                       struct node_status *status)
 {
-    size_t quorum = status->voters / 2 + 1;
-    size_t ready = 0;
+    const struct links links = {status->node, loop->peers, loop->peer_count, facts->now_ns};
+    struct paxos_members ready = {0};
 
-    for (size_t i = 0; i < status->member_count; i++)
-        ready += !status->members[i].spare && status->members[i].reason[0] == '\0';
-    return status->leader != 0 && ready > quorum ? ready - quorum : 0;
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        if (!member->spare && member->reason[0] == '\0')
+            ready.node[ready.count++] = member->id;
+        for (size_t j = i + 1; j < status->member_count; j++) {
+            struct missing_link link = {member->id, status->members[j].id};
+            if (links_stays_missing(&links, link.low, link.high))
+                status->missing_links[status->missing_link_count++] = link;
+        }
+    }
+    if (status->leader != 0)
+        status->tolerates = links_tolerated(&links, &ready, status->voters / 2 + 1);
 }
 
 static bool has_spare(const struct node_facts *facts, const struct node_status *status)
@@ -342,7 +351,7 @@ static void fill_replacements(const struct node_facts *facts, struct node_status
             facts->now_ns > member->heard_ns ? facts->now_ns - member->heard_ns : 0;
         uint64_t silent_ms = silent_ns / 1000000;
         member->replaced_in_ms = UINT64_MAX;
-        if (spare && !member->spare && member->heard_ns != 0 && silent_ns >= SILENT_NS)
+        if (spare && !member->spare && member->heard_ns != 0 && silent_ns >= LINK_SILENT_NS)
             member->replaced_in_ms =
                 silent_ms < facts->replace_after_ms ? facts->replace_after_ms - silent_ms : 0;
     }
@@ -365,7 +374,7 @@ static void fill_members(const struct node_facts *facts, const struct core_loop_
     }
     fill_lags(status);
     fill_replacements(facts, status);
-    status->tolerates = count_tolerated(status);
+    fill_links(facts, loop, status);
 }
 
 // A node that replaces a lost voter works normally, but reports that it is not ready until it
@@ -381,6 +390,22 @@ static void explain_replacement(const struct node_facts *facts, const struct cor
         self->wish <= MEMBER_ALWAYS_VOTES)
         snprintf(reason, NODE_REASON_MAX, "the node replaces node %u, and does not vote yet",
                  (unsigned)before->node);
+}
+
+// A voter that has just started works normally without a link to another voter. But a rolling
+// restart must wait for that link, because the two may have to elect the next leader. A leader does
+// not wait, so that one node is always ready.
+static void explain_awaited_link(const struct node_facts *facts,
+                                 const struct core_loop_status *loop, char *reason)
+{
+    if (loop->paxos.role == PAXOS_LEADER || !votes(loop, facts->identity->node))
+        return;
+    for (size_t i = 0; i < loop->peer_count; i++) {
+        if (loop->peers[i].awaited && votes(loop, loop->peers[i].node))
+            snprintf(reason, NODE_REASON_MAX,
+                     "the node has just started, and waits up to %d s for its link to node %u",
+                     LINK_AWAITED_S, (unsigned)loop->peers[i].node);
+    }
 }
 
 // A new cluster of one is about to switch its format. A client that waits until it is ready must
@@ -413,6 +438,8 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
     node_status_reason(facts, loop, status->reason);
     if (status->reason[0] == '\0')
         explain_replacement(facts, loop, status->reason);
+    if (status->reason[0] == '\0')
+        explain_awaited_link(facts, loop, status->reason);
     if (status->reason[0] == '\0')
         explain_first_switch(facts, status->reason);
     status->serving = status->reason[0] == '\0';

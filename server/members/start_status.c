@@ -33,7 +33,7 @@ static void add_member(struct node_status *status, uint16_t node)
         memcpy(member->reason, status->reason, sizeof member->reason);
     else
         snprintf(member->reason, sizeof member->reason,
-                 "node %u has not heard from this member yet", (unsigned)status->node);
+                 "the node that replied has not heard from this member yet");
 }
 
 void start_status_fill(struct start_status *start, struct node_status *status)

@@ -70,6 +70,8 @@ struct roster {
     struct busy_flag busy;       // the `busy` flag of this node's reports
     struct ballot handed_ballot; // ballot of the last offer of leadership
     uint64_t handed_ns;          // time of that offer
+    uint64_t began_ns;           // the first tick
+    bool settled;                // readiness does not wait for links any more
 };
 
 // The free space. The last four counts are bytes of entries since the start of the node.

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "server/members/handover.h"
+#include "server/members/links.h"
 #include "server/node/node_parts.h"
 
 enum {
@@ -91,12 +92,29 @@ struct bulk_link node_peers_bulk_link(struct node *node, uint16_t to)
                               .busy = peers_queued(node->peers, to, PEER_BULK) > 0};
 }
 
+// Ends the wait for links for good, once the node has been ready or the time is over. It looks at
+// the published status, so a node that has answered /readyz with 200 does not begin to wait.
+static void settle(struct node *node, uint64_t now_ns)
+{
+    struct roster *roster = &node->roster;
+    struct node_status status;
+
+    if (roster->began_ns == 0)
+        roster->began_ns = now_ns;
+    node_status(node, &status);
+    roster->settled = status.serving || now_ns - roster->began_ns >= LINK_AWAITED_S * 1000000000ull;
+}
+
 void node_peers_publish(struct node *node)
 {
     struct roster *roster = &node->roster;
+    uint64_t now_ns = clock_monotonic_ns();
 
     for (size_t i = 0; i < roster->count; i++)
         peers_state(node->peers, roster->peers[i].node, &roster->peers[i].connection);
+    if (!roster->settled && roster->count > 0)
+        settle(node, now_ns);
+    links_update(node->identity.node, roster->peers, roster->count, !roster->settled, now_ns);
     core_loop_publish_peers(node->loop, roster->peers, roster->count);
 }
 
@@ -278,6 +296,7 @@ void node_peers_tick(struct node *node)
     keep_pace(node, now_ns);
     describe_consensus(replica_status(node->replica), now_ns / 1000, &report);
     describe_node(node, &report);
+    report.links = links_own(node->roster.peers, node->roster.count, now_ns);
     if (report.role == PAXOS_LEADER)
         freshness_note(&node->core.freshness, &report, now_ns / 1000);
     for (size_t i = 0; i < node->roster.count; i++)

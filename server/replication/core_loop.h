@@ -53,6 +53,10 @@ struct core_loop_peer {
     uint64_t busy_ns;       // since when all its reports have said "busy"; 0: not busy
     uint64_t round_trip_us; // the latest measurement; 0: none
     uint64_t given_bytes;   // `handed` of its struct pace_link
+    // For how many ticks its link to the peer with each `index` has been missing. The element at
+    // its own index is for the link to this node. See server/members/links.h.
+    uint8_t unlinked_ticks[PAXOS_NODES_MAX];
+    bool awaited; // this node has just started, and waits for its link to the peer
 };
 struct core_loop_status {
     struct paxos_status paxos;

@@ -38,6 +38,11 @@ static void write_tail(const struct report *report, struct buffer *into)
     buffer_u8(into, (uint8_t)((report->map_full ? ROOM_MAP_FULL : 0) |
                               (report->waits_for_space ? ROOM_WAITS : 0)));
     buffer_u64(into, report->spare_bytes);
+    buffer_u8(into, report->links.count);
+    for (size_t i = 0; i < report->links.count; i++) {
+        buffer_u16(into, report->links.to[i].node);
+        buffer_u8(into, report->links.to[i].up);
+    }
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -59,6 +64,17 @@ static struct tls_expiry read_expiry(struct reader *reader)
 
     return (struct tls_expiry){.end_s = end_s,
                                .part = part < TLS_PARTS ? (enum tls_part)part : TLS_OWN};
+}
+
+static void read_links(struct reader *reader, struct report_links *links)
+{
+    links->count = reader_u8(reader);
+    if (links->count > PAXOS_NODES_MAX)
+        reader_fail(reader);
+    for (size_t i = 0; i < links->count && !reader->failed; i++) {
+        links->to[i].node = reader_u16(reader);
+        links->to[i].up = reader_u8(reader) != 0;
+    }
 }
 
 static void read_tail(struct reader *reader, struct report *report)
@@ -98,6 +114,10 @@ static void read_tail(struct reader *reader, struct report *report)
     report->map_full = room & ROOM_MAP_FULL;
     report->waits_for_space = room & ROOM_WAITS;
     report->spare_bytes = reader_u64(reader);
+    if (reader_done(reader))
+        return;
+    report->has_links = true;
+    read_links(reader, &report->links);
 }
 
 void report_encode(const struct report *report, struct buffer *into)

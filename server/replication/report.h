@@ -10,6 +10,16 @@
 #include "paxos/paxos.h"
 #include "server/replication/digests.h"
 
+// The other members that a node knows, and whether it has a link to each: it is connected in both
+// directions, and hears the member.
+struct report_links {
+    uint8_t count;
+    struct report_link {
+        uint16_t node;
+        bool up;
+    } to[PAXOS_NODES_MAX];
+};
+
 struct report {
     enum paxos_role role;
     struct ballot ballot; // the ballot that the sender follows or leads
@@ -49,6 +59,8 @@ struct report {
     bool waits_for_space; // the sender stores nothing; see server/host/no_space.h
     uint64_t spare_bytes; // of commands that the sender can still take before it is full
     bool has_room;        // set by report_decode: the report includes the last three
+    struct report_links links;
+    bool has_links; // set by report_decode: the report includes `links`
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

@@ -123,6 +123,19 @@ static void write_members(struct json_writer *json, const struct node_status *st
     json_close(json, ']');
 }
 
+static void write_missing_links(struct json_writer *json, const struct node_status *status)
+{
+    json_key(json, "missing_links");
+    json_open(json, '[');
+    for (size_t i = 0; i < status->missing_link_count; i++) {
+        json_open(json, '[');
+        json_number(json, status->missing_links[i].low);
+        json_number(json, status->missing_links[i].high);
+        json_close(json, ']');
+    }
+    json_close(json, ']');
+}
+
 static bool has_access(const struct node_status *status, enum member_access access)
 {
     for (size_t i = 0; i < status->member_count; i++) {
@@ -176,6 +189,21 @@ static void write_names(struct json_writer *json, const struct node_status *stat
     buffer_deinit(&text);
 }
 
+// All nodes write the same text here too.
+static void write_link_warning(struct json_writer *json, const struct node_status *status,
+                               struct missing_link link)
+{
+    char text[2 * MEMBER_ADDRESS_MAX + NODE_REASON_MAX];
+
+    snprintf(text, sizeof text,
+             "the link between node %u (%s) and node %u (%s) is missing, although both run: check "
+             "on each that the other's name gives its current address, and that no firewall "
+             "blocks the port",
+             (unsigned)link.low, node_status_member(status, link.low)->peer, (unsigned)link.high,
+             node_status_member(status, link.high)->peer);
+    json_string(json, text);
+}
+
 static void write_warnings(struct json_writer *json, const struct node_status *status)
 {
     char difference[UPGRADE_DETAIL_MAX];
@@ -184,6 +212,8 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
     json_open(json, '[');
     if (upgrade_find_difference(status, difference))
         json_string(json, difference);
+    for (size_t i = 0; i < status->missing_link_count; i++)
+        write_link_warning(json, status, status->missing_links[i]);
     if (has_access(status, MEMBER_OPEN) && has_access(status, MEMBER_CLOSED))
         json_string(json,
                     "some nodes are open and others closed (access): any client that reaches an "
@@ -228,6 +258,7 @@ void cluster_get(struct request *request)
     json_member_number(&json, "zxid", status.zxid);
     json_member_number(&json, "max_value_bytes", request->service->limits.body_bytes);
     write_members(&json, &status);
+    write_missing_links(&json, &status);
     json_key(&json, "upgrade");
     if (status.format != 0)
         format_write(&json, &status);

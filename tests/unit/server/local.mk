@@ -116,6 +116,9 @@ tests_unit_server_sessions_test_session_expiry_LDADD = $(SERVER_LIBS) $(CMOCKA_L
 check_PROGRAMS += tests/unit/server/replication/test_report
 tests_unit_server_replication_test_report_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/members/test_links
+tests_unit_server_members_test_links_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/members/test_node_status
 tests_unit_server_members_test_node_status_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

@@ -41,6 +41,8 @@ static void init(struct fixture *fixture)
         .report = {.role = PAXOS_LEADER, .serving = true, .applied = 5000, .zxid = 5000}};
     fixture->loop.peers[1] = (struct core_loop_peer){
         .node = 3, .heard_ns = NOW_NS - 100000000, .report = {.applied = 5000}};
+    fixture->loop.peers[0].connection.connected = true;
+    fixture->loop.peers[1].connection.connected = true;
 }
 
 static const char *reason(struct fixture *fixture)
@@ -59,6 +61,25 @@ static void a_follower_that_is_caught_up_is_ready(void **state)
     assert_string_equal(reason(&fixture), "");
     assert_string_equal(fixture.status.members[2].reason, "");
     assert_int_equal(fixture.status.tolerates, 1);
+}
+
+static void only_a_voting_follower_waits_for_a_link_to_a_voter(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    init(&fixture);
+    fixture.loop.peers[1].awaited = true;
+    assert_non_null(strstr(reason(&fixture), "waits up to 35 s for its link to node 3"));
+    fixture.loop.paxos.members = (struct paxos_members){.count = 2, .node = {1, 2}};
+    assert_string_equal(reason(&fixture), "");
+    fixture.loop.paxos.members = (struct paxos_members){.count = 2, .node = {1, 3}};
+    assert_string_equal(reason(&fixture), "");
+    init(&fixture);
+    fixture.loop.peers[1].awaited = fixture.loop.paxos.serving = true;
+    fixture.loop.paxos.role = PAXOS_LEADER;
+    fixture.loop.paxos.leader = 2;
+    assert_string_equal(reason(&fixture), "");
 }
 
 static void a_leader_that_executes_nothing_is_not_ready(void **state)
@@ -379,6 +400,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_follower_that_is_caught_up_is_ready),
+        cmocka_unit_test(only_a_voting_follower_waits_for_a_link_to_a_voter),
         cmocka_unit_test(a_leader_that_executes_nothing_is_not_ready),
         cmocka_unit_test(a_disk_that_is_always_slow_does_not_count_as_hanging),
         cmocka_unit_test(a_node_that_cannot_follow_yet_names_the_leader),

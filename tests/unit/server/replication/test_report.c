@@ -127,7 +127,8 @@ static enum error decode_resized(const struct report *report, int change, struct
 static void the_tail_may_be_missing_or_longer(void **state)
 {
     enum {
-        ROOM_BYTES = 9,
+        LINKS_BYTES = 7,
+        ROOM_BYTES = 9 + LINKS_BYTES,
         GATE_BYTES = 1 + ROOM_BYTES,
         NAME_BYTES = 15 + GATE_BYTES,
         EXPIRY_BYTES = 18 + NAME_BYTES,
@@ -140,7 +141,8 @@ static void the_tail_may_be_missing_or_longer(void **state)
                                   .name = {"prod", "red"},
                                   .gate = 2,
                                   .map_full = true,
-                                  .spare_bytes = 7};
+                                  .spare_bytes = 7,
+                                  .links = {2, {{8, true}, {9, false}}}};
     struct report back;
 
     (void)state;
@@ -155,7 +157,11 @@ static void the_tail_may_be_missing_or_longer(void **state)
     assert_memory_equal(&back.name, &report.name, sizeof back.name);
     assert_true(back.has_gate && back.gate == 2);
     assert_true(back.has_room && back.map_full && back.spare_bytes == 7);
+    assert_true(back.has_links && back.links.count == 2 && back.links.to[0].up);
+    assert_true(back.links.to[1].node == 9 && !back.links.to[1].up);
     assert_int_equal(decode_resized(&report, -2, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -LINKS_BYTES, &back), ERROR_OK);
+    assert_true(back.has_room && !back.has_links);
     assert_int_equal(decode_resized(&report, -ROOM_BYTES, &back), ERROR_OK);
     assert_true(back.has_gate && !back.has_room && !back.map_full);
     assert_int_equal(decode_resized(&report, -GATE_BYTES, &back), ERROR_OK);
