@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the console says about the health of a cluster."""
+import json
+
+import pytest
+
+from .hands import shows
+
+pytestmark = pytest.mark.takes_turns
+
+
+def test_a_missing_link_shows_in_the_heading_and_the_status_line(look):
+    tab = look('cluster')
+    tab.wait(shows('Can tolerate the failure of'))
+    members = [{'id': number, 'ready': True} for number in (1, 2, 3)]
+    cluster = json.dumps({'members': members, 'leader': 1, 'voters': 3, 'tolerates': 0, 'missing_links': [[2, 3]]})
+    tab.run(f'''void import('./around.js').then(({{healthOf, drawTide}}) => {{
+        const line = document.createElement('div');
+        drawTide(line, {{cluster: {cluster}, points: [], times: [], marks: []}});
+        self.said = [healthOf({cluster}), line.querySelector('.ill').textContent];
+    }})''')
+    tab.wait('self.said')
+    assert tab.run('said') == ['The link between n2 and n3 is missing, and no voter may fail now.', '3 of 3 nodes agree, n1 leads, a link missing']
