@@ -7,6 +7,7 @@ curlew_SOURCES = \
 	cli/client/call.c cli/client/call.h \
 	cli/client/client.c cli/client/client.h \
 	cli/client/curl_line.c cli/client/curl_line.h \
+	cli/client/each_node.c cli/client/each_node.h \
 	cli/client/exchange.c cli/client/exchange.h \
 	cli/client/fence.c cli/client/fence.h \
 	cli/client/grants.c cli/client/grants.h \

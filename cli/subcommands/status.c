@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew status: prints a summary of the cluster, and a line for each node. Every node reports on
-// all members, so one reply is enough. The best reply is that of a node that is ready and knows a
-// leader.
+// all members, so the best reply gives those lines: that of a node that is ready and knows a
+// leader. The other replies show whether every URL leads to a member of the same cluster.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/each_node.h"
 #include "cli/subcommands/subcommands.h"
 
 static const char *const headings[] = {"node",      "role",    "address", "behind", "answers in",
@@ -109,45 +110,16 @@ static void print_upgrade(const struct call *call, struct json_object *upgrade)
         upgrade_print(upgrade);
 }
 
-static void print_status(struct call *call, struct json_object *cluster, bool well)
+static void print_members(const struct call *call, struct json_object *cluster)
 {
     struct json_object *members = json_member(cluster, "members");
     struct table table;
 
-    print_troubles(call, members);
-    print_summary(cluster, well);
-    print_upgrade(call, json_member(cluster, "upgrade"));
     table_init(&table, &call->output, headings);
     for (size_t i = 0; i < json_length(members); i++)
         add_member(&table, json_object_array_get_idx(members, i), json_number(cluster, "node"));
     table_flush(&table);
     table_deinit(&table);
-}
-
-// Ranks a node's reply. A node without a leader knows little, and one that has just started has not
-// heard from all others yet.
-static int rank_of(struct json_object *answer)
-{
-    struct json_object *members = json_member(answer, "members");
-    bool ready = false;
-
-    for (size_t i = 0; i < json_length(members); i++) {
-        struct json_object *member = json_object_array_get_idx(members, i);
-        ready |=
-            json_number(member, "id") == json_number(answer, "node") && json_flag(member, "ready");
-    }
-    return (json_number(answer, "leader") != 0 ? 2 : 0) + (ready ? 1 : 0);
-}
-
-// Keeps the reply with the higher rank, or the earlier one on a tie. Releases the other.
-static void choose(struct json_object **best, struct json_object *answer)
-{
-    if (*best == NULL || rank_of(answer) > rank_of(*best)) {
-        json_object_put(*best);
-        *best = answer;
-    } else {
-        json_object_put(answer);
-    }
 }
 
 // Prints a node's warnings, except those that another node has already given.
@@ -187,59 +159,225 @@ static bool print_name(const struct call *call, struct json_object *answer)
     return true;
 }
 
-// Asks every node, because the others may not have noticed its failure yet, or may reach a node
-// that this client cannot. Returns the best reply, or NULL if there is none.
-static struct json_object *ask(struct call *call, const struct request *request,
-                               struct reply *reply, bool *all_answer)
-{
-    struct json_object *best = NULL, *printed = json_object_new_object();
-    const struct settings *settings = &call->settings;
-    // Scripts count the lines, so a pipe gets the name only with --json.
-    bool wants_name = call->output.terminal && !call->common.json;
+// ---- The replies of all URLs --------------------------------------------------------------------
 
-    *all_answer = true;
-    exchange_look_up(call->client.exchange, call->client.options.wait_ms);
-    for (unsigned i = 0; i < settings->node_count; i++) {
-        if (client_send_to(&call->client, i, request, reply)) {
-            struct json_object *answer = json_read(reply->body.data, reply->body.length);
+struct answers {
+    unsigned count;
+    struct reply replies[SETTINGS_NODES_MAX];
+    struct json_object *of[SETTINGS_NODES_MAX]; // NULL: the request has failed
+    struct json_object *best;                   // one of them; NULL: all have failed
+};
+
+static const char *id_of(struct json_object *answer)
+{
+    return json_text(answer, "cluster_id");
+}
+
+static bool has_cluster(struct json_object *answer)
+{
+    return id_of(answer)[strspn(id_of(answer), "0")] != '\0';
+}
+
+// A node reports an id of zeros until it serves, and knows nothing about other members.
+static bool is_starting(struct json_object *answer)
+{
+    return id_of(answer)[0] != '\0' && !has_cluster(answer);
+}
+
+static bool clusters_differ(struct json_object *one, struct json_object *other)
+{
+    return has_cluster(one) && has_cluster(other) && strcmp(id_of(one), id_of(other)) != 0;
+}
+
+// Returns the member of `cluster` that has the number of the node that sent `answer`, or NULL.
+static struct json_object *find_sender(struct json_object *cluster, struct json_object *answer)
+{
+    struct json_object *members = json_member(cluster, "members");
+
+    for (size_t i = 0; i < json_length(members); i++) {
+        struct json_object *member = json_object_array_get_idx(members, i);
+        if (json_number(member, "id") == json_number(answer, "node"))
+            return member;
+    }
+    return NULL;
+}
+
+// Ranks a node's reply. A node without a leader knows little, and one that has just started has not
+// heard from all others yet. Among equals, the cluster with the most URLs goes first.
+static unsigned rank_of(const struct answers *answers, struct json_object *answer)
+{
+    unsigned rank = (json_number(answer, "leader") != 0 ? 2u : 0u) +
+                    json_flag(find_sender(answer, answer), "ready");
+    unsigned urls = 0;
+
+    for (unsigned i = 0; i < answers->count && has_cluster(answer); i++)
+        urls += strcmp(id_of(answers->of[i]), id_of(answer)) == 0;
+    return rank * (SETTINGS_NODES_MAX + 1) + urls;
+}
+
+// Asks every node, because the others may not have noticed its failure yet, may reach a node that
+// this client cannot, or may belong to another cluster.
+static void ask(struct call *call, const struct request *request, struct answers *answers)
+{
+    bool done[SETTINGS_NODES_MAX];
+
+    answers->count = call->settings.node_count;
+    each_node_send(&call->client, request, answers->replies, done);
+    for (unsigned i = 0; i < answers->count; i++) {
+        const struct buffer *body = &answers->replies[i].body;
+        answers->of[i] = done[i] ? json_read(body->data, body->length) : NULL;
+    }
+    for (unsigned i = 0; i < answers->count; i++) {
+        struct json_object *answer = answers->of[i];
+        if (answer != NULL &&
+            (answers->best == NULL || rank_of(answers, answer) > rank_of(answers, answers->best)))
+            answers->best = answer;
+    }
+}
+
+static void answers_deinit(struct answers *answers)
+{
+    for (unsigned i = 0; i < answers->count; i++) {
+        json_object_put(answers->of[i]);
+        reply_deinit(&answers->replies[i]);
+    }
+}
+
+// Whether the node is starting, or is of the best reply's cluster without being listed there.
+static bool is_outside(const struct answers *answers, struct json_object *answer)
+{
+    return is_starting(answer) || (has_cluster(answer) && !clusters_differ(answer, answers->best) &&
+                                   find_sender(answers->best, answer) == NULL);
+}
+
+static bool has_several_clusters(const struct answers *answers)
+{
+    bool several = false;
+
+    for (unsigned i = 0; i < answers->count; i++)
+        several |= clusters_differ(answers->of[i], answers->best);
+    return several;
+}
+
+// A missing link lowers `tolerates` some seconds before a node lists it.
+static bool is_well(const struct answers *answers)
+{
+    struct json_object *best = answers->best;
+
+    for (unsigned i = 0; i < answers->count; i++) {
+        struct json_object *answer = answers->of[i];
+        if (answer == NULL || is_outside(answers, answer) ||
+            json_length(json_member(answer, "missing_links")) > 0)
+            return false;
+    }
+    return !has_several_clusters(answers) && json_number(best, "leader") != 0 &&
+           are_healthy(json_member(best, "members")) &&
+           json_number(best, "tolerates") >= (json_number(best, "voters") - 1) / 2;
+}
+
+// ---- Lines about URLs ---------------------------------------------------------------------------
+
+// Ends a sentence with the node's own reason. A node that has no number yet, or was removed, is not
+// among its own members, so only /readyz has its reason.
+static void print_own_reason(struct call *call, unsigned url, struct json_object *answer)
+{
+    const struct request request = {.method = "GET", .target = "/readyz?verbose"};
+    const char *reason = json_text(find_sender(answer, answer), "reason");
+    struct json_object *problem = NULL;
+    struct reply reply = {0};
+
+    if (reason[0] == '\0' && !client_send_to(&call->client, url, &request, &reply)) {
+        problem = json_read(reply.body.data, reply.body.length);
+        reason = json_text(problem, "detail");
+    }
+    if (reason[0] != '\0')
+        print_reason(reason);
+    else
+        puts(".");
+    json_object_put(problem);
+    reply_deinit(&reply);
+}
+
+static void print_urls(struct call *call, const struct answers *answers)
+{
+    struct json_object *printed = json_object_new_object();
+    // Scripts count the lines, so a pipe gets the name only with --json.
+    bool wants_name = call->output.terminal;
+
+    for (unsigned i = 0; i < answers->count; i++) {
+        struct json_object *answer = answers->of[i];
+        const struct reply *reply = &answers->replies[i];
+        if (answer != NULL && !clusters_differ(answer, answers->best)) {
             wants_name = wants_name && !print_name(call, answer);
-            if (!call->common.json)
-                print_warnings(answer, printed);
-            choose(&best, answer);
-            continue;
+            print_warnings(answer, printed);
         }
-        *all_answer = false;
-        if (settings->node_count == 1 || call->common.json)
-            continue;
-        printf("%s ", settings->nodes[i]);
-        print_alarm(call, reply->status == 0 ? "does not answer" : "refuses the request");
-        print_reason(reply->status == 0 ? reply->trouble : problem_slug(reply).text);
+        if (answer == NULL && answers->count > 1) {
+            printf("%s ", call->settings.nodes[i]);
+            print_alarm(call, reply->status == 0 ? "does not answer" : "refuses the request");
+            print_reason(reply->status == 0 ? reply->trouble : problem_slug(reply).text);
+        } else if (is_outside(answers, answer)) {
+            printf("%s ", call->settings.nodes[i]);
+            print_alarm(call, is_starting(answer) ? "does not serve yet" : "is not a member");
+            print_own_reason(call, i, answer);
+        }
     }
     json_object_put(printed);
-    return best;
+}
+
+// Returns how much of the cluster's id is safe to print.
+static int id_length(struct json_object *answer)
+{
+    return (int)strspn(id_of(answer), "0123456789abcdef");
+}
+
+static void print_clusters(const struct call *call, const struct answers *answers, FILE *to)
+{
+    fputs("The URLs lead to several clusters, which share neither data nor locks:\n", to);
+    for (unsigned i = 0; i < answers->count; i++) {
+        struct json_object *answer = answers->of[i];
+        if (has_cluster(answer))
+            fprintf(to, "  %s is node %" PRId64 " of cluster %.*s.\n", call->settings.nodes[i],
+                    json_number(answer, "node"), id_length(answer), id_of(answer));
+    }
+    fprintf(to, "The status shows only cluster %.*s.\n", id_length(answers->best),
+            id_of(answers->best));
+}
+
+// A starting node lists the nodes of its --peers, but knows nothing about them. Only a pipe gets
+// those lines, because scripts may read them.
+static void print_status(const struct call *call, struct json_object *cluster, bool well)
+{
+    if (is_starting(cluster)) {
+        puts("No node that has answered serves yet.");
+    } else {
+        print_troubles(call, json_member(cluster, "members"));
+        print_summary(cluster, well);
+        print_upgrade(call, json_member(cluster, "upgrade"));
+    }
+    if (!is_starting(cluster) || !call->output.terminal)
+        print_members(call, cluster);
 }
 
 enum status subcommand_status(struct call *call)
 {
-    struct request request = {.method = "GET", .target = "/v1/cluster"};
-    struct reply reply = {0};
+    const struct request request = {.method = "GET", .target = "/v1/cluster"};
+    struct answers answers = {0};
     enum status status;
-    bool all_answer;
 
     if (!call_begin(call, NULL, 0, 0, &status))
         return status;
-    struct json_object *cluster = ask(call, &request, &reply, &all_answer);
-    bool well = all_answer && json_number(cluster, "leader") != 0 &&
-                are_healthy(json_member(cluster, "members"));
-    if (cluster == NULL)
-        status = call_fail(call, &request, &reply);
+    ask(call, &request, &answers);
+    status = is_well(&answers) ? STATUS_DONE : STATUS_NO;
+    if (!call->common.json)
+        print_urls(call, &answers);
+    if (has_several_clusters(&answers))
+        print_clusters(call, &answers, call->common.json ? stderr : stdout);
+    if (answers.best == NULL)
+        status = call_fail(call, &request, &answers.replies[answers.count - 1]);
+    else if (call->common.json)
+        json_print(answers.best);
     else
-        status = well ? STATUS_DONE : STATUS_NO;
-    if (cluster != NULL && call->common.json)
-        json_print(cluster);
-    else if (cluster != NULL)
-        print_status(call, cluster, well);
-    json_object_put(cluster);
-    reply_deinit(&reply);
+        print_status(call, answers.best, status == STATUS_DONE);
+    answers_deinit(&answers);
     return status;
 }

@@ -106,7 +106,8 @@ const struct subcommand subcommands[] = {
      "the next one starts. A waiting `curlew` whose entry is removed queues again.\n",
      subcommand_unlock},
     {"status", "", "Show the health of the cluster and its nodes",
-     "Exits with status 1 if a node is not healthy or there is no leader.\n"
+     "Exits with status 1 if a node is not healthy, a link between nodes is missing,\n"
+     "there is no leader, or the URLs lead to several clusters.\n"
      "Shows the cluster's name at a terminal, and with --json.\n",
      subcommand_status},
     {"sessions", "[ID]", "List client sessions",
