@@ -2,7 +2,9 @@
 // See the header.
 #include "server/members/links.h"
 
-enum { GRACE_MS = 3000 }; // nodes redial at least every 2 s
+// 3 s, because nodes redial at least every 2 s. Unlike a clock, ticks leave out the time for which
+// this node was suspended.
+enum { GRACE_TICKS = 60 };
 
 // What one end says about a link.
 enum claim {
@@ -92,12 +94,12 @@ void links_update(uint16_t self, struct core_loop_peer *peers, size_t count, boo
     for (size_t i = 0; i < count; i++) {
         struct core_loop_peer *peer = &peers[i];
         for (size_t j = 0; j < count; j++) {
-            uint64_t *since_ns = &peer->unlinked_ns[peers[j].index];
+            uint8_t *ticks = &peer->unlinked_ticks[peers[j].index];
             uint16_t other = i == j ? self : peers[j].node;
             if (!running[i] || !running[j] || !is_broken(&links, peer->node, other))
-                *since_ns = 0;
-            else if (*since_ns == 0)
-                *since_ns = now_ns;
+                *ticks = 0;
+            else if (*ticks < GRACE_TICKS)
+                ++*ticks;
         }
         peer->awaited = awaits && running[i] && !is_linked(peer, now_ns);
     }
@@ -108,10 +110,7 @@ bool links_stays_missing(const struct links *links, uint16_t one, uint16_t other
     const struct core_loop_peer *first = peer_of(links, one == links->self ? other : one);
     const struct core_loop_peer *second = peer_of(links, other == links->self ? one : other);
 
-    if (first == NULL || second == NULL)
-        return false;
-    uint64_t since_ns = first->unlinked_ns[second->index];
-    return since_ns != 0 && links->now_ns >= since_ns + GRACE_MS * 1000000ull;
+    return first != NULL && second != NULL && first->unlinked_ticks[second->index] == GRACE_TICKS;
 }
 
 // ---- Failures that the cluster tolerates --------------------------------------------------------

@@ -25,9 +25,9 @@ struct links {
 bool links_is_heard(const struct core_loop_peer *peer, uint64_t now_ns);
 // Returns this node's links, for its reports.
 struct report_links links_own(const struct core_loop_peer *peers, size_t count, uint64_t now_ns);
-// Sets `unlinked_ns` and `awaited` of each peer. Call it at every tick. A link counts only while
-// both members run: this node hears them, or hears a member that has a link to them. `awaits`: this
-// node still waits for its links.
+// Sets `unlinked_ticks` and `awaited` of each peer. Call it at every tick of the core loop. A link
+// counts only while both members run: this node hears them, or hears a member that has a link to
+// them. `awaits`: this node still waits for its links.
 void links_update(uint16_t self, struct core_loop_peer *peers, size_t count, bool awaits,
                   uint64_t now_ns);
 // Returns whether the link has been missing for longer than a restart or a join explains.

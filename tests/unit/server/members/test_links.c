@@ -4,7 +4,7 @@
 
 #include "tests/unit/cmocka_test.h"
 
-static const uint64_t SECOND_NS = 1000000000;
+static const uint64_t SECOND_NS = 1000000000, TICK_NS = 50000000;
 
 // The view of node 1. Node n is peers[n - 2].
 struct fixture {
@@ -41,18 +41,19 @@ static void say(struct fixture *fixture, unsigned from, unsigned to, bool up)
     peer(fixture, from)->report.links.to[to - 1].up = up;
 }
 
-// Runs a tick, lets the time pass, and runs another. Peers that are heard keep reporting.
+// Runs the ticks of that time. Peers that are heard keep reporting.
 static void pass(struct fixture *fixture, unsigned seconds)
 {
     struct links *links = &fixture->links;
 
-    links_update(1, fixture->peers, links->count, true, links->now_ns);
-    for (size_t i = 0; i < links->count; i++) {
-        if (links_is_heard(&fixture->peers[i], links->now_ns))
-            fixture->peers[i].heard_ns += seconds * SECOND_NS;
+    for (unsigned tick = 0; tick < seconds * SECOND_NS / TICK_NS; tick++) {
+        for (size_t i = 0; i < links->count; i++) {
+            if (links_is_heard(&fixture->peers[i], links->now_ns))
+                fixture->peers[i].heard_ns = links->now_ns;
+        }
+        links->now_ns += TICK_NS;
+        links_update(1, fixture->peers, links->count, true, links->now_ns);
     }
-    links->now_ns += seconds * SECOND_NS;
-    links_update(1, fixture->peers, links->count, true, links->now_ns);
 }
 
 static size_t tolerated(const struct fixture *fixture)
@@ -107,7 +108,7 @@ static void one_end_is_enough_and_only_the_warning_waits(void **state)
     assert_true(links_stays_missing(&fixture.links, 2, 3));
     assert_false(links_stays_missing(&fixture.links, 1, 2));
     say(&fixture, 3, 2, true);
-    pass(&fixture, 0);
+    pass(&fixture, 1);
     assert_false(links_stays_missing(&fixture.links, 2, 3));
 }
 
@@ -123,6 +124,8 @@ static void the_time_for_which_a_node_was_down_does_not_count(void **state)
     assert_false(links_stays_missing(&fixture.links, 1, 3) || peer(&fixture, 3)->awaited);
     peer(&fixture, 3)->heard_ns = fixture.links.now_ns;
     pass(&fixture, 2);
+    assert_false(links_stays_missing(&fixture.links, 2, 3));
+    fixture.links.now_ns += 60 * SECOND_NS; // nor the time for which this node is suspended
     assert_false(links_stays_missing(&fixture.links, 2, 3));
 }
 
