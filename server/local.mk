@@ -116,13 +116,17 @@ server_libserver_a_SOURCES = \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h \
 	server/takeover/armed.c server/takeover/armed.h \
 	server/takeover/command.c server/takeover/command.h \
+	server/takeover/defaults.c server/takeover/defaults.h \
 	server/takeover/host.c server/takeover/host.h \
 	server/takeover/keys.c server/takeover/keys.h \
 	server/takeover/order.c server/takeover/order.h \
 	server/takeover/pact.c server/takeover/pact.h \
 	server/takeover/process.c server/takeover/process.h \
 	server/takeover/properties.c server/takeover/properties.h \
+	server/takeover/reach.c server/takeover/reach.h \
+	server/takeover/service.c server/takeover/service.h \
 	server/takeover/settings.c server/takeover/settings.h \
+	server/takeover/systemctl.c server/takeover/systemctl.h \
 	server/takeover/target.c server/takeover/target.h \
 	server/takeover/text_file.c server/takeover/text_file.h \
 	server/takeover/zoo_cfg.c server/takeover/zoo_cfg.h \

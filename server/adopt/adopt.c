@@ -435,6 +435,8 @@ static void report_assumptions(const struct adopt *adopt)
 
     if (last_ms != 0 && last_ms <= now_ms)
         printf("its last transaction is %" PRIu64 " s old\n", (now_ms - last_ms) / 1000);
+    if (adopt->request->by_nodes)
+        return;
     if (require_majority(adopt, &later) != ERROR_OK)
         printf("for the final run, %s\n", later.text);
     else if (adopt->chosen->epoch >= 0 && !adopt->request->stopped_last && voters.all > 0)

@@ -12,16 +12,19 @@
 #include "server/config/paths.h"
 #include "server/takeover/keys.h"
 #include "server/takeover/process.h"
+#include "server/takeover/reach.h"
+#include "server/takeover/service.h"
 #include "server/takeover/settings.h"
 #include "server/takeover/target.h"
 
 struct takeover {
     const struct takeover_request *request;
+    bool is_service; // there is no --data-dir
     const char *data_dir;
     struct order order;
     struct zoo_cfg cfg;
-    long process;               // of ZooKeeper; 0: none is visible
-    struct properties flags;    // from its command line
+    struct service service;
+    struct properties flags;    // from ZooKeeper's command line
     struct properties own;      // the operator's variables
     struct properties settings; // the variables that the command stores or prints
     struct options node;        // what the node will get
@@ -58,10 +61,15 @@ static enum error take_option(struct takeover *takeover, const struct option_giv
         return ERROR_IO;
     char *value =
         is_path && given->text[0] != '\0' ? absolute(given->text) : memory_string(given->text);
-    bool plain = is_plain(value);
+    const char *line = properties_get(&takeover->service.defaults.own, given->variable);
+    bool plain = is_plain(value), overridden = line != NULL && strcmp(line, value) != 0;
     properties_set(&takeover->own, given->variable, value);
     properties_set(&takeover->settings, given->variable, value);
     free(value);
+    if (overridden)
+        return failure_set(&takeover->failure, ERROR_IO,
+                           "%s has another value in " DEFAULTS_FILE ": change or remove that line",
+                           given->variable);
     if (plain)
         return ERROR_OK;
     return failure_set(&takeover->failure, ERROR_IO,
@@ -80,12 +88,12 @@ static enum error translate(struct takeover *takeover, const struct options *opt
     struct translation translation = {.cfg = &takeover->cfg,
                                       .flags = &takeover->flags,
                                       .own = &takeover->own,
-                                      .audit = "-",
+                                      .audit = takeover->is_service ? SERVICE_AUDIT : "-",
                                       .notes = stderr};
     struct option_given given = {0};
     enum error error = zoo_cfg_read(takeover->order.zoo_cfg, &takeover->cfg, &takeover->failure);
 
-    takeover->process = process_find(takeover->order.zoo_cfg, &takeover->flags);
+    takeover->service.zookeeper = process_find(takeover->order.zoo_cfg, &takeover->flags);
     while (error == ERROR_OK && options_next_given(options, &given))
         error = take_option(takeover, &given);
     if (error == ERROR_OK)
@@ -114,12 +122,17 @@ static enum error judge(struct takeover *takeover)
                               .options = node,
                               .without = takeover->request->without};
 
-    if (takeover->process == 0)
+    if (takeover->service.zookeeper == 0)
         fputs(
             "curlewd: no ZooKeeper with this zoo.cfg is visible, so the -D settings of its "
             "command line are not checked\n",
             stderr);
     enum error error = keys_judge(&given, stderr, &takeover->failure);
+    if (error == ERROR_OK)
+        error = target_check(node, &takeover->failure);
+    if (error == ERROR_OK && takeover->is_service)
+        error = reach_plan(takeover->order.zoo_cfg, &takeover->cfg, &takeover->service.reach,
+                           &takeover->failure);
     if (error == ERROR_OK && node->peers[0] != '\0' && node->peer_secret[0] == '\0' &&
         node->peer_certificate[0] == '\0')
         fputs(
@@ -157,12 +170,13 @@ static int refuse(const struct takeover *takeover)
     return EXIT_FAILURE;
 }
 
-static void say_fenced(const struct takeover *takeover)
+static int say_fenced(const struct takeover *takeover)
 {
     fprintf(stderr,
             "curlewd: the takeover is under way or done (%s/" ORDER_FENCE
             " exists); nothing was changed\n",
             takeover->data_dir);
+    return EXIT_SUCCESS;
 }
 
 static int arm_directory(struct takeover *takeover)
@@ -177,39 +191,80 @@ static int arm_directory(struct takeover *takeover)
     return EXIT_SUCCESS;
 }
 
+static void name_dropped(const struct takeover *takeover)
+{
+    const struct properties *old = &takeover->service.defaults.block;
+
+    for (size_t i = 0; i < old->count; i++) {
+        const char *variable = old->items[i].key;
+        if (!properties_get(&takeover->settings, variable) &&
+            !properties_get(&takeover->own, variable))
+            fprintf(stderr, "curlewd: %s of the last run is no longer set\n", variable);
+    }
+}
+
+static int arm_service(struct takeover *takeover)
+{
+    if (service_arm(&takeover->service, &takeover->node, &takeover->order, &takeover->settings,
+                    &takeover->failure) != ERROR_OK)
+        return refuse(takeover);
+    name_dropped(takeover);
+    fputs("curlewd: the service is armed, with these settings in " DEFAULTS_FILE ":\n", stderr);
+    print_settings(takeover);
+    return service_await();
+}
+
+static enum error open_service(struct takeover *takeover)
+{
+    enum error error = takeover->request->dry_run ? ERROR_OK : service_require(&takeover->failure);
+
+    if (error == ERROR_OK)
+        error = service_read(&takeover->service, &takeover->own, &takeover->failure);
+    properties_set(&takeover->own, "CURLEW_DATA_DIR", SERVICE_DATA_DIR);
+    return error;
+}
+
 static int run(struct takeover *takeover, const struct options *options)
 {
-    if (translate(takeover, options) != ERROR_OK)
+    bool fenced = order_is_fenced(takeover->data_dir);
+
+    if (fenced && takeover->is_service)
+        return say_fenced(takeover);
+    if ((takeover->is_service && open_service(takeover) != ERROR_OK) ||
+        translate(takeover, options) != ERROR_OK)
         return refuse(takeover);
-    if (order_is_fenced(takeover->data_dir)) {
+    if (fenced) {
         print_settings(takeover);
-        say_fenced(takeover);
-        return EXIT_SUCCESS;
+        return say_fenced(takeover);
     }
     if (judge(takeover) != ERROR_OK)
         return refuse(takeover);
     int status = try_adopting(takeover);
     if (status != EXIT_SUCCESS)
         return status;
-    if (!takeover->request->dry_run)
+    if (takeover->request->dry_run) {
+        print_settings(takeover);
+        return EXIT_SUCCESS;
+    }
+    if (!takeover->is_service)
         return arm_directory(takeover);
-    print_settings(takeover);
-    return EXIT_SUCCESS;
+    // The dry run can take long.
+    return order_is_fenced(takeover->data_dir) ? say_fenced(takeover) : arm_service(takeover);
 }
 
 int takeover_run(const struct options *options, const struct takeover_request *request)
 {
-    struct takeover takeover = {
-        .request = request, .data_dir = options->data_dir, .order.leave_out = request->leave_out};
+    bool is_service = !options_is_given(options, "data-dir");
+    struct takeover takeover = {.request = request,
+                                .is_service = is_service,
+                                .data_dir = is_service ? SERVICE_DATA_DIR : options->data_dir,
+                                .order.leave_out = request->leave_out};
     char *zoo_cfg = absolute(request->zoo_cfg);
 
     snprintf(takeover.order.zoo_cfg, sizeof takeover.order.zoo_cfg, "%s", zoo_cfg);
     free(zoo_cfg);
-    if (!options_is_given(options, "data-dir") && !request->dry_run) {
-        fputs("curlewd: name the data directory of the new node with --data-dir\n", stderr);
-        return EXIT_FAILURE;
-    }
     int status = run(&takeover, options);
+    service_deinit(&takeover.service);
     zoo_cfg_deinit(&takeover.cfg);
     properties_deinit(&takeover.flags);
     properties_deinit(&takeover.own);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// Lines are joined with their continuations first, and escapes are decoded afterwards.
 #include "server/takeover/properties.h"
 
 #include <stdbool.h>

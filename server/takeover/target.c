@@ -1,21 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
+// The node may run as another user than this command, so nothing may stay that only root can open.
 #include "server/takeover/target.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
+#include "server/backup/unused_cluster.h"
+#include "storage/durable/checkpoint.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
 
-static bool has_same_order(const char *data_dir, const struct order *order)
+static enum error refuse_cluster(const struct options *node, struct failure *failure)
+{
+    return failure_set(failure, ERROR_FOREIGN,
+                       "%s has a Curlew cluster already. If you do not need its data, stop that "
+                       "node and remove the directory",
+                       node->data_dir);
+}
+
+enum error target_check(const struct options *node, struct failure *failure)
+{
+    int here = open(".", O_PATH | O_CLOEXEC);
+    bool used = false;
+
+    if (here >= 0 && new_cluster_has_node(node->data_dir) && chdir(node->data_dir) == 0) {
+        struct disk *disk = disk_posix_anywhere(); // takes no lock
+        struct identity identity;
+        paxos_slot slot;
+        size_t count;
+        used = (identity_peek(disk, &identity) && identity.member_count > 1) ||
+               (checkpoint_list(disk, &slot, 1, &count) == ERROR_OK && count > 0);
+        disk_posix_close(disk);
+        used |= fchdir(here) != 0;
+    }
+    if (here >= 0)
+        close(here);
+    return used ? refuse_cluster(node, failure) : ERROR_OK;
+}
+
+bool target_is_armed(const struct options *node, const struct order *order)
 {
     struct order stored;
 
-    return order_read(data_dir, &stored, &(struct failure){0}) == ERROR_OK &&
-           stored.leave_out == order->leave_out && strcmp(stored.zoo_cfg, order->zoo_cfg) == 0;
+    return (order_read(node->data_dir, &stored, &(struct failure){0}) == ERROR_OK &&
+            stored.leave_out == order->leave_out && strcmp(stored.zoo_cfg, order->zoo_cfg) == 0 &&
+            !new_cluster_has_node(node->data_dir)) ||
+           order_is_fenced(node->data_dir);
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status;
+    (void)type;
+    (void)place;
+    return remove(path);
+}
+
+// The proof needs a database, which must not be the node's.
+static enum error discard_if_unused(struct disk *disk, const struct options *node,
+                                    struct failure *failure)
+{
+    const char *temporary = getenv("TMPDIR");
+    char *live = memory_format("%s/curlewd-XXXXXX", temporary != NULL ? temporary : "/tmp");
+    struct options options = {
+        .data_dir = node->data_dir, .live_dir = live, .map_bytes = node->map_bytes};
+    bool discarded = false;
+    enum error error;
+
+    if (mkdtemp(live) != NULL) {
+        error = unused_cluster_discard_in(disk, &options, &discarded, failure);
+        nftw(live, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
+    } else {
+        error = failure_set(failure, ERROR_IO, "cannot create %s: %s", live, strerror(errno));
+    }
+    free(live);
+    if (discarded)
+        fprintf(stderr, "curlewd: discarded the cluster in %s, which was never used\n",
+                node->data_dir);
+    return error == ERROR_OK && !discarded ? refuse_cluster(node, failure) : error;
+}
+
+static enum error vacate(struct disk *disk, const struct options *node, struct failure *failure)
+{
+    struct identity identity;
+    struct failure ignored;
+    enum error error = erase_resume(disk, failure);
+
+    if (error != ERROR_OK)
+        return error;
+    if (new_cluster_require_complete(disk, &ignored) == ERROR_FOREIGN ||
+        (identity_peek(disk, &identity) && identity.member_count == 0 && !erase_finds_data(disk)))
+        return erase_node(disk, failure);
+    if (new_cluster_has_node(node->data_dir))
+        return discard_if_unused(disk, node, failure);
+    return identity_require_none(disk, failure);
+}
+
+static enum error hand_over(const char *data_dir, const char *lock, struct failure *failure)
+{
+    struct stat status;
+
+    if (geteuid() != 0 || stat(data_dir, &status) != 0 || status.st_uid == 0 ||
+        lchown(lock, status.st_uid, status.st_gid) == 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_IO, "cannot give %s to the owner of its directory: %s", lock,
+                       strerror(errno));
 }
 
 enum error target_arm(const struct options *node, const struct order *order,
@@ -24,18 +121,18 @@ enum error target_arm(const struct options *node, const struct order *order,
     struct disk *disk = NULL;
 
     // An armed node may be running, and may remove the order at any moment.
-    if ((has_same_order(node->data_dir, order) && !new_cluster_has_node(node->data_dir)) ||
-        order_is_fenced(node->data_dir))
+    if (target_is_armed(node, order))
         return ERROR_OK;
     char *lock = memory_format("%s/lock", node->data_dir);
     bool had_lock = access(lock, F_OK) == 0;
     enum error error = disk_posix_open(node->data_dir, &disk, failure);
     if (error == ERROR_OK)
-        error = identity_require_none(disk, failure);
+        error = hand_over(node->data_dir, lock, failure);
+    if (error == ERROR_OK)
+        error = vacate(disk, node, failure);
     if (error == ERROR_OK)
         error = order_write(node->data_dir, order, failure);
-    // The node may run as another user, who could not open this file.
-    if (disk != NULL && !had_lock)
+    if (error != ERROR_OK && disk != NULL && !had_lock)
         unlink(lock);
     disk_posix_close(disk);
     free(lock);

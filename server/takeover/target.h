@@ -5,7 +5,13 @@
 #include "server/config/options.h"
 #include "server/takeover/order.h"
 
-// Stores the order in node->data_dir. Errors, with a message: FOREIGN if the directory has a
-// cluster or unrelated files; LOCKED, CORRUPT, IO, DISK_FULL.
+// Refuses a directory that plainly has a cluster in use. Only reads, so a node may run there.
+// Errors: FOREIGN, with a message.
+enum error target_check(const struct options *node, struct failure *failure);
+// Returns whether target_arm has nothing to do.
+bool target_is_armed(const struct options *node, const struct order *order);
+// Discards a node that holds nothing, and stores the order in node->data_dir. Errors, with a
+// message: FOREIGN if the directory has another cluster or unrelated files; LOCKED, CORRUPT, IO,
+// DISK_FULL.
 enum error target_arm(const struct options *node, const struct order *order,
                       struct failure *failure);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+// A file is read to its end, whatever size it reports. It is replaced by renaming a new one.
 #include "server/takeover/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -46,4 +49,45 @@ enum error text_file_read(const char *path, char **text, size_t *length, struct 
     if (length != NULL)
         *length = used;
     return ERROR_OK;
+}
+
+static bool store(const char *path, const char *fresh, const void *text, size_t length)
+{
+    struct stat old = {.st_mode = 0644, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1};
+    int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+
+    if (fd < 0)
+        return false;
+    stat(path, &old);
+    errno = ENOSPC; // a short write sets none
+    bool stored = write(fd, text, length) == (ssize_t)length &&
+                  fchown(fd, old.st_uid, old.st_gid) == 0 && fchmod(fd, old.st_mode & 0777) == 0 &&
+                  fsync(fd) == 0 && rename(fresh, path) == 0;
+    int saved = errno;
+    close(fd);
+    unlink(fresh);
+    errno = saved;
+    return stored;
+}
+
+enum error text_file_replace(const char *path, const void *text, size_t length,
+                             struct failure *failure)
+{
+    char *real = realpath(path, NULL), *copy = memory_string(real != NULL ? real : path);
+    char *fresh = memory_format("%s.curlew-new", copy);
+    const char *parent = dirname(copy);
+    enum error error = ERROR_OK;
+
+    if (mkdir(parent, 0755) == 0)
+        chmod(parent, 0755);
+    int directory = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0 || !store(real != NULL ? real : path, fresh, text, length) ||
+        fsync(directory) != 0)
+        error = failure_set(failure, ERROR_IO, "cannot write %s: %s", path, strerror(errno));
+    if (directory >= 0)
+        close(directory);
+    free(fresh);
+    free(copy);
+    free(real);
+    return error;
 }

@@ -149,3 +149,5 @@ tests_unit_server_backup_test_survivors_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/takeover/test_pact
 tests_unit_server_takeover_test_pact_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/takeover/test_zoo_cfg
+tests_unit_server_takeover_test_zoo_cfg_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

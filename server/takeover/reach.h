@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds out what the service's dynamic user needs in order to read ZooKeeper's files.
+#pragma once
+
+#include "base/bytes.h"
+#include "server/takeover/zoo_cfg.h"
+
+// Appends the lines for the section [Service] of a drop-in; there may be none. Errors: IO, with a
+// message that says what to change, if no such lines suffice.
+enum error reach_plan(const char *zoo_cfg, const struct zoo_cfg *cfg, struct buffer *lines,
+                      struct failure *failure);

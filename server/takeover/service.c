@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+// The service is disabled from the first write to the last, so that a reboot starts no node with a
+// part of them. For a start by hand, the order comes before the settings: an armed node creates no
+// cluster and leaves the client port alone.
+#include "server/takeover/service.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "server/backup/new_cluster.h"
+#include "server/takeover/process.h"
+#include "server/takeover/systemctl.h"
+#include "server/takeover/target.h"
+#include "server/takeover/text_file.h"
+
+#define UNIT    "curlewd.service"
+#define DROP_IN "/etc/systemd/system/%s.d/curlew-take-over.conf"
+
+enum {
+    POLL_MS = 100,
+    START_MS = 30000,  // until the node shows a status
+    CHECK_MS = 600000, // until it has read ZooKeeper's files
+    MEETING_MS = 2000, // for the nodes to connect
+};
+
+static bool shows(const char *unit, const char *property, const char *expected)
+{
+    char *value = systemctl_show(unit, property);
+    bool same = strcmp(value, expected) == 0;
+
+    free(value);
+    return same;
+}
+
+enum error service_require(struct failure *failure)
+{
+    static const char way_out[] = "to run the node in another way, give --data-dir";
+    struct stat link;
+
+    if (geteuid() != 0 || !systemctl_is_usable())
+        return failure_set(failure, ERROR_IO, "arming the service needs root and systemd; %s",
+                           way_out);
+    if (!shows(UNIT, "LoadState", "loaded"))
+        return failure_set(failure, ERROR_IO,
+                           UNIT " is missing or masked: install or unmask it; %s", way_out);
+    if (lstat("/var/lib/curlew", &link) == 0 && !S_ISLNK(link.st_mode))
+        return failure_set(failure, ERROR_IO,
+                           "/var/lib/curlew must be a link to " SERVICE_DATA_DIR
+                           ", which systemd creates: move it away");
+    return ERROR_OK;
+}
+
+// systemctl puts quotes around an assignment with a blank.
+static void read_unit(struct properties *own)
+{
+    char *all = systemctl_show(UNIT, "Environment");
+
+    for (char *rest = all; rest != NULL;) {
+        bool quoted = rest[0] == '"';
+        rest += quoted;
+        defaults_take_assignment(strsep(&rest, quoted ? "\"" : " "), own);
+    }
+    free(all);
+}
+
+enum error service_read(struct service *service, struct properties *own, struct failure *failure)
+{
+    const struct properties *lines = &service->defaults.own;
+    enum error error = defaults_read(&service->defaults, failure);
+
+    if (systemctl_is_usable())
+        read_unit(own);
+    for (size_t i = 0; i < lines->count; i++)
+        properties_set(own, lines->items[i].key, lines->items[i].value);
+    return error;
+}
+
+void service_deinit(struct service *service)
+{
+    defaults_deinit(&service->defaults);
+    buffer_deinit(&service->reach);
+}
+
+// ---- Arming ------------------------------------------------------------------------------------
+
+static enum error arm_directory(const struct options *node, const struct order *order,
+                                struct failure *failure)
+{
+    struct failure ignored;
+
+    if (target_is_armed(node, order))
+        return ERROR_OK;
+    bool was_enabled = shows(UNIT, "UnitFileState", "enabled");
+    bool was_active = shows(UNIT, "ActiveState", "active");
+    enum error error = systemctl_run("disable", UNIT, failure);
+    if (error == ERROR_OK)
+        error = systemctl_run("stop", UNIT, failure);
+    mkdir("/var/lib/private", 0700);
+    if (error == ERROR_OK)
+        error = target_arm(node, order, failure);
+    // Without its former cluster, the service would create an empty one.
+    bool restores =
+        error == ERROR_FOREIGN || (error != ERROR_OK && new_cluster_has_node(node->data_dir));
+    if (restores && was_enabled)
+        systemctl_run("enable", UNIT, &ignored);
+    if (restores && was_active)
+        systemctl_run("start", UNIT, &ignored);
+    return error;
+}
+
+static enum error write_drop_in(const char *unit, const char *text, struct failure *failure)
+{
+    char *path = memory_format(DROP_IN, unit);
+    enum error error = text_file_replace(path, text, strlen(text), failure);
+
+    free(path);
+    return error;
+}
+
+static enum error open_reach(const struct buffer *lines, struct failure *failure)
+{
+    char *text = memory_format(
+        "# Written by curlewd take-over, so that the node can read ZooKeeper's files.\n"
+        "# You can remove it after the takeover.\n[Service]\n%.*s",
+        (int)lines->length, lines->length > 0 ? (const char *)lines->data : "");
+    enum error error = write_drop_in(UNIT, text, failure);
+
+    if (error == ERROR_OK && strstr(text, "SupplementaryGroups=") != NULL)
+        fprintf(stderr,
+                "curlewd: the service now needs ZooKeeper's group; remove " DROP_IN
+                " before you delete that group or purge its package\n",
+                UNIT);
+    free(text);
+    return error;
+}
+
+// Returns ZooKeeper's unit, or NULL. A service that only happens to contain the process, such as
+// cron, must keep starting. Ownership: free.
+static char *find_zookeeper(long process)
+{
+    static const char usual[] = "zookeeper.service";
+    char *unit = process != 0 ? process_service(process) : NULL, number[32];
+
+    snprintf(number, sizeof number, "%ld", process);
+    if (unit != NULL && (strcasestr(unit, "zookeeper") != NULL || shows(unit, "MainPID", number)))
+        return unit;
+    free(unit);
+    return shows(usual, "LoadState", "loaded") ? memory_string(usual) : NULL;
+}
+
+static enum error fence_zookeeper(long process, struct failure *failure)
+{
+    char *unit = find_zookeeper(process);
+
+    if (unit == NULL) {
+        fputs(
+            "curlewd: found no service of ZooKeeper; whatever starts it must not do so "
+            "while " SERVICE_DATA_DIR "/" ORDER_FENCE " exists\n",
+            stderr);
+        return ERROR_OK;
+    }
+    enum error error = write_drop_in(
+        unit,
+        "# Written by curlewd take-over, so that ZooKeeper does not start once it is replaced.\n"
+        "[Unit]\nConditionPathExists=!" SERVICE_DATA_DIR "/" ORDER_FENCE "\n",
+        failure);
+    if (error == ERROR_OK)
+        fprintf(stderr, "curlewd: %s will not start once it is replaced\n", unit);
+    free(unit);
+    return error;
+}
+
+enum error service_arm(const struct service *service, const struct options *node,
+                       const struct order *order, const struct properties *settings,
+                       struct failure *failure)
+{
+    enum error error = arm_directory(node, order, failure);
+
+    if (error == ERROR_OK)
+        error = fence_zookeeper(service->zookeeper, failure);
+    if (error == ERROR_OK)
+        error = open_reach(&service->reach, failure);
+    if (error == ERROR_OK)
+        error = defaults_write(&service->defaults, settings, failure);
+    if (error == ERROR_OK)
+        error = systemctl_run("daemon-reload", NULL, failure);
+    if (error == ERROR_OK)
+        error = systemctl_run("enable", UNIT, failure);
+    // The switch may have begun since the checks, and clients would wait for a restart.
+    if (error == ERROR_OK)
+        error = systemctl_run(order_is_fenced(node->data_dir) ? "start" : "restart", UNIT, failure);
+    return error;
+}
+
+// ---- The node's first result -------------------------------------------------------------------
+
+static uint64_t now_ms(void)
+{
+    return clock_monotonic_ns() / 1000000;
+}
+
+// Returns whether the node runs. Gives up early if the service has failed.
+static bool await_status(struct order_status *status)
+{
+    uint64_t began = now_ms(), checking = began;
+
+    for (;; usleep(POLL_MS * 1000)) {
+        bool runs = order_status_read(SERVICE_DATA_DIR, status);
+        uint64_t now = now_ms();
+        if (order_is_fenced(SERVICE_DATA_DIR) || now - began > (runs ? CHECK_MS : START_MS) ||
+            (!runs && !shows(UNIT, "ActiveState", "active")))
+            return runs;
+        if (!runs || status->stage == ORDER_CHECKING)
+            checking = now;
+        else if (status->stage != ORDER_WAITING || now - checking >= MEETING_MS)
+            return true;
+    }
+}
+
+int service_await(void)
+{
+    struct order_status status = {0};
+    bool runs = await_status(&status), fenced = order_is_fenced(SERVICE_DATA_DIR);
+
+    if (!runs && !fenced) {
+        fputs("curlewd: the node does not run; journalctl -u curlewd says why\n", stderr);
+        return EXIT_FAILURE;
+    }
+    puts(runs ? status.text : "ZooKeeper has stopped, and the takeover is under way or done");
+    fflush(stdout);
+    fputs("curlewd: curlewd health shows the status later, and journalctl -u curlewd the log\n",
+          stderr);
+    bool is_well = status.stage != ORDER_TROUBLE && status.stage != ORDER_CHECKING;
+    return !runs || is_well ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Arms the systemd service of the package.
+#pragma once
+
+#include "server/config/options.h"
+#include "server/takeover/defaults.h"
+#include "server/takeover/order.h"
+
+#define SERVICE_DATA_DIR "/var/lib/private/curlew"
+#define SERVICE_AUDIT    "/var/log/curlew/audit.log"
+
+struct service {
+    struct defaults defaults;
+    struct buffer reach; // see reach_plan
+    long zookeeper;      // its process; 0: none is visible
+};
+
+// Checks that this user can arm the service. Errors: IO, with a message.
+enum error service_require(struct failure *failure);
+// Reads `defaults`, and adds the operator's variables in it and in the unit to `own`. Errors: those
+// of defaults_read.
+enum error service_read(struct service *service, struct properties *own, struct failure *failure);
+// Arms and starts the service. Errors: those of target_arm, which change nothing; IO; with a
+// message. It may be interrupted at any point, and repeated.
+enum error service_arm(const struct service *service, const struct options *node,
+                       const struct order *order, const struct properties *settings,
+                       struct failure *failure);
+// Waits for the node's first result, prints it, and returns the exit status of the command.
+int service_await(void);
+// Accepts a zeroed struct.
+void service_deinit(struct service *service);

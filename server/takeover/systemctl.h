@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs systemctl, without a shell and for a limited time. Its messages go to standard error.
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/failure.h"
+
+// Returns whether systemd has started this machine.
+bool systemctl_is_usable(void);
+// Runs `systemctl --quiet VERB [UNIT]`. Errors: IO, with a message, unless it exits with status 0.
+enum error systemctl_run(const char *verb, const char *unit, struct failure *failure);
+// Returns a property of a unit, such as LoadState; it is empty if unknown. Ownership: free.
+char *systemctl_show(const char *unit, const char *property);
