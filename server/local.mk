@@ -50,6 +50,7 @@ server_libserver_a_SOURCES = \
 	server/config/peer_list.c server/config/peer_list.h \
 	server/config/protocols.c \
 	server/config/risks.c server/config/risks.h \
+	server/config/usage.c server/config/usage.h \
 	server/host/database_space.c server/host/database_space.h \
 	server/host/fatal.c server/host/fatal.h \
 	server/host/memory_limit.c server/host/memory_limit.h \

@@ -18,6 +18,7 @@
 #include "server/config/guesses.h"
 #include "server/config/names.h"
 #include "server/config/paths.h"
+#include "server/config/usage.h"
 #include "server/config/peer_list.h"
 #include "storage/state/session.h"
 
@@ -691,55 +692,7 @@ static void print_row(FILE *to, const struct option_row *row)
 
 void options_help(FILE *to)
 {
-    fputs(
-        "Usage: curlewd [OPTION]...\n"
-        "   or: curlewd health [OPTION]...\n"
-        "   or: curlewd token [OPTION]...\n"
-        "   or: curlewd check BACKUP\n"
-        "   or: curlewd export BACKUP [PATH]\n"
-        "   or: curlewd restore BACKUP|DIR... [--lost LIST] [--without-tokens]\n"
-        "                       [--up-to-damage] [OPTION]...\n"
-        "   or: curlewd adopt DIR... [--log-dir DIR]... [--dry-run] [--prepare]\n"
-        "                     [--stopped-last] [--leave-out] [OPTION]...\n"
-        "   or: curlewd take-over ZOO_CFG [--dry-run] [--leave-out] [--without KEY]...\n"
-        "                         [OPTION]...\n"
-        "Run a node of Curlew, a coordination service for HTTP and ZooKeeper clients.\n\n"
-        "Subcommands:\n"
-        "  health   Check whether the node at --listen is ready. Prints one line and\n"
-        "           exits with status 0 if it is, or else 1.\n"
-        "  token    Print the root token of the node that runs in --data-dir; without\n"
-        "           that option, of the node in ./data or else the installed one. The\n"
-        "           token allows everything on that node until it restarts.\n"
-        "  check    Verify that a backup is complete and undamaged.\n"
-        "  export   Print the znodes of a backup, or its subtree PATH, as JSON lines.\n"
-        "  restore  Create a new cluster of one node in --data-dir, which must be empty,\n"
-        "           from a backup or from the data directories of a lost cluster.\n"
-        "           --lost LIST       numbers of all other members, such as 2,3, or none\n"
-        "           --up-to-damage    restore a damaged directory up to the damage\n"
-        "           --without-tokens  restore no tokens; otherwise tokens that were\n"
-        "                             revoked after the backup become valid again\n"
-        "  adopt    Create a new cluster of one node in --data-dir, which must be empty,\n"
-        "           from the dataDir of a stopped ZooKeeper, with its sessions. Of an\n"
-        "           ensemble, name the directories of a majority.\n"
-        "           --log-dir DIR     the dataLogDir, one for each directory\n"
-        "           --dry-run         only check; ZooKeeper may still run\n"
-        "           --prepare         read a running ZooKeeper, so the next run is faster\n"
-        "           --stopped-last    one directory is enough: its server led, and was\n"
-        "                             stopped after the others\n"
-        "           --leave-out       go on without what cannot be kept\n"
-        "  take-over\n"
-        "           Check this host's ZooKeeper, translate its settings, and arm the\n"
-        "           service curlewd, which takes over when all ZooKeepers have stopped.\n"
-        "           With --data-dir, arm that directory and print the settings.\n"
-        "           --dry-run         only check, and print the settings\n"
-        "           --leave-out       as for adopt\n"
-        "           --without KEY     go on without this security setting of ZooKeeper\n"
-        "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
-        "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
-        "the environment; both are read at each start. In a variable, separate the values\n"
-        "of a repeatable option with commas. TIME needs a unit, as in 500ms, 1.5s, 1h30m\n"
-        "or 7d. BYTES may have one: KiB, MiB, GiB or TiB.\n\n",
-        to);
+    usage_print(to);
     for (size_t i = 0; i < ROW_COUNT; i++)
         print_row(to, &rows[i]);
 }
