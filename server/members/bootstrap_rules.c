@@ -46,6 +46,24 @@ struct hello bootstrap_hello(const struct identity *identity, const struct peer_
     return hello;
 }
 
+static struct hash128 armed_list(const struct peer_list *list)
+{
+    struct hash128 hash = peer_list_hash(list);
+
+    return (struct hash128){.low = ~hash.low, .high = hash.high};
+}
+
+void bootstrap_arm(struct hello *hello, const struct peer_list *list)
+{
+    hello->address = (struct host_port){0};
+    hello->members = armed_list(list);
+}
+
+bool bootstrap_is_armed(const struct hello *hello, const struct peer_list *list)
+{
+    return hash128_equal(hello->members, armed_list(list));
+}
+
 // ---- Checking a peer's hello --------------------------------------------------------------------
 
 // Returns whether the node is a member that has not received its bootstrap record yet. A node that
@@ -89,6 +107,11 @@ enum bootstrap_verdict bootstrap_judge(const struct identity *identity,
 {
     bool bootstrapped = identity->member_count > 0;
 
+    if (!bootstrapped && bootstrap_is_armed(hello, list)) {
+        failure_set(failure, ERROR_FOREIGN, BOOTSTRAP_NOT_ARMED, (unsigned)hello->node,
+                    (unsigned)identity->node);
+        return BOOTSTRAP_REFUSE;
+    }
     if (!same_list(identity, list, hello)) {
         failure_set(failure, ERROR_FOREIGN,
                     "nodes %u and %u were started with different lists of members; give every node "

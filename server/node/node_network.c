@@ -300,6 +300,8 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
     char address[HOST_PORT_MAX];
     struct failure why = {0};
 
+    if (bootstrap_is_armed(hello, network->settings.list))
+        return; // it asks for this node's standing, and then joins or says why not
     measure_silence(network, &view);
     enum error error = bootstrap_same_list(network->identity, network->settings.list, hello, &why);
     if (error == ERROR_OK)

@@ -36,7 +36,6 @@ struct armed {
     uv_loop_t uv;
     uv_timer_t timer;
     struct peers *peers; // NULL: ZooKeeper runs standalone
-    struct hello hello;
     struct pact pact;
     struct pact_state *own; // in `pact`
     uint64_t heard_ms[PAXOS_VOTERS_MAX];
@@ -356,14 +355,12 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
 
     if (!hello_has_no_cluster(hello))
         return; // the inquiries find that cluster
-    if (hash128_equal(hello->members, armed->hello.members)) {
+    if (bootstrap_is_armed(hello, armed->settings->network.list)) {
         peers_accept(armed->peers, token);
         return;
     }
-    snprintf(sentence, sizeof sentence,
-             "node %u waits to take over ZooKeeper: run curlewd take-over for node %u too, with "
-             "the same --peers",
-             (unsigned)armed->hello.node, (unsigned)hello->node);
+    snprintf(sentence, sizeof sentence, BOOTSTRAP_NOT_ARMED, (unsigned)armed->settings->node,
+             (unsigned)hello->node);
     peers_refuse(armed->peers, token, sentence);
 }
 
@@ -408,8 +405,6 @@ static void on_answer(void *context, size_t key, const struct standing *standing
     armed->pact.nodes[key].has_a_cluster = standing->kind > STANDING_NEW;
 }
 
-// The hello has no address, so that no cluster admits it. Its hash of the list differs from that of
-// a node that is not armed, so that such a node creates no cluster with this one.
 static enum error open_peers(struct armed *armed, struct failure *failure)
 {
     const struct peers_ports ports = {.context = armed,
@@ -426,9 +421,7 @@ static enum error open_peers(struct armed *armed, struct failure *failure)
     struct peers_settings settings = network_peers(&armed->settings->network, identity, &addresses);
     free(identity);
     settings.hello.run = random_u64();
-    settings.hello.address = (struct host_port){0};
-    settings.hello.members.low = ~settings.hello.members.low;
-    armed->hello = settings.hello;
+    bootstrap_arm(&settings.hello, armed->settings->network.list);
     enum error error = peers_open(&armed->uv, &settings, &ports, &armed->peers, failure);
     for (size_t i = 0; i < armed->pact.count && error == ERROR_OK; i++) {
         const struct peer_entry *entry = &armed->pact.nodes[i].entry;

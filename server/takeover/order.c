@@ -14,8 +14,7 @@
 
 #include "base/memory.h"
 
-#define ORDER  "take-over"
-#define STATUS "take-over.status"
+#define STATUS ORDER_FILE ".status"
 
 static const char *const modes[] = {"keep-all\n", "leave-out\n"};
 
@@ -57,7 +56,7 @@ static void remove_in(const char *data_dir, const char *name)
 // so the mode must not depend on the umask.
 static enum error store(const char *data_dir, const char *name, char *text, struct failure *failure)
 {
-    char *fresh = memory_format(ORDER ".%d", (int)getpid());
+    char *fresh = memory_format(ORDER_FILE ".%d", (int)getpid());
     int directory = open_in(data_dir, ".", O_RDONLY | O_DIRECTORY);
     int fd = directory < 0 ? -1 : open_in(data_dir, fresh, O_WRONLY | O_CREAT | O_TRUNC);
     bool stored = fd >= 0 && fchmod(fd, 0644) == 0 && dprintf(fd, "%s", text) > 0 &&
@@ -96,16 +95,16 @@ static enum error load(const char *data_dir, const char *name, char *text, size_
 enum error order_write(const char *data_dir, const struct order *order, struct failure *failure)
 {
     if (mkdir(data_dir, 0700) != 0 && errno != EEXIST)
-        return refuse(data_dir, ORDER, errno, failure);
-    return store(data_dir, ORDER, memory_format("%s%s\n", modes[order->leave_out], order->zoo_cfg),
-                 failure);
+        return refuse(data_dir, ORDER_FILE, errno, failure);
+    return store(data_dir, ORDER_FILE,
+                 memory_format("%s%s\n", modes[order->leave_out], order->zoo_cfg), failure);
 }
 
 enum error order_read(const char *data_dir, struct order *order, struct failure *failure)
 {
     char text[sizeof order->zoo_cfg + 16];
 
-    enum error error = load(data_dir, ORDER, text, sizeof text, failure);
+    enum error error = load(data_dir, ORDER_FILE, text, sizeof text, failure);
     if (error != ERROR_OK)
         return error;
     size_t length = strlen(text);
@@ -113,14 +112,14 @@ enum error order_read(const char *data_dir, struct order *order, struct failure 
     const char *mode = modes[order->leave_out], *path = text + strlen(mode);
     if (strncmp(text, mode, strlen(mode)) != 0 || path[0] != '/' || text[length - 1] != '\n')
         return failure_set(failure, ERROR_CORRUPT,
-                           "%s/" ORDER " is damaged: run curlewd take-over again", data_dir);
+                           "%s/" ORDER_FILE " is damaged: run curlewd take-over again", data_dir);
     snprintf(order->zoo_cfg, sizeof order->zoo_cfg, "%.*s", (int)(text + length - 1 - path), path);
     return ERROR_OK;
 }
 
 void order_remove(const char *data_dir)
 {
-    remove_in(data_dir, ORDER);
+    remove_in(data_dir, ORDER_FILE);
     remove_in(data_dir, STATUS);
 }
 

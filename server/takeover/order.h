@@ -10,6 +10,7 @@
 
 #include "base/failure.h"
 
+#define ORDER_FILE  "take-over"
 // While this file exists, ZooKeeper must not start on this host (server/takeover/pact.h).
 #define ORDER_FENCE "zookeeper-replaced"
 

@@ -121,19 +121,18 @@ static enum error write_drop_in(const char *unit, const char *text, struct failu
     return error;
 }
 
+// The drop-in removes itself when the order is gone. It names ZooKeeper's group and directories, so
+// the node could not start without them.
 static enum error open_reach(const struct buffer *lines, struct failure *failure)
 {
     char *text = memory_format(
         "# Written by curlewd take-over, so that the node can read ZooKeeper's files.\n"
-        "# You can remove it after the takeover.\n[Service]\n%.*s",
-        (int)lines->length, lines->length > 0 ? (const char *)lines->data : "");
+        "[Service]\n%.*sExecStartPost=-+systemd-run --quiet --collect --unit curlew-take-over "
+        "sh -c 'while [ -e " SERVICE_DATA_DIR "/" ORDER_FILE " ]; do sleep 2; done; rm -f " DROP_IN
+        "; systemctl daemon-reload'\n",
+        (int)lines->length, lines->length > 0 ? (const char *)lines->data : "", UNIT);
     enum error error = write_drop_in(UNIT, text, failure);
 
-    if (error == ERROR_OK && strstr(text, "SupplementaryGroups=") != NULL)
-        fprintf(stderr,
-                "curlewd: the service now needs ZooKeeper's group; remove " DROP_IN
-                " before you delete that group or purge its package\n",
-                UNIT);
     free(text);
     return error;
 }

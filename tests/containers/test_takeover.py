@@ -96,7 +96,7 @@ client = KazooClient('{self.hosts}'); client.start(60); client.{method}('{path}'
         self.reader.type(*stop)
         self.await_status('cannot be kept')
         wait_until(lambda: not any(self.machines.run(name, f'ls {FENCE} 2>/dev/null || true') for name in self.names), 60, 'no fence is left')
-        self.everywhere('systemctl enable zookeeper; systemctl start zookeeper')
+        self.everywhere('systemctl start zookeeper')
         self.await_servers('zookeeper', 'curlewd')
         self.machines.run(WORKSTATION, self.request('delete', LONG_NAME))
         self.await_status('ready to take over')
@@ -139,6 +139,8 @@ def test_takeover_and_return_to_zookeeper_work(site, names):
     site.check_program('switched')
     reader.follow(GUIDE, 'Check the cluster')
     site.everywhere('curlewd take-over /etc/zookeeper/conf/zoo.cfg')  # changes nothing
+    for name in names:
+        wait_until(lambda: not site.machines.run(name, 'systemctl show curlewd -P DropInPaths'), 30, "the node does not need ZooKeeper's group")
     site.everywhere('systemctl stop curlewd')
     site.everywhere('systemctl enable zookeeper; systemctl start zookeeper; ! systemctl -q is-active zookeeper')
     site.everywhere('systemctl start curlewd')

@@ -41,6 +41,11 @@ def site(request, tmp_path):
         yield made
 
 
+def allow_errors(site, pattern):
+    for node in site.cluster:
+        node.expected_errors, node.expected_faults = True, pattern
+
+
 def value(site, path, number=1):
     return site.get(f'/v1/znodes{path}', number)['data']
 
@@ -48,7 +53,7 @@ def value(site, path, number=1):
 def wait_until_ready(site):
     for number in site.nodes:
         site.cluster.wait(lambda: site.status(number) == 'ready\n', f'node {number} is ready')
-    assert len({site.get('/v1/cluster', number)['cluster'] for number in site.nodes}) == 1
+    assert len({site.get('/v1/cluster', number)['cluster_id'] for number in site.nodes}) == 1
 
 
 @pytest.mark.parametrize('site', [1], indirect=True)
@@ -62,7 +67,7 @@ def test_one_server_is_taken_over_when_it_stops_and_only_once(site):
 
     site.nodes[1].terminate()
     shutil.rmtree(site.nodes[1].directory)
-    site.nodes[1].expected_faults = 'create-cluster is never'
+    allow_errors(site, 'create-cluster is never')
     assert site.nodes[1].spawn().process.wait(30) == 78, 'without its directory, the node must not read the old files again'
     site.nodes[1].kill()
     site.nodes[1].strange.clear()
@@ -93,8 +98,7 @@ def test_nothing_happens_until_the_last_host_is_armed_and_the_newest_files_win(s
 def test_a_refusal_after_the_stop_frees_all_ports_and_a_second_attempt_has_the_later_writes(site):
     site.arm()
     site.wait_until_armed()
-    for node in site.cluster:
-        node.expected_faults = 'cannot be kept'
+    allow_errors(site, 'cannot be kept')
     site.zookeepers[3].files.create(LONG_NAME)
     site.stop_zookeeper()
     site.wait_status(1, '1 znode cannot be kept')
@@ -124,14 +128,13 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
     site.nodes[3].directory.mkdir()
     (site.nodes[3].directory / 'take-over').write_bytes(order)
     (site.nodes[3].directory / 'zookeeper-replaced').write_bytes(fence)
-    site.nodes[3].spawn().wait_line('joining its cluster')
+    assert site.nodes[3].spawn().wait_line('joining its cluster')
 
 
 def test_a_node_that_is_not_armed_creates_no_cluster_with_the_armed_ones(site):
     site.arm(2, 3)
     site.stop_zookeeper(1)
-    for node in site.cluster:
-        node.expected_faults = 'take over ZooKeeper|different lists'
+    allow_errors(site, 'take over ZooKeeper')
     site.nodes[1].spawn()
     site.wait_status(2, 'run curlewd take-over for node 1 too')
     site.wait_status(1, 'run curlewd take-over for node 1 too')
@@ -142,6 +145,7 @@ def test_a_node_with_another_port_takes_nothing_over(site):
     site.arm()
     node = site.nodes[1]
     node.terminate()
-    node.listen, node.expected_faults = '127.0.0.1:0', 'lacks the client port'
+    node.listen = '127.0.0.1:0'
+    allow_errors(site, 'lacks the client port')
     node.spawn()
     site.wait_status(1, 'lacks the client port')

@@ -211,7 +211,7 @@ def test_service_is_armed_and_keeps_the_operators_settings(machine, zookeeper):
     assert text.endswith(own + '\n') and 'CURLEW_CLUSTER_NAME=prod\n' in text and '1MiB' not in text and 'TIMEOUT_MAX' not in text
     assert [path.stat().st_mode & 0o777 for path in (machine.defaults, machine.data.parent, machine.root / DROP_IN.format('curlewd'))] == [0o640, 0o700, 0o644]
     assert (machine.root / DROP_IN.format('zookeeper')).read_text().endswith(CONDITION)
-    assert (machine.root / DROP_IN.format('curlewd')).read_text().partition('[Service]\n')[2].splitlines() == [
+    assert (machine.root / DROP_IN.format('curlewd')).read_text().partition('[Service]\n')[2].splitlines()[:-1] == [
         f'BindReadOnlyPaths="-{zookeeper.cfg.parent}"', 'SupplementaryGroups=daemon', f'BindReadOnlyPaths="-{zookeeper.server.directory}"',
         f'BindReadOnlyPaths="-{zookeeper.server.directory}/version-2"']
 

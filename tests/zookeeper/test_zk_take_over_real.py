@@ -78,7 +78,7 @@ def test_takeover_in_any_order_keeps_every_write_session_and_lock(tmp_path, seed
         finish(site, rng)
         site.wait_until_all_vote()
         clients.wait_for_work(WRITERS, 10, deadline_s=60)
-        assert len({site.get('/v1/cluster', number)['cluster'] for number in site.nodes}) == 1
+        assert len({site.get('/v1/cluster', number)['cluster_id'] for number in site.nodes}) == 1
         writes = [write for name in WRITERS for write in list(clients.records[name].writes)]
         holder.retry(holder.sync, '/')
         for write in writes:
