@@ -13,7 +13,7 @@
 // A later release may append to the answer, but must keep this beginning.
 #define ANSWER_START "standing "
 
-enum { ANSWER_NUMBERS = 7 };
+enum { ANSWER_NUMBERS = 8, FLAG_ASKS = 1, FLAG_HAS_DATA = 2 };
 
 struct inquiry {
     struct peers *peers;
@@ -41,9 +41,10 @@ void question_answer(struct peers *peers, char sentence[SENTENCE_MAX])
     if (peers->ports.standing != NULL)
         peers->ports.standing(peers->ports.context, &own);
     snprintf(sentence, SENTENCE_MAX,
-             ANSWER_START "%x %" PRIx64 " %" PRIx64 " %x %x %" PRIx64 " %" PRIx64,
+             ANSWER_START "%x %" PRIx64 " %" PRIx64 " %x %x %" PRIx64 " %" PRIx64 " %x",
              (unsigned)own.kind, bytes_get_u64_be(own.cluster), bytes_get_u64_be(own.cluster + 8),
-             (unsigned)own.node, (unsigned)own.members, own.since_ms, own.list);
+             (unsigned)own.node, (unsigned)own.members, own.since_ms, own.list,
+             (own.asks ? FLAG_ASKS : 0u) | (own.has_data ? FLAG_HAS_DATA : 0u));
 }
 
 static struct standing parse(const char *sentence)
@@ -67,7 +68,9 @@ static struct standing parse(const char *sentence)
                                 .node = (uint16_t)numbers[3],
                                 .members = (uint16_t)numbers[4],
                                 .since_ms = numbers[5],
-                                .list = numbers[6]};
+                                .list = numbers[6],
+                                .asks = (numbers[7] & FLAG_ASKS) != 0,
+                                .has_data = (numbers[7] & FLAG_HAS_DATA) != 0};
     bytes_put_u64_be(standing.cluster, numbers[1]);
     bytes_put_u64_be(standing.cluster + 8, numbers[2]);
     return standing;
@@ -127,9 +130,15 @@ static void on_deadline(uv_timer_t *deadline)
     on_failed(deadline->data, "");
 }
 
-// The HTTP/2 layer passes a dialler no frames, and this file never calls connection_wake.
+// The end of a TLS handshake wakes the connection. The question is queued by then.
+static void on_woken(void *context)
+{
+    (void)context;
+}
+
+// The HTTP/2 layer passes a dialler no frames.
 static const struct http2_events http2_events = {.hello = on_hello, .refused = on_refused};
-static const struct connection_events connection_events = {.lost = on_lost};
+static const struct connection_events connection_events = {.iteration = on_woken, .lost = on_lost};
 
 static void on_connected(void *context, int fd)
 {

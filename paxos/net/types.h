@@ -58,12 +58,12 @@ enum standing_kind {
     STANDING_SILENT,   // no answer
     STANDING_UNKNOWN,  // a node of an older release, or one with another secret
     STANDING_NEW,      // it has no cluster
-    STANDING_STARTING, // it has a cluster, but does not serve clients yet
+    STANDING_STARTING, // it has a cluster, but does not serve clients yet, or has no leader
     STANDING_HELD,     // it has a cluster, but yields to another one
     STANDING_SERVING,
 };
 
-// What a node answers to peers_inquire. The last four fields are zero unless it has a cluster.
+// What a node answers to peers_inquire. The fields after `node` are zero unless it has a cluster.
 struct standing {
     enum standing_kind kind;
     uint16_t node;
@@ -71,6 +71,8 @@ struct standing {
     uint16_t members;  // of its cluster
     uint64_t since_ms; // wall time at which it began to serve
     uint64_t list;     // hash of the addresses in its --peers
+    bool asks;         // it looks for other clusters, and may yield to one
+    bool has_data;     // false: its cluster is one node, and was never written to
 };
 
 // The owner's callbacks. `hello` is called once for a connection, in either direction, when a
