@@ -92,6 +92,7 @@ struct node_status {
     size_t tolerates;             // how many more voters may fail without stopping the cluster
     size_t voters;
     char secret_warning[2 * NODE_REASON_MAX]; // about this node's --peer-secret; empty: none
+    char rival_warning[2 * NODE_REASON_MAX];  // about another cluster with its --peers; as above
     size_t member_count;                      // spares included
     struct member_status members[PAXOS_NODES_MAX];
     size_t missing_link_count;

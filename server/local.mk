@@ -67,6 +67,7 @@ server_libserver_a_SOURCES = \
 	server/members/network.c server/members/network.h \
 	server/members/node_status.c server/members/node_status.h \
 	server/members/registration.c server/members/registration.h \
+	server/members/rivals.c server/members/rivals.h \
 	server/members/start_status.c server/members/start_status.h \
 	server/members/voter_change.c server/members/voter_change.h \
 	server/members/voter_rules.c server/members/voter_rules.h \
@@ -82,6 +83,7 @@ server_libserver_a_SOURCES = \
 	server/node/node_parts.h \
 	server/node/node_peers.c \
 	server/node/node_ports.c \
+	server/node/node_rivals.c \
 	server/node/node_room.c \
 	server/node/node_upgrade.c \
 	server/node/prefault.c server/node/prefault.h \

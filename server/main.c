@@ -86,13 +86,6 @@ static void signals_start(struct signals *signals)
     pthread_detach(thread);
 }
 
-static void wait_for_stop(struct signals *signals)
-{
-    atomic_store(&signals->serving, true);
-    while (sem_wait(&signals->stop) != 0)
-        continue;
-}
-
 // ---- Name resolution ---------------------------------------------------------------------------
 
 // By default glibc's resolver waits ten seconds or more, longer than most faults last. A connecting
@@ -140,10 +133,11 @@ static int run(struct options *options)
             return (int)options->port_taken_status;
         return error == ERROR_USAGE ? EXIT_USAGE : EXIT_CANNOT_START;
     }
-    wait_for_stop(&signals);
+    atomic_store(&signals.serving, true);
+    bool was_asked = node_serve(signals.node, &signals.stop);
     node_stop(signals.node);
     log_event(LOG_INFO, "stopped");
-    return EXIT_SUCCESS;
+    return was_asked ? EXIT_SUCCESS : EXIT_CANNOT_START;
 }
 
 int main(int argc, char **argv)

@@ -113,6 +113,18 @@ void inbounds_end(struct peers *peers, bool goodbye, uint64_t linger_ms)
     }
 }
 
+void inbounds_end_unanswered(struct peers *peers)
+{
+    struct inbound *inbound = TAILQ_FIRST(&peers->pending);
+
+    while (inbound != NULL) {
+        struct inbound *next = TAILQ_NEXT(inbound, link);
+        if (inbound->token != 0)
+            end_all(inbound, true, LINGER_MS);
+        inbound = next;
+    }
+}
+
 void inbounds_end_of(struct peers *peers, uint16_t node)
 {
     const struct peer *peer = table_peer(peers, node);

@@ -17,3 +17,5 @@ void inbounds_end(struct peers *peers, bool goodbye, uint64_t linger_ms);
 void inbounds_end_of(struct peers *peers, uint16_t node);
 // Suggests to the links of a new peer the address from which it has asked to join, if it has.
 void inbounds_suggest_source(struct peer *peer);
+// Ends the connections whose hello the owner has not answered.
+void inbounds_end_unanswered(struct peers *peers);

@@ -160,6 +160,12 @@ void peers_ask_again(struct peers *peers)
     }
 }
 
+void peers_restart_handshakes(struct peers *peers)
+{
+    inbounds_end_unanswered(peers);
+    peers_ask_again(peers);
+}
+
 void peers_introduce(struct peers *peers, const struct hello *hello)
 {
     peers->hello = *hello;

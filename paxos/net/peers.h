@@ -72,6 +72,9 @@ void peers_set(struct peers *peers, const struct peer_address *others, size_t co
 // Redials the connections that are open but not yet up, because the peer's reaction to the hello
 // may have been lost.
 void peers_ask_again(struct peers *peers);
+// Like peers_ask_again, but also ends the inbound connections whose hello the owner has not
+// answered, so that their nodes send it again.
+void peers_restart_handshakes(struct peers *peers);
 // Sets a new hello for this node (it has joined a cluster), and reopens all connections.
 void peers_introduce(struct peers *peers, const struct hello *hello);
 // Sets the active format for later hellos. Existing connections stay.

@@ -18,6 +18,7 @@ enum {
     REPORT_TICKS = 20,
     QUIET_TICKS = 5, // ticks in which an existing cluster reaches one of several nodes
     ALONE_TICKS = 8, // ticks in which it reaches a single node
+    STRAY_TICKS = 8, // ticks for which a cluster that dials this node outranks one that admits it
     LINGER_MS = 500,
 };
 
@@ -47,6 +48,7 @@ struct bootstrap {
     struct hello existing_member;            // the latest hello from one of those members
     struct host_port heard[PAXOS_NODES_MAX]; // addresses of those members
     size_t heard_count;
+    unsigned offered_tick; // of the first bootstrap record from another cluster; 0: none
     struct other others[PAXOS_VOTERS_MAX];
     size_t other_count;
 };
@@ -308,10 +310,16 @@ static void on_down(void *context, uint16_t node)
         *other = (struct other){.node = node};
 }
 
-static bool is_of_other_cluster(const struct bootstrap *bootstrap,
-                                const struct bootstrap_record *record)
+// The cluster that dials this node gets some time to admit it. If it does not, its members are
+// strays without a quorum, and the node joins the cluster that has one. That cluster sends its
+// record again over each new connection.
+static bool must_wait(struct bootstrap *bootstrap, const struct bootstrap_record *record)
 {
-    return bootstrap->cluster_exists && !is_existing_cluster(bootstrap, record->cluster);
+    if (!bootstrap->cluster_exists || is_existing_cluster(bootstrap, record->cluster))
+        return false;
+    if (bootstrap->offered_tick == 0)
+        bootstrap->offered_tick = bootstrap->ticks;
+    return bootstrap->ticks < bootstrap->offered_tick + STRAY_TICKS;
 }
 
 static void on_receive(void *context, uint16_t from, enum peer_channel channel, const void *data,
@@ -326,7 +334,7 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
         return;
     enum error error = bootstrap_record_decode(data, length, bootstrap->identity,
                                                bootstrap->settings->network.list, &record, &why);
-    if (error == ERROR_OK && !is_of_other_cluster(bootstrap, &record)) {
+    if (error == ERROR_OK && !must_wait(bootstrap, &record)) {
         finish(bootstrap, store(bootstrap, &record));
     } else if (error == ERROR_FOREIGN) {
         char quoted[LOG_QUOTED_MAX];

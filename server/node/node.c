@@ -535,7 +535,11 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     if (error == ERROR_OK)
         error = found(node, failure);
     if (error == ERROR_OK)
+        error = node_rivals_open(node, failure);
+    if (error == ERROR_OK)
         error = start_parts(node, failure);
+    if (error == ERROR_OK)
+        node_rivals_wait(node);
     if (error == ERROR_OK && node_is_alone(node))
         core_loop_wait_serving(node->loop);
     unpublish_or_block(node, started);
@@ -585,6 +589,7 @@ static void stop_parts(struct node *node)
     // test for this order: it would need SIGTERM during a transfer, in a build with TSan.
     maintenance_stop(node->maintenance);
     node_loop_free(node);
+    node_rivals_free(node->rivalry);
     reaper_free(node->reaper);
     session_expiry_free(node->session_expiry);
     departures_free(node->departures);

@@ -2,6 +2,8 @@
 // Starts and stops a node, which consists of all parts of the daemon.
 #pragma once
 
+#include <semaphore.h>
+
 #include "server/config/options.h"
 
 struct node;
@@ -17,5 +19,8 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *nod
 // that wait for startup get a reply that says they were not executed. Thread: not that of
 // node_start; this must be the last thread that does any work.
 void node_abort_start(_Atomic(struct node *) *node);
+// Waits until `stop` is posted, and returns true. Returns false if the node must stop earlier,
+// because it yields to another cluster; it has then logged why.
+bool node_serve(struct node *node, sem_t *stop);
 // Replies to pending requests, stops the threads and closes everything. NULL is allowed.
 void node_stop(struct node *node);

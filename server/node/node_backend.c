@@ -148,6 +148,7 @@ void node_status(struct node *node, struct node_status *status)
 
     core_loop_status(node->loop, &loop);
     node_status_fill(&facts, &loop, status);
+    node_rivals_warn(node, status->rival_warning, sizeof status->rival_warning);
 }
 
 static void status(void *context, struct node_status *out)

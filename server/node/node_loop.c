@@ -271,6 +271,7 @@ static void tick(struct node *node, uint64_t now_ns)
         return;
     catchup_thread_add(node->catchup, &(struct catchup_task){.kind = CATCHUP_TICK}, NULL);
     node_peers_tick(node);
+    node_rivals_tick(node);
 }
 
 static void tick_replica(struct node *node)

@@ -248,6 +248,8 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         peers_refuse(network->node->peers, token, why.text);
         return;
     }
+    if (verdict == BOOTSTRAP_GIVE && node_rivals_defer(network->node))
+        return;
     mark_new_node(network, hello->node, verdict == BOOTSTRAP_GIVE);
     if (verdict == BOOTSTRAP_GIVE)
         peers_accept(network->node->peers, token);
@@ -302,6 +304,8 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
 
     if (bootstrap_is_armed(hello, network->settings.list))
         return; // it asks for this node's standing, and then joins or says why not
+    if (hello_has_no_cluster(hello) && node_rivals_defer(network->node))
+        return;
     measure_silence(network, &view);
     enum error error = bootstrap_same_list(network->identity, network->settings.list, hello, &why);
     if (error == ERROR_OK)
@@ -407,6 +411,22 @@ static void on_down(void *context, uint16_t node)
     network->node->core.due = true;
 }
 
+// ---- Questions ----------------------------------------------------------------------------------
+
+static void on_standing(void *context, struct standing *own)
+{
+    const struct network *network = context;
+
+    node_rivals_standing(network->node, own);
+}
+
+static void on_answer(void *context, size_t key, const struct standing *standing)
+{
+    const struct network *network = context;
+
+    node_rivals_answer(network->node, key, standing);
+}
+
 // ---- Changes of membership ----------------------------------------------------------------------
 
 // A node without a member row leaves its identity unchanged: either it has left, or its state is
@@ -481,7 +501,9 @@ enum error network_open(struct node *node, const struct network_settings *settin
                                             .unknown_peer = on_unknown_peer,
                                             .receive = on_receive,
                                             .up = on_up,
-                                            .down = on_down};
+                                            .down = on_down,
+                                            .standing = on_standing,
+                                            .answer = on_answer};
 
     *network =
         (struct network){.node = node, .loop = loop, .settings = *settings, .identity = identity};

@@ -7,6 +7,7 @@
 //   node_apply.c    the apply thread
 //   node_loop.c     the core loop's thread; with node_network.c, node_peers.c, node_upgrade.c
 //   node_backend.c  the services for client protocols; with node_metrics.c
+//   node_rivals.c   other clusters with the same --peers
 //   node_room.c     what follows from the free space
 #pragma once
 
@@ -109,6 +110,7 @@ struct node {
     struct catchup_thread *catchup; // NULL: the node is alone
     struct registration *registration;
     struct voter_change *voter_change; // NULL: the node is alone
+    struct rivalry *rivalry;
     struct heard_time heard;
     struct session_expiry *session_expiry;
     struct departures *departures;
@@ -232,6 +234,24 @@ void node_submit(void *context, struct submission *submission);
 struct node_facts node_facts(struct node *node);
 // Fills in `status`. The core loop must exist.
 void node_status(struct node *node, struct node_status *status);
+
+// ---- node_rivals.c. It also implements node_serve -----------------------------------------------
+
+// Reads whether an earlier run has yielded. The node must have a cluster. Errors: those of the
+// disk, with a message. Ownership: release `node->rivalry` with node_rivals_free.
+enum error node_rivals_open(struct node *node, struct failure *failure);
+// Returns once the node may serve clients, which may be never. The core loop must run.
+void node_rivals_wait(struct node *node);
+void node_rivals_free(struct rivalry *rivalry);
+// Writes a warning if the node sees a rival. Thread: any.
+void node_rivals_warn(struct node *node, char *text, size_t size);
+// The ports `standing` and `answer` of the peers. Thread: the core loop's, as for the next two.
+void node_rivals_standing(struct node *node, struct standing *own);
+void node_rivals_answer(struct node *node, size_t entry, const struct standing *answer);
+void node_rivals_tick(struct node *node);
+// Returns whether the hello of a new node must stay unanswered, because another cluster may be the
+// one to join. Once this node serves, the new node is made to send its hello again.
+bool node_rivals_defer(struct node *node);
 
 // ---- node_room.c --------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.node import Daemon, binary, environment
-from .members import MEMBERS, let_in, start_founders
+from .members import MEMBERS, let_in, start_founders, why
 
 
 def restore(*arguments):
@@ -121,7 +121,7 @@ def test_node_that_joined_by_a_checkpoint_can_be_restored_alone(make_cluster, tm
 
 
 @pytest.mark.long
-def test_lost_nodes_that_return_stay_a_separate_cluster(make_cluster, tmp_path):
+def test_restored_node_yields_to_a_majority_that_returns(make_cluster, tmp_path):
     """The restored node has the number and address of an old member, and a majority of the old cluster runs."""
     cluster = make_cluster(3).start()
     first, second, third = cluster
@@ -132,13 +132,17 @@ def test_lost_nodes_that_return_stay_a_separate_cluster(make_cluster, tmp_path):
     assert done.returncode == 0, done.stderr
     third.directory = target
     for node in cluster:
-        node.expected_faults = 'belongs to another cluster than node 3'
-        node.spawn()
-    cluster.wait_ready()
-    for node, side in ((first, b'old'), (third, b'new')):
-        assert node.ask('PUT', '/v1/znodes/side', side).status == 201
+        node.expected_faults = 'belongs to another cluster than node 3|another cluster with the same --peers'
+    cluster.start(3)
+    assert third.ask('PUT', '/v1/znodes/side', b'new').status == 201
+    cluster.start(1, 2)
+    assert third.finish() == 78
+    third.kill()
+    third.strange.remove('node 3: ended by itself with 78')
+    third.spawn()
+    cluster.wait(lambda: 'yields to another cluster' in why(third), 'the restored node is held')
+    assert first.ask('PUT', '/v1/znodes/side', b'old').status == 201
     assert second.ask('GET', '/v1/znodes/side?raw').body == b'old'
-    assert third.ask('GET', '/v1/znodes/side?raw').body == b'new'
     for node in (first, second):
-        cluster.wait(lambda node=node: node.expected_faults in node.log_file.read_text(), f'{node} says why it is refused')
+        cluster.wait(lambda node=node: 'belongs to another cluster' in node.log(), f'{node} says why it is refused')
     cluster.check_logs()

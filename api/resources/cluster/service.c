@@ -222,6 +222,8 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
         write_names(json, status);
     if (status->secret_warning[0] != '\0')
         json_string(json, status->secret_warning);
+    if (status->rival_warning[0] != '\0')
+        json_string(json, status->rival_warning);
     if (status->damaged)
         json_string(json,
                     "files on the disk of this node were damaged or could not be read: check the "

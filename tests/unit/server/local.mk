@@ -83,6 +83,9 @@ tests_unit_server_members_test_addresses_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/members/test_last_run
 tests_unit_server_members_test_last_run_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/members/test_rivals
+tests_unit_server_members_test_rivals_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/members/test_voter_rules
 tests_unit_server_members_test_voter_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

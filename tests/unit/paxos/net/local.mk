@@ -29,3 +29,8 @@ check_PROGRAMS += tests/unit/paxos/net/test_candidates tests/unit/paxos/net/test
 tests_unit_paxos_net_test_candidates_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
 tests_unit_paxos_net_test_stale_names_SOURCES = tests/unit/paxos/net/test_stale_names.c $(PEERS_FIXTURE)
 tests_unit_paxos_net_test_stale_names_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/paxos/net/test_question
+tests_unit_paxos_net_test_question_SOURCES = tests/unit/paxos/net/test_question.c \
+	tests/unit/paxos/net/certificates.c tests/unit/paxos/net/certificates.h $(PEERS_FIXTURE)
+tests_unit_paxos_net_test_question_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)

@@ -312,6 +312,21 @@ static void node_joins_no_other_cluster_while_the_old_one_dials_it(void **state)
     let_in(initial_member, OTHER);
 }
 
+static void node_joins_another_cluster_if_the_old_one_does_not_admit_it(void **state)
+{
+    struct initial_member *initial_member = *state;
+
+    list_both(initial_member);
+    begin(initial_member);
+    start_member(initial_member, SURVIVOR);
+    WAIT_FOR(initial_member->party, says(initial_member, "node 3, at 127."));
+    start_member(initial_member, OTHER);
+    WAIT_FOR(initial_member->party,
+             says(initial_member, "has an empty data directory: waiting to be admitted"));
+    restore_member(initial_member, OTHER);
+    let_in(initial_member, OTHER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -326,6 +341,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_joins_a_cluster_restored_from_the_one_that_dialled_it,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(node_joins_no_other_cluster_while_the_old_one_dials_it,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(node_joins_another_cluster_if_the_old_one_does_not_admit_it,
                                         setup, teardown),
     };
 
