@@ -69,8 +69,7 @@ def test_one_server_is_taken_over_when_it_stops_and_only_once(site):
     shutil.rmtree(site.nodes[1].directory)
     allow_errors(site, 'create-cluster is never')
     assert site.nodes[1].spawn().process.wait(30) == 78, 'without its directory, the node must not read the old files again'
-    site.nodes[1].kill()
-    site.nodes[1].strange.clear()
+    site.nodes[1].process = None
 
 
 def test_nothing_happens_until_the_last_host_is_armed_and_the_newest_files_win(site):
@@ -123,6 +122,7 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
     site.stop_zookeeper()
     site.cluster.wait(lambda: site.status(1) == 'ready\n', 'node 1 has taken over')
     site.nodes[3].kill()
+    allow_errors(site, 'waits to take over')  # node 2 may not have joined yet
     fence = (site.nodes[3].directory / 'zookeeper-replaced').read_bytes()
     shutil.rmtree(site.nodes[3].directory)
     site.nodes[3].directory.mkdir()
