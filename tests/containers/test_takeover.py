@@ -71,7 +71,7 @@ class Site:
     def check_program(self, moment):
         """Checks that the program's session still holds the lock, and that none of its writes is missing."""
         self.written = sorted([*self.written, moment])
-        assert self.program.write(moment) == {'lost': False, 'queue': ['holder', 'rival'], 'owner': self.owner, 'written': self.written}
+        assert self.program.write(moment) == {'lost': False, 'missing': [], 'queue': ['holder', 'rival'], 'owner': self.owner, 'written': self.written}
 
     def request(self, method, path):
         """Returns a shell command that sends one ZooKeeper request."""
