@@ -247,9 +247,9 @@ static enum order_stage describe(const struct pact *pact, struct buffer *into)
                       own->pledge.server);
         return ORDER_SWITCHING;
     }
-    if (describe_absent(pact, into))
+    if (own->pledge.round == 0 && describe_absent(pact, into))
         return ORDER_WAITING;
-    if (all_have_reached(pact, PACT_STOPPED)) {
+    if (own->pledge.round != 0 || all_have_reached(pact, PACT_STOPPED)) {
         buffer_text(into, "ZooKeeper has stopped: taking over");
         return ORDER_SWITCHING;
     }
