@@ -175,6 +175,10 @@ void registration_join(struct registration *registration, const struct joiner *j
 {
     struct members members;
 
+    // After a restore or a takeover, the other nodes ask before the first tick. Their requests
+    // would fail, and they repeat them only after seconds.
+    if (!is_bootstrapped(registration) && registration->ports.leads(registration->ports.context))
+        enter_initial_members(registration);
     registration_members(registration, &members);
     uint16_t unused = unused_number(registration, &members, joiner);
     struct op op = {.type = OP_MEMBER_JOIN,

@@ -98,6 +98,18 @@ static void the_leader_registers_the_initial_members_once(void **state)
     close_fixture(fixture);
 }
 
+static void a_node_that_asks_before_the_first_tick_is_admitted(void **state)
+{
+    const struct joiner joiner = {.incarnation = "c", .wish = 3, .address = "c:1"};
+    struct fixture *fixture = open_fixture();
+
+    (void)state;
+    registration_join(fixture->registration, &joiner);
+    registration_join(fixture->registration, &joiner);
+    assert_string_equal(await_rows(fixture, 3).row[2].address, "c:1");
+    close_fixture(fixture);
+}
+
 static void a_joining_node_becomes_a_spare(void **state)
 {
     const struct joiner joiner = {.incarnation = "c", .wish = 3, .address = "c:1"};
@@ -157,6 +169,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_leader_registers_the_initial_members_once),
+        cmocka_unit_test(a_node_that_asks_before_the_first_tick_is_admitted),
         cmocka_unit_test(a_joining_node_becomes_a_spare),
         cmocka_unit_test(the_only_voter_gets_an_address_later),
     };
