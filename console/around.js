@@ -43,7 +43,8 @@ export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 
 const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
 
-export function healthOf({members, leader, tolerates, voters, missing_links: [link] = []}) {
+export function healthOf({members, leader, tolerates, voters, missing_links: links = []}) {
+	const link = links[0];
 	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
 	const full = members.filter((member) => member.disk_full && member.ready);
 	if (leader === null) return 'There is no leader, so writes are not possible.';

@@ -59,7 +59,8 @@ class Site:
         """Checks that only these services run on each host, and waits until the first one serves clients."""
         ask = "timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; printf srvr >&3; cat <&3' || true"
         for name in self.names:
-            assert self.machines.run(name, 'for each in zookeeper curlewd; do systemctl -q is-active $each && echo $each; done; true').split() == [service, *armed]
+            active = self.machines.run(name, 'for each in zookeeper curlewd; do systemctl -q is-active $each && echo $each; done; true')
+            assert active.split() == [service, *armed]
             wait_until(lambda: 'Mode: ' in self.machines.run(name, ask), 90, f'{name} serves clients')
             assert ('curlew' in self.machines.run(name, ask)) == (service == 'curlewd')
 
