@@ -128,6 +128,7 @@ server_libserver_a_SOURCES = \
 	server/takeover/properties.c server/takeover/properties.h \
 	server/takeover/reach.c server/takeover/reach.h \
 	server/takeover/service.c server/takeover/service.h \
+	server/takeover/serving.c server/takeover/serving.h \
 	server/takeover/settings.c server/takeover/settings.h \
 	server/takeover/systemctl.c server/takeover/systemctl.h \
 	server/takeover/target.c server/takeover/target.h \

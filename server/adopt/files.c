@@ -149,6 +149,11 @@ enum error server_files_list(const char *directory, const char *log_directory,
                            &files->fingerprint, failure);
     if (error != ERROR_OK)
         return error;
+    if (files->logs.count == 0 && log_directory != NULL)
+        return failure_set(failure, ERROR_MISSING,
+                           "%s/version-2 has no log: if that is the dataLogDir of zoo.cfg, make a "
+                           "write in ZooKeeper first",
+                           files->log_directory);
     if (files->logs.count == 0)
         return failure_set(failure, ERROR_MISSING,
                            "%s/version-2 has no log: name the dataLogDir of zoo.cfg with --log-dir",

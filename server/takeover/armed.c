@@ -37,8 +37,8 @@ struct armed {
     uv_timer_t timer;
     struct peers *peers; // NULL: ZooKeeper runs standalone
     struct pact pact;
-    struct pact_state *own; // in `pact`
-    uint64_t heard_ms[PAXOS_VOTERS_MAX];
+    struct pact_state *own;                      // in `pact`
+    uint64_t current_until_ms[PAXOS_VOTERS_MAX]; // of each node's state
     struct buffer sent;
     uint64_t sent_ms;
     int status_fd;
@@ -164,17 +164,11 @@ static void end_prepare(struct armed *armed)
 // and again, while the operator tries to start ZooKeeper.
 static void end_adopt(struct armed *armed)
 {
-    struct failure *failure = &armed->host.failure, reason = *failure;
-
     // The cluster may be complete although the last flush has failed.
     armed->result->adopted = new_cluster_has_node(data_dir(armed));
-    if (armed->result->adopted) {
+    if (armed->result->adopted)
         armed->job_error = ERROR_OK;
-    } else if (armed->job_error != ERROR_LOCKED) {
-        armed->refused = true;
-        failure_set(failure, armed->job_error, "start ZooKeeper again on all hosts, because %s",
-                    reason.text);
-    }
+    armed->refused = armed->job_error != ERROR_OK && armed->job_error != ERROR_LOCKED;
 }
 
 static void end_job(uv_work_t *work, int status)
@@ -235,13 +229,19 @@ static void observe(struct armed *armed)
     if (armed->refused && host_port_is_taken(armed->listen))
         armed->refused = false;
     armed->own->phase = find_phase(armed);
+    armed->own->is_stopped = armed->own->phase >= PACT_STOPPED ||
+                             (armed->own->phase == PACT_TROUBLE && armed->listen != NULL &&
+                              !host_port_is_taken(armed->listen));
+    armed->own->hears_all = true;
     for (size_t i = 0; i < armed->pact.count; i++) {
         struct pact_node *node = &armed->pact.nodes[i];
         if (i == armed->pact.self)
             continue;
         peers_state(armed->peers, node->entry.node, &state);
         memcpy(node->refused, state.refused, sizeof node->refused);
-        node->heard &= uv_now(&armed->uv) < armed->heard_ms[i] + SILENT_MS;
+        node->reached = peers_connection(armed->peers, node->entry.node, PEER_CONTROL) != 0;
+        node->heard = state.connected && uv_now(&armed->uv) < armed->current_until_ms[i];
+        armed->own->hears_all &= node->heard;
     }
 }
 
@@ -374,9 +374,9 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     // Only the frames of one channel keep their order.
     if (channel != PEER_CONTROL)
         return;
-    node->heard = pact_decode(data, length, &node->state);
-    node->has_a_cluster = false;
-    armed->heard_ms[at] = uv_now(&armed->uv);
+    bool is_valid = pact_decode(data, length, &node->state);
+    node->has_a_cluster = is_valid && node->state.phase == PACT_ADOPTED;
+    armed->current_until_ms[at] = is_valid ? uv_now(&armed->uv) + SILENT_MS : 0;
     advance(armed);
 }
 
@@ -393,7 +393,7 @@ static void on_down(void *context, uint16_t node)
 {
     struct armed *armed = context;
 
-    armed->pact.nodes[index_of(armed, node)].heard = false;
+    armed->current_until_ms[index_of(armed, node)] = 0;
     advance(armed);
 }
 

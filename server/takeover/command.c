@@ -14,6 +14,7 @@
 #include "server/takeover/process.h"
 #include "server/takeover/reach.h"
 #include "server/takeover/service.h"
+#include "server/takeover/serving.h"
 #include "server/takeover/settings.h"
 #include "server/takeover/target.h"
 
@@ -128,6 +129,8 @@ static enum error judge(struct takeover *takeover)
             "command line are not checked\n",
             stderr);
     enum error error = keys_judge(&given, stderr, &takeover->failure);
+    if (error == ERROR_OK && serving_compare(&takeover->cfg, &takeover->failure) == ERROR_FOREIGN)
+        error = ERROR_FOREIGN;
     if (error == ERROR_OK)
         error = target_check(node, &takeover->failure);
     if (error == ERROR_OK && takeover->is_service)

@@ -14,7 +14,8 @@
 #include "server/adopt/adopt.h"
 #include "server/adopt/ports.h"
 #include "server/adopt/running.h"
-#include "server/takeover/zoo_cfg.h"
+#include "server/takeover/serving.h"
+#include "server/takeover/settings.h"
 
 enum {
     ELECTION_PORT_MS = 200, // timeout of a connection to this host's own server
@@ -47,15 +48,17 @@ bool host_port_is_taken(const struct addrinfo *listen)
 }
 
 // A wrong --listen must show while ZooKeeper still serves.
-static enum error find_listen(struct host *host, const struct listen_address *address)
+static enum error find_listen(struct host *host)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
                                    .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
+    struct listen_address address;
     struct addrinfo *found;
     int number = 0;
 
+    listen_address_parse(host->options->listen, &address);
     int wrong =
-        getaddrinfo(address->host[0] != '\0' ? address->host : NULL, address->port, &hints, &found);
+        getaddrinfo(address.host[0] != '\0' ? address.host : NULL, address.port, &hints, &found);
     if (wrong != 0)
         return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s",
                            host->options->listen, gai_strerror(wrong));
@@ -94,7 +97,6 @@ static enum error read_cfg(struct host *host, struct zoo_cfg *cfg)
 {
     static const char again[] = "run curlewd take-over again, and use the settings that it gives";
     const char *path = host->order.zoo_cfg;
-    struct listen_address address;
     size_t voters;
 
     host->failure = (struct failure){0};
@@ -110,12 +112,11 @@ static enum error read_cfg(struct host *host, struct zoo_cfg *cfg)
         return failure_set(&host->failure, ERROR_USAGE,
                            "the number of voters is %zu in %s, but %zu in --peers: %s", voters,
                            path, host->node_count, again);
-    if (!listen_address_parse(host->options->listen, &address) ||
-        strtoul(address.port, NULL, 10) != cfg->client.port)
+    if (!settings_listen_covers(host->options->listen, &cfg->client))
         return failure_set(&host->failure, ERROR_USAGE,
-                           "--listen %s lacks the client port of %s, %u: %s", host->options->listen,
-                           path, (unsigned)cfg->client.port, again);
-    return host->listen == NULL ? find_listen(host, &address) : ERROR_OK;
+                           "--listen %s lacks the client port or address of %s: %s",
+                           host->options->listen, path, again);
+    return host->listen == NULL ? find_listen(host) : ERROR_OK;
 }
 
 // ---- The server --------------------------------------------------------------------------------
@@ -150,6 +151,15 @@ static enum error require_port_or_end(struct host *host, const struct zoo_cfg *c
     return error;
 }
 
+// Only a running server can show that the files are stale, so the result holds after its stop.
+static enum error require_current(struct host *host, const struct zoo_cfg *cfg)
+{
+    if (serving_compare(cfg, &host->stale) == ERROR_OK)
+        host->stale.text[0] = '\0';
+    host->failure = host->stale;
+    return host->stale.text[0] == '\0' ? ERROR_OK : ERROR_FOREIGN;
+}
+
 static struct adopt_request request_for(const struct host *host, const struct zoo_cfg *cfg)
 {
     return (struct adopt_request){.directories = {cfg->data_dir},
@@ -167,6 +177,8 @@ enum error host_prepare(struct host *host, bool holds)
     enum error error = read_cfg(host, &cfg);
     if (error == ERROR_OK)
         error = require_port_or_end(host, &cfg, holds);
+    if (error == ERROR_OK)
+        error = require_current(host, &cfg);
     struct adopt_request request = request_for(host, &cfg);
     request.prepare = true;
     if (error == ERROR_OK)

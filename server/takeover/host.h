@@ -14,6 +14,7 @@ struct host {
     struct order order;
     size_t node_count;       // nodes that take part
     struct addrinfo *listen; // the addresses of --listen; NULL until a check has found them
+    struct failure stale;    // why the files are not those of the server; empty: they may be
     // Results:
     uint64_t server;   // myid
     uint64_t ensemble; // hash of the voters; 0: not known yet

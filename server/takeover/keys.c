@@ -186,7 +186,7 @@ static void judge(const struct keys_case *given, const struct property *setting,
     if (row->fate < NAMED || (row == &unknown && setting->value[0] == '\0') ||
         (row->is_harmless != NULL && row->is_harmless(given, setting->value)))
         return;
-    while (shown < 80 && setting->key[shown] > ' ' && setting->key[shown] <= '~')
+    while (shown < 80 && (unsigned char)setting->key[shown] > ' ' && setting->key[shown] != 0x7f)
         shown++;
     bool refuses = row->fate == REFUSED && !matches(given->without, setting->key, 0);
     fprintf(notes, "curlewd: %.*s%s %s kept: %s\n", shown, setting->key, place,

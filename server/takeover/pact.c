@@ -29,7 +29,7 @@ static const struct pact_node *twin_of(const struct pact *pact, const struct pac
 // take part, every voter has its node.
 static bool takes_part(const struct pact *pact, const struct pact_node *node)
 {
-    return node->heard && node->state.phase >= PACT_RUNS &&
+    return node->heard && node->state.hears_all && node->state.phase >= PACT_RUNS &&
            node->state.ensemble == own_state(pact)->ensemble && twin_of(pact, node) == NULL;
 }
 
@@ -79,7 +79,7 @@ static const struct pact_node *node_with_cluster(const struct pact *pact)
 {
     for (size_t i = 0; i < pact->count; i++) {
         const struct pact_node *node = &pact->nodes[i];
-        if (node->has_a_cluster || (node->heard && node->state.phase == PACT_ADOPTED))
+        if (node->has_a_cluster)
             return node;
     }
     return NULL;
@@ -122,6 +122,8 @@ void pact_encode(const struct pact_state *state, struct buffer *into)
     buffer_clear(into);
     buffer_u8(into, FRAME_TAKEOVER);
     buffer_u8(into, (uint8_t)state->phase);
+    buffer_u8(into, state->hears_all);
+    buffer_u8(into, state->is_stopped);
     buffer_u64(into, state->server);
     buffer_u64(into, state->ensemble);
     buffer_u64(into, state->round);
@@ -141,6 +143,8 @@ bool pact_decode(const void *data, size_t length, struct pact_state *state)
     reader_init(&reader, data, length);
     uint8_t kind = reader_u8(&reader), phase = reader_u8(&reader);
     *state = (struct pact_state){.phase = (enum pact_phase)phase};
+    state->hears_all = reader_u8(&reader) != 0;
+    state->is_stopped = reader_u8(&reader) != 0;
     state->server = reader_u64(&reader);
     state->ensemble = reader_u64(&reader);
     state->round = reader_u64(&reader);
@@ -166,15 +170,14 @@ static void name(const struct pact_node *node, struct buffer *into)
         buffer_printf(into, " (%s)", node->entry.host);
 }
 
-// Names the nodes whose phase is from `first` to `last`, and returns how many there are.
-static size_t name_all(const struct pact *pact, enum pact_phase first, enum pact_phase last,
-                       struct buffer *into)
+// Names the nodes whose server is stopped, or else those whose server runs. Returns their number.
+static size_t name_all(const struct pact *pact, bool stopped, struct buffer *into)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < pact->count; i++) {
         const struct pact_node *node = &pact->nodes[i];
-        if (!node->heard || node->state.phase < first || node->state.phase > last)
+        if (!node->heard || (stopped ? !node->state.is_stopped : node->state.phase != PACT_RUNS))
             continue;
         buffer_text(into, count++ > 0 ? ", " : "");
         name(node, into);
@@ -186,78 +189,106 @@ static void explain_absence(const struct pact *pact, const struct pact_node *nod
                             struct buffer *into)
 {
     name(node, into);
-    if (node->has_a_cluster)
-        buffer_text(into,
-                    " has a Curlew cluster already. To join that cluster, stop this node and empty "
-                    "its data directory; otherwise empty the other one, and run curlewd take-over "
-                    "there");
-    else if (!node->heard && node->refused[0] != '\0')
+    if (!node->heard && node->refused[0] != '\0')
         buffer_printf(into, " cannot take part: %s", node->refused);
+    else if (!node->heard && node->reached)
+        buffer_printf(into,
+                      " cannot connect to this node: open port %u here, and check this node's "
+                      "address and certificate",
+                      (unsigned)pact->nodes[pact->self].entry.port);
     else if (!node->heard)
         buffer_printf(into,
-                      " does not answer: run curlewd take-over there, and open port %u between "
-                      "the hosts",
+                      " does not answer: run curlewd take-over there with the same --peers, and "
+                      "open its port %u",
                       (unsigned)node->entry.port);
     else if (node->state.phase == PACT_CHECKING)
         buffer_text(into, " is reading ZooKeeper's files");
     else if (node->state.phase == PACT_TROUBLE)
         buffer_printf(into, " cannot take part: %s", node->state.trouble);
+    else if (!node->state.hears_all)
+        buffer_text(into, " is not connected to all other nodes: run curlewd health there");
     else if (node->state.ensemble != own_state(pact)->ensemble)
         buffer_text(into, " has other servers in its zoo.cfg than this node");
     else
         buffer_printf(into, " has the same myid as another node, %" PRIu64, node->state.server);
 }
 
-// Returns false if all other nodes take part.
-static bool describe_absent(const struct pact *pact, struct buffer *into)
+// While this node misses one, the others probably miss the same, which needs no mention.
+static void explain_absences(const struct pact *pact, struct buffer *into)
+{
+    bool hears_all = own_state(pact)->hears_all;
+    const char *separator = "";
+    struct buffer running = {0};
+
+    buffer_text(into, name_all(pact, false, &running) > 0 ? "do not stop ZooKeeper yet: " : "");
+    buffer_deinit(&running);
+    for (size_t i = 0; i < pact->count; i++) {
+        const struct pact_node *node = &pact->nodes[i];
+        if (takes_part(pact, node) || (!hears_all && node->heard && node->state.phase >= PACT_RUNS))
+            continue;
+        buffer_text(into, separator);
+        explain_absence(pact, node, into);
+        separator = "; ";
+    }
+}
+
+static void offer_way_back(const struct pact *pact, struct buffer *into)
 {
     struct buffer stopped = {0};
 
-    for (size_t i = 0; i < pact->count; i++) {
-        const struct pact_node *node = &pact->nodes[i];
-        if (takes_part(pact, node) && !node->has_a_cluster)
-            continue;
-        buffer_text(into, into->length > 0 ? "; " : "do not stop ZooKeeper yet: ");
-        explain_absence(pact, node, into);
-    }
-    if (into->length > 0 && name_all(pact, PACT_STOPPED, PACT_RANKED, &stopped) > 0)
+    if (name_all(pact, true, &stopped) > 0)
         buffer_printf(into, ". ZooKeeper is stopped at %.*s, and can be started again",
                       (int)stopped.length, (const char *)stopped.data);
     buffer_deinit(&stopped);
-    return into->length > 0;
+}
+
+static void describe_switch(const struct pact *pact, struct buffer *into)
+{
+    if (own_state(pact)->pledge.round == 0 || pledged_node(pact) != NULL)
+        buffer_text(into, "ZooKeeper has stopped: taking over");
+    else
+        buffer_printf(into,
+                      "the node beside ZooKeeper's server %" PRIu64
+                      " may have taken over, but does not answer: start curlewd there, and leave "
+                      "ZooKeeper stopped",
+                      own_state(pact)->pledge.server);
 }
 
 static enum order_stage describe(const struct pact *pact, struct buffer *into)
 {
     const struct pact_state *own = own_state(pact);
 
-    if (own->phase == PACT_TROUBLE) {
-        buffer_printf(into, "this node cannot take over: %s", own->trouble);
+    if (own->pledge.round == 0 && node_with_cluster(pact) != NULL) {
+        name(node_with_cluster(pact), into);
+        buffer_text(into,
+                    " has a Curlew cluster already, so do not start ZooKeeper. To join that "
+                    "cluster, stop this node, empty its data directory, and start it again");
         return ORDER_TROUBLE;
     }
     if (own->phase == PACT_CHECKING) {
         buffer_text(into, "this node is reading ZooKeeper's files");
         return ORDER_CHECKING;
     }
-    if (own->pledge.round != 0 && pledged_node(pact) == NULL) {
-        buffer_printf(into,
-                      "the node beside ZooKeeper's server %" PRIu64
-                      " may have taken over, but does not answer: start curlewd there, and leave "
-                      "ZooKeeper stopped",
-                      own->pledge.server);
+    if (own->phase == PACT_TROUBLE) {
+        buffer_printf(into, "this node cannot take over: %s", own->trouble);
+        if (own->pledge.round == 0)
+            offer_way_back(pact, into);
+        return ORDER_TROUBLE;
+    }
+    if (own->pledge.round != 0 || all_have_reached(pact, PACT_STOPPED)) {
+        describe_switch(pact, into);
         return ORDER_SWITCHING;
     }
-    if (own->pledge.round == 0 && describe_absent(pact, into))
+    if (!all_have_reached(pact, PACT_RUNS)) {
+        explain_absences(pact, into);
+        offer_way_back(pact, into);
         return ORDER_WAITING;
-    if (own->pledge.round != 0 || all_have_reached(pact, PACT_STOPPED)) {
-        buffer_text(into, "ZooKeeper has stopped: taking over");
-        return ORDER_SWITCHING;
     }
     buffer_text(into, pact->count > 1 ? "all nodes are ready" : "this node is ready");
     buffer_text(into, " to take over: stop ZooKeeper");
     if (pact->count > 1) {
         buffer_text(into, " at ");
-        name_all(pact, PACT_RUNS, PACT_RUNS, into);
+        name_all(pact, false, into);
     }
     return ORDER_READY;
 }

@@ -32,6 +32,8 @@ enum pact_phase {
 
 struct pact_state {
     enum pact_phase phase;
+    bool hears_all;    // of the other nodes
+    bool is_stopped;   // its server is known not to run, even in PACT_TROUBLE
     uint64_t server;   // its server's myid
     uint64_t ensemble; // hash of the voters in its zoo.cfg; 0: not known yet
     uint64_t round;    // never 0
@@ -42,7 +44,8 @@ struct pact_state {
 
 struct pact_node {
     struct peer_entry entry;
-    bool heard; // `state` is current
+    bool heard;   // it is connected in both directions, and `state` is current
+    bool reached; // this node's own connection to it is up
     struct pact_state state;
     char refused[256];  // why it is not heard; may be empty
     bool has_a_cluster; // a node with a cluster answers at its address

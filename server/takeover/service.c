@@ -121,19 +121,26 @@ static enum error write_drop_in(const char *unit, const char *text, struct failu
     return error;
 }
 
-// The drop-in removes itself when the order is gone. It names ZooKeeper's group and directories, so
-// the node could not start without them.
-static enum error open_reach(const struct buffer *lines, struct failure *failure)
+// The drop-in removes itself when the order is gone: it names ZooKeeper's group and directories, so
+// the node could not start without them. It also disables ZooKeeper's `unit`, unless that is NULL,
+// because the fence is lost with the data directory.
+static enum error open_reach(const struct buffer *lines, const char *unit, struct failure *failure)
 {
-    char *text = memory_format(
-        "# Written by curlewd take-over, so that the node can read ZooKeeper's files.\n"
-        "[Service]\n%.*sExecStartPost=-+systemd-run --quiet --collect --unit curlew-take-over "
-        "sh -c 'while [ -e " SERVICE_DATA_DIR "/" ORDER_FILE " ]; do sleep 2; done; rm -f " DROP_IN
-        "; systemctl daemon-reload'\n",
-        (int)lines->length, lines->length > 0 ? (const char *)lines->data : "", UNIT);
-    enum error error = write_drop_in(UNIT, text, failure);
+    struct buffer text = {0};
 
-    free(text);
+    buffer_text(&text,
+                "# Written by curlewd take-over, so that the node can read ZooKeeper's files.\n"
+                "[Service]\n");
+    buffer_append(&text, lines->data, lines->length);
+    buffer_text(&text,
+                "ExecStartPost=-+systemd-run --quiet --collect --unit curlew-take-over sh -c "
+                "'while [ -e " SERVICE_DATA_DIR "/" ORDER_FILE " ]; do sleep 2; done; ");
+    if (unit != NULL && unit[strcspn(unit, "\\'\"$%; ")] == '\0')
+        buffer_printf(
+            &text, "[ -e " SERVICE_DATA_DIR "/" ORDER_FENCE " ] && systemctl disable %s; ", unit);
+    buffer_printf(&text, "rm -f " DROP_IN "; systemctl daemon-reload'\n%c", UNIT, '\0');
+    enum error error = write_drop_in(UNIT, (const char *)text.data, failure);
+    buffer_deinit(&text);
     return error;
 }
 
@@ -151,10 +158,8 @@ static char *find_zookeeper(long process)
     return shows(usual, "LoadState", "loaded") ? memory_string(usual) : NULL;
 }
 
-static enum error fence_zookeeper(long process, struct failure *failure)
+static enum error fence_zookeeper(const char *unit, struct failure *failure)
 {
-    char *unit = find_zookeeper(process);
-
     if (unit == NULL) {
         fputs(
             "curlewd: found no service of ZooKeeper; whatever starts it must not do so "
@@ -169,7 +174,6 @@ static enum error fence_zookeeper(long process, struct failure *failure)
         failure);
     if (error == ERROR_OK)
         fprintf(stderr, "curlewd: %s will not start once it is replaced\n", unit);
-    free(unit);
     return error;
 }
 
@@ -177,12 +181,14 @@ enum error service_arm(const struct service *service, const struct options *node
                        const struct order *order, const struct properties *settings,
                        struct failure *failure)
 {
+    char *zookeeper = find_zookeeper(service->zookeeper);
     enum error error = arm_directory(node, order, failure);
 
     if (error == ERROR_OK)
-        error = fence_zookeeper(service->zookeeper, failure);
+        error = fence_zookeeper(zookeeper, failure);
     if (error == ERROR_OK)
-        error = open_reach(&service->reach, failure);
+        error = open_reach(&service->reach, zookeeper, failure);
+    free(zookeeper);
     if (error == ERROR_OK)
         error = defaults_write(&service->defaults, settings, failure);
     if (error == ERROR_OK)

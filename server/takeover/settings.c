@@ -61,18 +61,24 @@ static bool covers(const char *own, const char *zookeeper)
            (strcasecmp(own, "localhost") == 0 && strcmp(zookeeper, "127.0.0.1") == 0);
 }
 
+bool settings_listen_covers(const char *listen, const struct host_port *client)
+{
+    struct listen_address address;
+
+    return listen_address_parse(listen, &address) &&
+           host_port_number(address.port, strlen(address.port)) == client->port &&
+           covers(address.host, client->host);
+}
+
 static enum error translate_listen(const struct work *work)
 {
     const struct host_port *client = &work->from->cfg->client;
     const char *own = properties_get(work->from->own, "CURLEW_LISTEN");
-    struct listen_address address;
     char text[HOST_PORT_MAX];
 
     host_port_text(client->host[0] != '\0' ? client->host : "*", client->port, text);
     set(work, "CURLEW_LISTEN", text);
-    if (own == NULL || (listen_address_parse(own, &address) &&
-                        host_port_number(address.port, strlen(address.port)) == client->port &&
-                        covers(address.host, client->host)))
+    if (own == NULL || settings_listen_covers(own, client))
         return ERROR_OK;
     return failure_set(work->failure, ERROR_USAGE,
                        "ZooKeeper's clients connect to %s, but --listen or CURLEW_LISTEN is "

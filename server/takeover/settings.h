@@ -18,3 +18,5 @@ struct translation {
 // this server cannot be taken over, or not with `own`.
 enum error settings_translate(const struct translation *from, struct properties *into,
                               struct failure *failure);
+// Returns whether a node with this --listen gets every client that connects to `client`.
+bool settings_listen_covers(const char *listen, const struct host_port *client);

@@ -142,6 +142,7 @@ def test_takeover_and_return_to_zookeeper_work(site, names):
     site.everywhere('curlewd take-over /etc/zookeeper/conf/zoo.cfg')  # changes nothing
     for name in names:
         wait_until(lambda: not site.machines.run(name, 'systemctl show curlewd -P DropInPaths'), 30, "the node does not need ZooKeeper's group")
+    site.everywhere('! systemctl -q is-enabled zookeeper')
     site.everywhere('systemctl stop curlewd')
     site.everywhere('systemctl enable zookeeper; systemctl start zookeeper; ! systemctl -q is-active zookeeper')
     site.everywhere('systemctl start curlewd')

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Armed nodes replace an ensemble. The servers here are made-up files and a listening socket."""
+import contextlib
 import shutil
 import socket
+import threading
 import types
 
 import pytest
@@ -16,6 +18,7 @@ LONG_NAME = '/' + 'n' * 9000  # longer than Curlew's limit for paths
 class FakeZooKeeper:
     def __init__(self, directory, port, number, servers):
         self.directory, self.port, self.socket = directory, port, None
+        self.ahead = 0  # writes that the server has, and the files lack
         self.files = Server(directory / 'data', voters=len(servers), myid=number, now=0)
         self.files.create('/app', b'all have this')
         lines = [f'dataDir={directory}/data', f'clientPort={port}', 'clientPortAddress=127.0.0.1', *servers]
@@ -25,9 +28,17 @@ class FakeZooKeeper:
 
     def spawn(self):
         self.socket = socket.create_server(('127.0.0.1', self.port))
+        threading.Thread(target=self.answer, args=[self.socket], daemon=True).start()
+
+    def answer(self, listener):
+        while self.socket is listener:
+            with contextlib.suppress(OSError), listener.accept()[0] as connection:
+                if connection.recv(4) == b'srvr':
+                    connection.sendall(f'Zookeeper version: 3.8\nZxid: {self.files.zxid + self.ahead:#x}\n'.encode())
 
     def stop(self):
         if self.socket:
+            self.socket.shutdown(socket.SHUT_RDWR)
             self.socket.close()
         self.socket = None
 
@@ -141,11 +152,32 @@ def test_a_node_that_is_not_armed_creates_no_cluster_with_the_armed_ones(site):
 
 
 @pytest.mark.parametrize('site', [1], indirect=True)
-def test_a_node_with_another_port_takes_nothing_over(site):
+@pytest.mark.parametrize('listen', ['127.0.0.1:0', '127.0.0.2:{}'])
+def test_a_node_with_another_port_or_address_takes_nothing_over(site, listen):
     site.arm()
     node = site.nodes[1]
     node.terminate()
-    node.listen = '127.0.0.1:0'
+    site.stop_zookeeper()
+    node.listen = listen.format(node.port)
     allow_errors(site, 'lacks the client port')
     node.spawn()
-    site.wait_status(1, 'lacks the client port')
+    site.wait_status(1, 'lacks the client port or address')
+
+
+@pytest.mark.takes_turns
+@pytest.mark.parametrize('site', [1], indirect=True)
+def test_files_that_lack_the_writes_of_the_running_server_are_not_taken_over(site):
+    server = site.zookeepers[1]
+    site.arm()
+    site.wait_until_armed()
+    allow_errors(site, 'but the files in')
+    server.ahead = 1
+    refused = site.curlewd(1, 'take-over', server.directory / 'zoo.cfg')
+    assert refused.returncode == 1 and 'but the files in' in refused.stderr
+    site.wait_status(1, 'but the files in')
+    site.stop_zookeeper()
+    site.wait_status(1, 'can be started again')
+
+    server.ahead = 0
+    site.start_zookeeper(1)
+    site.wait_until_armed()

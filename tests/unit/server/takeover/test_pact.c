@@ -54,7 +54,8 @@ static void start_node(struct world *world, size_t at)
     host->runs = true;
     host->pact = (struct pact){.count = HOSTS, .self = at};
     host->pact.nodes[at].heard = true;
-    *own(host) = (struct pact_state){.server = at, .ensemble = ENSEMBLE, .pledge = host->fence};
+    *own(host) = (struct pact_state){
+        .hears_all = true, .server = at, .ensemble = ENSEMBLE, .pledge = host->fence};
     release(world, host);
 }
 
@@ -250,7 +251,12 @@ static struct pact all_stopped(void)
         pact.nodes[i] = (struct pact_node){
             .entry = {.node = (uint16_t)(i + 1), .host = {(char)('a' + i)}, .port = 2190},
             .heard = true,
-            .state = {.phase = PACT_STOPPED, .server = i, .ensemble = ENSEMBLE, .round = 1}};
+            .state = {.phase = PACT_STOPPED,
+                      .hears_all = true,
+                      .is_stopped = true,
+                      .server = i,
+                      .ensemble = ENSEMBLE,
+                      .round = 1}};
     return pact;
 }
 
@@ -265,7 +271,7 @@ static void assert_waits(const struct pact *pact, const char *text)
     assert_non_null(strstr(status.text, text));
 }
 
-static void nodes_of_other_ensembles_and_twins_do_not_count(void **state)
+static void nodes_of_other_ensembles_twins_and_half_connected_ones_do_not_count(void **state)
 {
     struct pact pact = all_stopped();
     struct order_pledge pledge;
@@ -278,13 +284,32 @@ static void nodes_of_other_ensembles_and_twins_do_not_count(void **state)
     pact.nodes[1].state.server = 0;
     assert_waits(&pact, "node 2 (b) has the same myid");
     pact = all_stopped();
+    pact.nodes[1].state.hears_all = false;
+    assert_waits(&pact, "node 2 (b) is not connected to all other nodes");
+    assert_waits(&pact, "can be started again");
+    pact.nodes[0].state.hears_all = pact.nodes[2].heard = false;
+    pact.nodes[2].reached = true;
+    assert_waits(&pact, "node 3 (c) cannot connect to this node: open port 2190 here");
+}
+
+static void beside_a_cluster_there_is_no_way_back(void **state)
+{
+    struct pact pact = all_stopped();
+    struct order_pledge pledge;
+    struct order_status status;
+
+    (void)state;
     pact.nodes[1].has_a_cluster = true;
-    assert_waits(&pact, "node 2 (b) has a Curlew cluster already");
+    assert_int_equal(pact_next(&pact, &pledge), PACT_WAIT);
+    pact_describe(&pact, &status);
+    assert_non_null(strstr(status.text, "has a Curlew cluster already, so do not start ZooKeeper"));
+    assert_null(strstr(status.text, "can be started"));
 }
 
 static void a_state_survives_its_frame_and_a_short_frame_is_refused(void **state)
 {
-    const struct pact_state sent = {PACT_RANKED, 1, 2, 3, {4, 5, 6}, {7, 8}, "two\nlines"};
+    const struct pact_state sent = {PACT_RANKED, true,      true,   1,           2,
+                                    3,           {4, 5, 6}, {7, 8}, "two\nlines"};
     struct pact_state received;
     struct buffer frame = {0};
 
@@ -294,7 +319,7 @@ static void a_state_survives_its_frame_and_a_short_frame_is_refused(void **state
         assert_false(pact_decode(frame.data, length, &received));
     buffer_u8(&frame, 0);
     assert_true(pact_decode(frame.data, frame.length, &received));
-    assert_int_equal(received.phase, PACT_RANKED);
+    assert_true(received.phase == PACT_RANKED && received.hears_all && received.is_stopped);
     assert_memory_equal(&received.server, &sent.server,
                         offsetof(struct pact_state, trouble) - offsetof(struct pact_state, server));
     assert_string_equal(received.trouble, "two?lines");
@@ -305,7 +330,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_node_adopts_every_write_or_all_let_zookeeper_return),
-        cmocka_unit_test(nodes_of_other_ensembles_and_twins_do_not_count),
+        cmocka_unit_test(nodes_of_other_ensembles_twins_and_half_connected_ones_do_not_count),
+        cmocka_unit_test(beside_a_cluster_there_is_no_way_back),
         cmocka_unit_test(a_state_survives_its_frame_and_a_short_frame_is_refused),
     };
 
