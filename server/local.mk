@@ -22,6 +22,7 @@ server_libserver_a_SOURCES = \
 	server/backup/export.c server/backup/export.h \
 	server/backup/file_kind.c server/backup/file_kind.h \
 	server/backup/new_cluster.c server/backup/new_cluster.h \
+	server/backup/ownership.c server/backup/ownership.h \
 	server/backup/restore.c server/backup/restore.h \
 	server/backup/scratch.c server/backup/scratch.h \
 	server/backup/source.c server/backup/source.h \

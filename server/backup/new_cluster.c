@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "server/backup/erase.h"
+#include "server/backup/ownership.h"
 #include "server/config/own_number.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/disk_posix.h"
@@ -120,6 +121,7 @@ enum error new_cluster_open(struct new_cluster *cluster, const struct options *o
     *cluster =
         (struct new_cluster){.options = options,
                              .failure = failure,
+                             .began = time(NULL) - 1, // the times of files are coarse
                              .created_paths = {if_new(memory_string(live)),
                                                if_new(memory_format("%s/lock", options->data_dir)),
                                                if_new(memory_string(options->data_dir))}};
@@ -284,10 +286,19 @@ enum error new_cluster_fill(struct new_cluster *cluster)
     return error;
 }
 
+static void give_files_away(const struct new_cluster *cluster)
+{
+    char *live = options_live_dir(cluster->options);
+
+    ownership_follow_directory(cluster->options->data_dir, cluster->began);
+    ownership_follow_directory(live, cluster->began);
+    free(live);
+}
+
 enum error new_cluster_complete(struct new_cluster *cluster)
 {
+    give_files_away(cluster);
     enum error error = remove_marker(cluster->disk);
-
     return error == ERROR_OK ? error
                              : failure_set(cluster->failure, error,
                                            "the file \"%s\" could not be removed", marker);
@@ -303,6 +314,8 @@ enum error new_cluster_write(struct new_cluster *cluster)
 void new_cluster_close(struct new_cluster *cluster, bool undo)
 {
     state_close(cluster->state);
+    if (cluster->disk != NULL)
+        give_files_away(cluster);
     if (undo && cluster->marked)
         remove_marker(cluster->disk);
     for (size_t i = 0; i < NEW_CLUSTER_CREATED_PATHS; i++) {

@@ -4,6 +4,8 @@
 // from such a directory, and the next restore or adopt may reuse it.
 #pragma once
 
+#include <time.h>
+
 #include "paxos/types.h"
 #include "server/config/options.h"
 #include "storage/durable/disk.h"
@@ -27,6 +29,7 @@ struct new_cluster {
     // Private:
     const struct options *options;
     struct failure *failure;
+    time_t began;
     bool marked; // this process created the file "restoring"
     char *
         created_paths[NEW_CLUSTER_CREATED_PATHS]; // directories and files that this process created

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A start creates no cluster by accident: --create-cluster never, failed starts, and unused clusters of one."""
+import os
 import re
 import socket
 import subprocess
@@ -118,6 +119,16 @@ def test_only_a_node_without_a_cluster_has_the_status_that_the_unit_does_not_res
 
 
 # ---- Directories that may be replaced ----
+
+@pytest.mark.skipif(os.geteuid() != 0, reason='only root can give files away')
+def test_restore_gives_its_files_to_the_owner_of_the_directory(tmp_path):
+    alone(tmp_path / 'old', write=True)
+    new = tmp_path / 'new'
+    new.mkdir()
+    os.chown(new, 61999, 61998)
+    assert curlewd('restore', tmp_path / 'old', '--data-dir', new).returncode == 0
+    assert (new / 'identity').exists() and {(path.stat().st_uid, path.stat().st_gid) for path in new.rglob('*')} == {(61999, 61998)}
+
 
 def test_restore_accepts_a_directory_that_never_had_a_cluster(three, tmp_path):
     node, backup = three[2], tmp_path / 'backup'
