@@ -440,11 +440,6 @@ enum error armed_find_order(const struct options *options, struct order *order,
 
     if (error != ERROR_OK || !new_cluster_has_node(options->data_dir))
         return error;
-    if (!order_is_fenced(options->data_dir))
-        return failure_set(failure, ERROR_FOREIGN,
-                           "%s is armed to take over ZooKeeper, but belongs to a node: run curlewd "
-                           "take-over again",
-                           options->data_dir);
     order_remove(options->data_dir);
     return ERROR_MISSING;
 }

@@ -21,8 +21,8 @@ struct armed_result {
     struct listener client; // the client port, if this node holds it; the caller owns it
 };
 
-// Reads the order. Errors: MISSING if there is none, or if its takeover is done already; those of
-// order_read, and FOREIGN; with a message.
+// Reads the order. Errors: MISSING if there is none, or if the directory has got a cluster since,
+// from the takeover, `adopt` or `restore`; those of order_read.
 enum error armed_find_order(const struct options *options, struct order *order,
                             struct failure *failure);
 // Errors: those of peers_open, of order_status_open and of the data directory, with a message.

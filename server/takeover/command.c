@@ -84,6 +84,20 @@ static void export_all(const struct properties *variables)
         setenv(variables->items[i].key, variables->items[i].value, 1);
 }
 
+// A repeated run must not drop an option of the earlier one, such as the peer secret.
+static void keep_earlier_options(struct takeover *takeover)
+{
+    const struct properties *old = &takeover->service.defaults.block;
+
+    for (size_t i = 0; i < old->count; i++) {
+        const struct property *line = &old->items[i];
+        if (settings_may_translate(line->key) || properties_get(&takeover->own, line->key) != NULL)
+            continue;
+        properties_set(&takeover->own, line->key, line->value);
+        properties_set(&takeover->settings, line->key, line->value);
+    }
+}
+
 static enum error translate(struct takeover *takeover, const struct options *options)
 {
     struct translation translation = {.cfg = &takeover->cfg,
@@ -97,6 +111,7 @@ static enum error translate(struct takeover *takeover, const struct options *opt
     takeover->service.zookeeper = process_find(takeover->order.zoo_cfg, &takeover->flags);
     while (error == ERROR_OK && options_next_given(options, &given))
         error = take_option(takeover, &given);
+    keep_earlier_options(takeover);
     if (error == ERROR_OK)
         error = settings_translate(&translation, &takeover->settings, &takeover->failure);
     if (error != ERROR_OK)

@@ -209,10 +209,10 @@ enum error keys_judge(const struct keys_case *given, FILE *notes, struct failure
         judge(given, &(struct property){(char[]){SECURE_PORT}, (char[]){"set"}},
               " in this server's line", notes, &refused);
     if (refused.length > 0)
-        error = failure_set(failure, ERROR_USAGE,
-                            "these settings concern security. If your clients can do without "
-                            "them, add --without %.*s",
-                            (int)refused.length - 1, (const char *)refused.data + 1);
+        error = failure_set(
+            failure, ERROR_USAGE,
+            "these settings concern security. If you can do without them, add --without %.*s",
+            (int)refused.length - 1, (const char *)refused.data + 1);
     buffer_deinit(&refused);
     return error;
 }

@@ -43,7 +43,8 @@ enum error systemctl_run(const char *verb, const char *unit, struct failure *fai
     if (succeeds((const char *const[]){"systemctl", "--quiet", verb, unit, NULL}, STDERR_FILENO))
         return ERROR_OK;
     return failure_set(failure, ERROR_IO,
-                       "systemctl %s%s%s has failed: remove the cause, and repeat this command",
+                       "systemctl %s%s%s has failed, and journalctl -u curlewd may say why: remove "
+                       "the cause, and repeat this command",
                        verb, unit != NULL ? " " : "", unit != NULL ? unit : "");
 }
 

@@ -14,6 +14,7 @@
 #include "server/backup/check.h"
 #include "server/backup/export.h"
 #include "server/config/debris.h"
+#include "server/takeover/order.h"
 #include "server/tools/health.h"
 
 struct task_kind {
@@ -279,11 +280,27 @@ enum error task_take(int *argc, char ***argv, struct task *task, struct failure 
     return error == ERROR_OK ? take_lost(argc, *argv, task, failure) : error;
 }
 
+// An armed node has the usual lock on its directory only while it reads ZooKeeper's files.
+static enum error require_unused(const struct task *task, const struct options *options,
+                                 struct failure *failure)
+{
+    struct order_status status;
+
+    if (task->kind->run == run_takeover || task->adopt.dry_run ||
+        !order_status_read(options->data_dir, &status))
+        return ERROR_OK;
+    return failure_set(failure, ERROR_LOCKED,
+                       "the data directory \"%s\" is in use by a node that waits to take over "
+                       "ZooKeeper: stop it first",
+                       options->data_dir);
+}
+
 int task_run(const struct task *task, const struct options *options)
 {
     struct failure failure = {0};
 
-    if (!task->kind->creates_cluster || options_check_paths(options, true, &failure) == ERROR_OK)
+    if (!task->kind->creates_cluster || (options_check_paths(options, true, &failure) == ERROR_OK &&
+                                         require_unused(task, options, &failure) == ERROR_OK))
         return task->kind->run(task, options);
     debris_print(&failure);
     return EXIT_FAILURE;

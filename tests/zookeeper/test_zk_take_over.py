@@ -181,3 +181,18 @@ def test_files_that_lack_the_writes_of_the_running_server_are_not_taken_over(sit
     server.ahead = 0
     site.start_zookeeper(1)
     site.wait_until_armed()
+
+
+@pytest.mark.takes_turns
+def test_adopt_replaces_the_order_if_a_host_is_dead(site):
+    site.arm(1, 2)
+    site.wait_status(1, 'node 3 ')
+    site.stop_zookeeper()
+    adopt = ['adopt', *(site.zookeepers[number].files.directory for number in (1, 2))]
+    assert 'stop it first' in site.curlewd(1, *adopt).stderr
+    site.nodes[1].terminate()
+    assert site.curlewd(1, *adopt).returncode == 0
+    site.nodes[1].start()
+    assert value(site, '/app') == 'all have this'
+    allow_errors(site, 'has a Curlew cluster already')
+    site.wait_status(2, 'has a Curlew cluster already, so do not start ZooKeeper')

@@ -215,7 +215,7 @@ def test_service_is_armed_and_keeps_the_operators_settings(machine, zookeeper):
         f'BindReadOnlyPaths="-{zookeeper.cfg.parent}"', 'SupplementaryGroups=daemon', f'BindReadOnlyPaths="-{zookeeper.server.directory}"',
         f'BindReadOnlyPaths="-{zookeeper.server.directory}/version-2"']
 
-    assert 'CURLEW_CLUSTER_NAME of the last run is no longer set' in machine.take_over().stderr
+    assert 'CURLEW_CLUSTER_NAME=' in machine.take_over().stdout, 'a repeat keeps the earlier options'
     assert machine.defaults.read_text().count('CURLEW_LISTEN') == 1
     assert 'journalctl' in machine.take_over(status=1, BROKEN='yes').stderr
     (machine.data / 'zookeeper-replaced').touch()
