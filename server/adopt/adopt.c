@@ -374,7 +374,7 @@ static enum error run(struct adopt *adopt)
     if (error == ERROR_OK && adopt->final)
         error = complete(adopt);
     if (error == ERROR_OK && agreed != NULL && !atomic_load(agreed))
-        error = failure_set(&adopt->failure, ERROR_LOCKED, "another node has left the takeover");
+        error = failure_set(&adopt->failure, ERROR_NO_LEADER, "another node has left the takeover");
     bool refused = error != ERROR_OK;
     if (error == ERROR_OK && adopt->final) {
         adopt->position = *state_writing_position(adopt->cluster.state);

@@ -20,7 +20,7 @@ struct adopt_request {
     bool leave_out;    // continue without the znodes that cannot be kept
     bool stopped_last; // the operator asserts that a directory has every acknowledged write
     bool by_nodes;     // the nodes of a takeover compare their servers, so one directory suffices
-    // For a final run `by_nodes`: it fails with LOCKED if this is false when the data is complete.
+    // For a final run `by_nodes`: it fails with NO_LEADER if this is false at its end.
     const atomic_bool *agreed;
 };
 

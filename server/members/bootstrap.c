@@ -234,6 +234,8 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
     struct other *other = other_of(bootstrap, hello->node);
     struct failure why = {0};
 
+    if (bootstrap_is_armed(hello, bootstrap->settings->network.list))
+        return; // it refuses this node with a reason, or is about to join the same cluster
     if (other == NULL || bootstrap_judge(bootstrap->identity, bootstrap->settings->network.list,
                                          hello, &why) == BOOTSTRAP_REFUSE) {
         peers_refuse(bootstrap->peers, token, why.text);
@@ -280,6 +282,8 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
     const struct peer_list *list = bootstrap->settings->network.list;
     struct failure why = {0};
 
+    if (bootstrap_is_armed(hello, list))
+        return;
     if (bootstrap_same_list(bootstrap->identity, list, hello, &why) != ERROR_OK) {
         peers_refuse(bootstrap->peers, token, why.text);
         return;

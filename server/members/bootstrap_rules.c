@@ -107,11 +107,6 @@ enum bootstrap_verdict bootstrap_judge(const struct identity *identity,
 {
     bool bootstrapped = identity->member_count > 0;
 
-    if (!bootstrapped && bootstrap_is_armed(hello, list)) {
-        failure_set(failure, ERROR_FOREIGN, BOOTSTRAP_NOT_ARMED, (unsigned)hello->node,
-                    (unsigned)identity->node);
-        return BOOTSTRAP_REFUSE;
-    }
     if (!same_list(identity, list, hello)) {
         failure_set(failure, ERROR_FOREIGN,
                     "nodes %u and %u were started with different lists of members; give every node "

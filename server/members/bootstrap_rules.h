@@ -38,9 +38,6 @@ struct hello bootstrap_hello(const struct identity *identity, const struct peer_
 // such a node nor create a cluster with it.
 void bootstrap_arm(struct hello *hello, const struct peer_list *list);
 bool bootstrap_is_armed(const struct hello *hello, const struct peer_list *list);
-#define BOOTSTRAP_NOT_ARMED                                                                        \
-    "node %u waits to take over ZooKeeper: run curlewd take-over for node %u too, with the same "  \
-    "--peers"
 // Checks that a node that is not a member was started with the same list. Errors: FOREIGN, with a
 // message.
 enum error bootstrap_same_list(const struct identity *identity, const struct peer_list *list,

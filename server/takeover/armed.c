@@ -166,7 +166,9 @@ static void end_adopt(struct armed *armed)
 {
     // The cluster may be complete although the last flush has failed.
     armed->result->adopted = new_cluster_has_node(data_dir(armed));
-    if (armed->result->adopted)
+    if (armed->job_error == ERROR_NO_LEADER) // the rules say how to go on
+        release(armed);
+    if (armed->result->adopted || armed->job_error == ERROR_NO_LEADER)
         armed->job_error = ERROR_OK;
     armed->refused = armed->job_error != ERROR_OK && armed->job_error != ERROR_LOCKED;
 }
@@ -359,8 +361,12 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         peers_accept(armed->peers, token);
         return;
     }
-    snprintf(sentence, sizeof sentence, BOOTSTRAP_NOT_ARMED, (unsigned)armed->settings->node,
-             (unsigned)hello->node);
+    if (armed->own->pledge.round != 0)
+        return; // the other node is joining the winner
+    snprintf(sentence, sizeof sentence,
+             "node %u waits to take over ZooKeeper: run curlewd take-over for node %u too, with "
+             "the same --peers",
+             (unsigned)armed->settings->node, (unsigned)hello->node);
     peers_refuse(armed->peers, token, sentence);
 }
 

@@ -29,8 +29,8 @@ struct host {
 enum error host_prepare(struct host *host, bool holds);
 // Checks that the server has stopped, and sets `rank`.
 enum error host_rank(struct host *host);
-// Makes the cluster, unless `*agreed` is false just before it is written. Errors: LOCKED in that
-// case, or if the server seems to run; those of adopt.
+// Makes the cluster, unless `*agreed` is false just before it is written. Errors: NO_LEADER in
+// that case; LOCKED if the server seems to run; those of adopt.
 enum error host_adopt(struct host *host, const atomic_bool *agreed);
 
 // Returns whether a program listens at one of these addresses. Does not block, and does not keep a

@@ -133,7 +133,6 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
     site.stop_zookeeper()
     site.cluster.wait(lambda: site.status(1) == 'ready\n', 'node 1 has taken over')
     site.nodes[3].kill()
-    allow_errors(site, 'waits to take over')  # node 2 may not have joined yet
     fence = (site.nodes[3].directory / 'zookeeper-replaced').read_bytes()
     shutil.rmtree(site.nodes[3].directory)
     site.nodes[3].directory.mkdir()
