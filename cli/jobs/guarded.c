@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -230,7 +231,8 @@ static void rename_guard(char *const *command)
 {
     char *begin = program_invocation_name, *end = begin;
 
-    prctl(PR_SET_NAME, SECOND_NAME);
+    // The sanitizers' prctl takes a lock here, which another thread may have held at the fork.
+    syscall(SYS_prctl, PR_SET_NAME, SECOND_NAME);
     for (; *command != NULL; command++) {
         if (*command + strlen(*command) > end)
             end = *command + strlen(*command);
