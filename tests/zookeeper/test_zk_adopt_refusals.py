@@ -77,6 +77,7 @@ def test_last_log_without_a_complete_record_is_ignored(server, target, length, z
 
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
+@pytest.mark.takes_turns
 def test_a_flipped_bit_in_the_log_loses_no_record(tmp_path, release):
     """Flips a bit in the bytes of the header and of the last two records, and then each bit of their lengths. A
     record with a larger length would end in the zero padding, like a torn one."""
