@@ -21,8 +21,8 @@
 static enum error refuse_cluster(const struct options *node, struct failure *failure)
 {
     return failure_set(failure, ERROR_FOREIGN,
-                       "%s has a Curlew cluster already. If you do not need its data, stop that "
-                       "node and remove the directory",
+                       "%s holds the data of a Curlew node, which a takeover would delete. If you "
+                       "do not need that data, stop the node and move the directory away",
                        node->data_dir);
 }
 

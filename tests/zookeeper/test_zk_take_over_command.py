@@ -152,7 +152,7 @@ def test_only_a_node_that_holds_nothing_gives_way(zookeeper, target):
     shutil.rmtree(target)
     with running(target) as node:
         expect(Client(node.port).put('/a', 'x'), 201)
-    assert 'has a Curlew cluster' in refusal(zookeeper, target)
+    assert 'holds the data of a Curlew node' in refusal(zookeeper, target)
     shutil.rmtree(target)
     assert adopt(zookeeper.server.directory, '--prepare', '--data-dir', target).status == 0
     zookeeper.take_over('--data-dir', target)
@@ -246,7 +246,7 @@ def test_service_refusals_change_nothing(machine, zookeeper):
         expect(Client(node.port).put('/a', 'x'), 201)
     machine.pretend_to_run()
     before = contents(machine.data), contents(machine.root / 'etc')
-    assert 'has a Curlew cluster' in machine.take_over(status=1).stderr
+    assert 'holds the data of a Curlew node' in machine.take_over(status=1).stderr
     assert (contents(machine.data), contents(machine.root / 'etc')) == before and machine.has('enabled', 'active')
     (machine.root / 'run/systemd/system').rmdir()
     assert 'give --data-dir' in refused()
