@@ -26,8 +26,8 @@ struct takeover {
     struct zoo_cfg cfg;
     struct service service;
     struct properties flags;    // from ZooKeeper's command line
-    struct properties own;      // the operator's variables
-    struct properties settings; // the variables that the command stores or prints
+    struct properties own;      // the operator's variables, including service.defaults.given
+    struct properties settings; // the translated ones
     struct options node;        // what the node will get
     struct failure failure;
 };
@@ -65,7 +65,7 @@ static enum error take_option(struct takeover *takeover, const struct option_giv
     const char *line = properties_get(&takeover->service.defaults.own, given->variable);
     bool plain = is_plain(value), overridden = line != NULL && strcmp(line, value) != 0;
     properties_set(&takeover->own, given->variable, value);
-    properties_set(&takeover->settings, given->variable, value);
+    properties_set(&takeover->service.defaults.given, given->variable, value);
     free(value);
     if (overridden)
         return failure_set(&takeover->failure, ERROR_IO,
@@ -84,20 +84,6 @@ static void export_all(const struct properties *variables)
         setenv(variables->items[i].key, variables->items[i].value, 1);
 }
 
-// A repeated run must not drop an option of the earlier one, such as the peer secret.
-static void keep_earlier_options(struct takeover *takeover)
-{
-    const struct properties *old = &takeover->service.defaults.block;
-
-    for (size_t i = 0; i < old->count; i++) {
-        const struct property *line = &old->items[i];
-        if (settings_may_translate(line->key) || properties_get(&takeover->own, line->key) != NULL)
-            continue;
-        properties_set(&takeover->own, line->key, line->value);
-        properties_set(&takeover->settings, line->key, line->value);
-    }
-}
-
 static enum error translate(struct takeover *takeover, const struct options *options)
 {
     struct translation translation = {.cfg = &takeover->cfg,
@@ -111,7 +97,6 @@ static enum error translate(struct takeover *takeover, const struct options *opt
     takeover->service.zookeeper = process_find(takeover->order.zoo_cfg, &takeover->flags);
     while (error == ERROR_OK && options_next_given(options, &given))
         error = take_option(takeover, &given);
-    keep_earlier_options(takeover);
     if (error == ERROR_OK)
         error = settings_translate(&translation, &takeover->settings, &takeover->failure);
     if (error != ERROR_OK)
@@ -123,9 +108,13 @@ static enum error translate(struct takeover *takeover, const struct options *opt
 
 static void print_settings(const struct takeover *takeover)
 {
-    for (size_t i = 0; i < takeover->settings.count; i++)
-        printf("%s=%s\n", takeover->settings.items[i].key, takeover->settings.items[i].value);
+    struct buffer text = {0};
+
+    properties_print(&takeover->service.defaults.given, &text);
+    properties_print(&takeover->settings, &text);
+    fwrite(text.data, 1, text.length, stdout);
     fflush(stdout);
+    buffer_deinit(&text);
 }
 
 // ---- The checks --------------------------------------------------------------------------------
@@ -209,24 +198,11 @@ static int arm_directory(struct takeover *takeover)
     return EXIT_SUCCESS;
 }
 
-static void name_dropped(const struct takeover *takeover)
-{
-    const struct properties *old = &takeover->service.defaults.block;
-
-    for (size_t i = 0; i < old->count; i++) {
-        const char *variable = old->items[i].key;
-        if (!properties_get(&takeover->settings, variable) &&
-            !properties_get(&takeover->own, variable))
-            fprintf(stderr, "curlewd: %s of the last run is no longer set\n", variable);
-    }
-}
-
 static int arm_service(struct takeover *takeover)
 {
     if (service_arm(&takeover->service, &takeover->node, &takeover->order, &takeover->settings,
                     &takeover->failure) != ERROR_OK)
         return refuse(takeover);
-    name_dropped(takeover);
     fputs("curlewd: the service is armed, with these settings in " DEFAULTS_FILE ":\n", stderr);
     print_settings(takeover);
     return service_await();

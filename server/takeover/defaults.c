@@ -9,6 +9,7 @@
 #include "server/takeover/text_file.h"
 
 #define BEGIN  "# BEGIN curlewd take-over"
+#define GIVEN  "# Given to the command, and kept when it is repeated:"
 #define END    "# END curlewd take-over"
 #define BLANKS " \t\r"
 
@@ -44,7 +45,8 @@ void defaults_take_assignment(char *text, struct properties *into)
 enum error defaults_read(struct defaults *defaults, struct failure *failure)
 {
     char *text;
-    bool inside = false;
+    struct properties given = {0};
+    bool inside = false, is_given = false;
 
     *defaults = (struct defaults){0};
     enum error error = text_file_read(DEFAULTS_FILE, &text, NULL, failure);
@@ -56,8 +58,15 @@ enum error defaults_read(struct defaults *defaults, struct failure *failure)
         if (!inside)
             buffer_printf(&defaults->rest, "%s\n", line);
         inside &= !begins(line, END);
-        defaults_take_assignment(line, inside ? &defaults->block : &defaults->own);
+        is_given = inside && (is_given || begins(line, GIVEN));
+        if (is_given || !inside)
+            defaults_take_assignment(line, is_given ? &given : &defaults->own);
     }
+    for (size_t i = 0; i < given.count; i++) {
+        if (properties_get(&defaults->own, given.items[i].key) == NULL)
+            properties_set(&defaults->given, given.items[i].key, given.items[i].value);
+    }
+    properties_deinit(&given);
     free(text);
     if (!inside)
         return ERROR_OK;
@@ -65,14 +74,16 @@ enum error defaults_read(struct defaults *defaults, struct failure *failure)
                        DEFAULTS_FILE " lacks the line \"" END "\": add it, or remove that block");
 }
 
-enum error defaults_write(const struct defaults *defaults, const struct properties *block,
+enum error defaults_write(const struct defaults *defaults, const struct properties *translated,
                           struct failure *failure)
 {
     struct buffer text = {0};
 
     buffer_text(&text, BEGIN ", which rewrites this block. Lines below it override it.\n");
-    for (size_t i = 0; i < block->count; i++)
-        buffer_printf(&text, "%s=%s\n", block->items[i].key, block->items[i].value);
+    properties_print(translated, &text);
+    if (defaults->given.count > 0)
+        buffer_text(&text, GIVEN "\n");
+    properties_print(&defaults->given, &text);
     buffer_text(&text, END "\n");
     buffer_append(&text, defaults->rest.data, defaults->rest.length);
     enum error error = text_file_replace(DEFAULTS_FILE, text.data, text.length, failure);
@@ -84,5 +95,5 @@ void defaults_deinit(struct defaults *defaults)
 {
     buffer_deinit(&defaults->rest);
     properties_deinit(&defaults->own);
-    properties_deinit(&defaults->block);
+    properties_deinit(&defaults->given);
 }

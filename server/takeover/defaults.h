@@ -12,14 +12,14 @@
 struct defaults {
     struct buffer rest;      // the text outside the block
     struct properties own;   // the variables of that text
-    struct properties block; // those of the block
+    struct properties given; // the command's options in the block, unless `own` overrides them
 };
 
 // A missing file counts as empty. Errors: IO, CORRUPT, with a message. Ownership: defaults_deinit,
 // even after an error.
 enum error defaults_read(struct defaults *defaults, struct failure *failure);
-// Replaces the block. Errors: IO, with a message.
-enum error defaults_write(const struct defaults *defaults, const struct properties *block,
+// Replaces the block by `translated` and `given`. Errors: IO, with a message.
+enum error defaults_write(const struct defaults *defaults, const struct properties *translated,
                           struct failure *failure);
 // Accepts a zeroed struct.
 void defaults_deinit(struct defaults *defaults);

@@ -40,6 +40,18 @@ void properties_set(struct properties *properties, const char *key, const char *
     item->value = copy;
 }
 
+void properties_set_all(struct properties *properties, const struct properties *from)
+{
+    for (size_t i = 0; i < from->count; i++)
+        properties_set(properties, from->items[i].key, from->items[i].value);
+}
+
+void properties_print(const struct properties *properties, struct buffer *into)
+{
+    for (size_t i = 0; i < properties->count; i++)
+        buffer_printf(into, "%s=%s\n", properties->items[i].key, properties->items[i].value);
+}
+
 void properties_deinit(struct properties *properties)
 {
     for (size_t i = 0; i < properties->count; i++) {

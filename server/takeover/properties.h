@@ -3,7 +3,7 @@
 // and converted from Latin-1 to UTF-8.
 #pragma once
 
-#include <stddef.h>
+#include "base/bytes.h"
 
 enum { PROPERTIES_MAX = 1000 };
 
@@ -21,6 +21,9 @@ struct properties {
 const char *properties_parse(struct properties *properties, const char *text, size_t length);
 // Copies the key and the value.
 void properties_set(struct properties *properties, const char *key, const char *value);
+void properties_set_all(struct properties *properties, const struct properties *from);
+// Appends a line KEY=VALUE for each, without escapes.
+void properties_print(const struct properties *properties, struct buffer *into);
 // Returns NULL if the key is absent.
 const char *properties_get(const struct properties *properties, const char *key);
 // Accepts a zeroed struct.

@@ -69,13 +69,12 @@ static void read_unit(struct properties *own)
 
 enum error service_read(struct service *service, struct properties *own, struct failure *failure)
 {
-    const struct properties *lines = &service->defaults.own;
     enum error error = defaults_read(&service->defaults, failure);
 
     if (systemctl_is_usable())
         read_unit(own);
-    for (size_t i = 0; i < lines->count; i++)
-        properties_set(own, lines->items[i].key, lines->items[i].value);
+    properties_set_all(own, &service->defaults.given);
+    properties_set_all(own, &service->defaults.own);
     return error;
 }
 

@@ -238,26 +238,6 @@ static void translate_connections(const struct work *work)
         raise_limit(work, "CURLEW_MAX_CONNECTIONS_PER_ADDRESS", number_of(each, all));
 }
 
-bool settings_may_translate(const char *variable)
-{
-    static const char *const variables[] = {"CURLEW_CREATE_CLUSTER",
-                                            "CURLEW_LISTEN",
-                                            "CURLEW_PEERS",
-                                            "CURLEW_ID",
-                                            "CURLEW_ZOOKEEPER_TIMEOUT_MIN",
-                                            "CURLEW_ZOOKEEPER_TIMEOUT_MAX",
-                                            "CURLEW_MAX_CONNECTIONS",
-                                            "CURLEW_MAX_CONNECTIONS_PER_ADDRESS",
-                                            "CURLEW_MAX_BODY_BYTES",
-                                            "CURLEW_AUDIT"};
-
-    for (size_t i = 0; i < sizeof variables / sizeof *variables; i++) {
-        if (strcmp(variable, variables[i]) == 0)
-            return true;
-    }
-    return false;
-}
-
 enum error settings_translate(const struct translation *from, struct properties *into,
                               struct failure *failure)
 {

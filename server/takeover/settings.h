@@ -20,5 +20,3 @@ enum error settings_translate(const struct translation *from, struct properties 
                               struct failure *failure);
 // Returns whether a node with this --listen gets every client that connects to `client`.
 bool settings_listen_covers(const char *listen, const struct host_port *client);
-// Returns whether settings_translate may set this variable.
-bool settings_may_translate(const char *variable);

@@ -205,7 +205,7 @@ def test_service_is_armed_and_keeps_the_operators_settings(machine, zookeeper):
     machine.defaults.chmod(0o640)
     os.chown(zookeeper.server.directory, USER, DAEMON_GROUP)
     zookeeper.server.directory.chmod(0o750)
-    done = machine.take_over('--cluster-name', 'prod', UNIT_ENVIRONMENT='"A=b c" CURLEW_ZOOKEEPER_TIMEOUT_MAX=90s')
+    done = machine.take_over('--cluster-name', 'prod', '--max-connections', '500', UNIT_ENVIRONMENT='"A=b c" CURLEW_ZOOKEEPER_TIMEOUT_MAX=90s')
     assert 'ready to take over' in done.stdout.splitlines()[-1] and 'curlewd health' in done.stderr and machine.has('enabled')
     text = machine.defaults.read_text()
     assert text.endswith(own + '\n') and 'CURLEW_CLUSTER_NAME=prod\n' in text and '1MiB' not in text and 'TIMEOUT_MAX' not in text
@@ -215,8 +215,11 @@ def test_service_is_armed_and_keeps_the_operators_settings(machine, zookeeper):
         f'BindReadOnlyPaths="-{zookeeper.cfg.parent}"', 'SupplementaryGroups=daemon', f'BindReadOnlyPaths="-{zookeeper.server.directory}"',
         f'BindReadOnlyPaths="-{zookeeper.server.directory}/version-2"']
 
-    assert 'CURLEW_CLUSTER_NAME=' in machine.take_over().stdout, 'a repeat keeps the earlier options'
-    assert machine.defaults.read_text().count('CURLEW_LISTEN') == 1
+    zookeeper.configure('minSessionTimeout=6000', 'maxCnxns=20000')
+    machine.take_over('--cluster-name', 'live')
+    again = dict(line.split('=', 1) for line in machine.take_over().stdout.splitlines() if line.startswith('CURLEW_'))
+    assert [again[f'CURLEW_{name}'] for name in ('CLUSTER_NAME', 'MAX_CONNECTIONS', 'ZOOKEEPER_TIMEOUT_MIN')] == ['live', '500', '6s']
+    assert all(machine.defaults.read_text().count(f'{name}=') == 1 for name in again)
     assert 'journalctl' in machine.take_over(status=1, BROKEN='yes').stderr
     (machine.data / 'zookeeper-replaced').touch()
     before = contents(machine.root)
