@@ -4,14 +4,12 @@
 #include "server/backup/unused_cluster.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/survivor.h"
 #include "storage/durable/checkpoint.h"
-#include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
 #include "storage/state/members.h"
 
@@ -56,8 +54,8 @@ static bool has_no_checkpoint(struct disk *disk)
     return checkpoint_list(disk, &slot, 1, &count) == ERROR_OK && count == 0;
 }
 
-enum error unused_cluster_discard_in(struct disk *disk, const struct options *options,
-                                     bool *discarded, struct failure *failure)
+enum error unused_cluster_discard(struct disk *disk, const struct options *options, bool *discarded,
+                                  struct failure *failure)
 {
     struct survivor node = {.directory = options->data_dir, .disk = disk};
     char quoted[LOG_QUOTED_MAX];
@@ -75,22 +73,5 @@ enum error unused_cluster_discard_in(struct disk *disk, const struct options *op
         log_write(LOG_INFO, "discarded a cluster of one that was never used",
                   "directory=%s node=%u", log_quote(quoted, options->data_dir),
                   (unsigned)node.identity.node);
-    return error;
-}
-
-enum error unused_cluster_discard(const struct options *options, bool *discarded,
-                                  struct failure *failure)
-{
-    struct disk *disk = NULL;
-
-    *discarded = false;
-    if (access(options->data_dir, F_OK) != 0)
-        return ERROR_OK;
-    enum error error = disk_posix_open(options->data_dir, &disk, failure);
-    if (error == ERROR_OK)
-        error = erase_resume(disk, failure);
-    if (error == ERROR_OK)
-        error = unused_cluster_discard_in(disk, options, discarded, failure);
-    disk_posix_close(disk);
     return error;
 }

@@ -7,11 +7,7 @@
 #include "server/config/options.h"
 #include "storage/durable/disk.h"
 
-// Empties options->data_dir if it provably holds an unused cluster, and logs that. Anything else
-// stays, including a damaged directory. No node may run there. Errors: those of disk_posix_open and
-// erase_node, with a message.
-enum error unused_cluster_discard(const struct options *options, bool *discarded,
+// Empties options->data_dir, which `disk` has locked, if it provably holds an unused cluster, and
+// logs that. Anything else stays, including a damaged directory. Errors: those of erase_node.
+enum error unused_cluster_discard(struct disk *disk, const struct options *options, bool *discarded,
                                   struct failure *failure);
-// The same, for a caller that has opened the directory.
-enum error unused_cluster_discard_in(struct disk *disk, const struct options *options,
-                                     bool *discarded, struct failure *failure);

@@ -97,7 +97,7 @@ static enum error boot(const struct directory_owner *owner, struct disk *disk,
     enum error error = ERROR_OK;
 
     if (is_read && is_to_join(owner, &stored))
-        error = unused_cluster_discard_in(disk, owner->options, &discarded, failure);
+        error = unused_cluster_discard(disk, owner->options, &discarded, failure);
     if (error != ERROR_OK)
         return error;
     // Without a cluster, the node has promised nothing under its stored number.

@@ -76,7 +76,7 @@ static enum error discard_if_unused(struct disk *disk, const struct options *nod
     enum error error;
 
     if (mkdtemp(live) != NULL) {
-        error = unused_cluster_discard_in(disk, &options, &discarded, failure);
+        error = unused_cluster_discard(disk, &options, &discarded, failure);
         nftw(live, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
     } else {
         error = failure_set(failure, ERROR_IO, "cannot create %s: %s", live, strerror(errno));
