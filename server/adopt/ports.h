@@ -15,9 +15,6 @@ enum port_answer {
 // accepts; those that have not answered by then are PORT_SILENT.
 void ports_probe(const struct host_port *addresses, size_t count, uint64_t timeout_ms,
                  enum port_answer *answers);
-// Like ports_probe. If the result is true, `*which` is the index of an address that accepts.
-bool ports_any_accepts(const struct host_port *addresses, size_t count, uint64_t timeout_ms,
-                       size_t *which);
 
 // Returns whether the host is known to have an address of this machine. All loopback addresses
 // count, because Debian gives the machine's own name 127.0.1.1. 0.0.0.0 and :: do not count.

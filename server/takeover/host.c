@@ -123,12 +123,14 @@ static enum error read_cfg(struct host *host, struct zoo_cfg *cfg)
 
 static bool shows_life(const struct zoo_cfg *cfg, const struct server_files *files)
 {
+    enum port_answer answer = PORT_CLOSED;
     struct failure ignored;
-    size_t which;
 
-    return server_require_stopped(files, &ignored) != ERROR_OK ||
-           (cfg->self != NULL &&
-            ports_any_accepts(&cfg->self->election, 1, ELECTION_PORT_MS, &which));
+    if (server_require_stopped(files, &ignored) != ERROR_OK)
+        return true;
+    if (cfg->self != NULL)
+        ports_probe(&cfg->self->election, 1, ELECTION_PORT_MS, &answer);
+    return answer == PORT_ACCEPTS;
 }
 
 // Errors: LOCKED if the server stays alive although it does not have the client port.

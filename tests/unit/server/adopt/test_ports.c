@@ -30,27 +30,27 @@ static void test_silent_port_neither_counts_nor_hides_one_that_accepts(void **st
 {
     struct host_port addresses[2];
     struct sockaddr_in bound;
-    enum port_answer answer;
-    size_t which = 0;
+    enum port_answer answers[2];
     int other = bind_any_port(&addresses[1], &bound), full = bind_any_port(&addresses[0], &bound);
     int filler = socket(AF_INET, SOCK_STREAM, 0);
 
     (void)state;
-    assert_false(ports_any_accepts(addresses, 0, PATIENT_MS, &which));
-    assert_false(ports_any_accepts(addresses, 2, PATIENT_MS, &which));
-    ports_probe(addresses, 1, PATIENT_MS, &answer);
-    assert_int_equal(answer, PORT_CLOSED);
+    ports_probe(addresses, 0, PATIENT_MS, answers);
+    ports_probe(addresses, 2, PATIENT_MS, answers);
+    assert_int_equal(answers[0], PORT_CLOSED);
+    assert_int_equal(answers[1], PORT_CLOSED);
 
     // The kernel ignores connections to a socket whose queue is full.
     assert_int_equal(listen(full, 0), 0);
     assert_int_equal(connect(filler, (struct sockaddr *)&bound, sizeof bound), 0);
     assert_int_equal(poll(&(struct pollfd){.fd = full, .events = POLLIN}, 1, PATIENT_MS), 1);
-    ports_probe(addresses, 1, 50, &answer);
-    assert_int_equal(answer, PORT_SILENT);
+    ports_probe(addresses, 1, 50, answers);
+    assert_int_equal(answers[0], PORT_SILENT);
 
     assert_int_equal(listen(other, 1), 0);
-    assert_true(ports_any_accepts(addresses, 2, PATIENT_MS, &which));
-    assert_int_equal(which, 1);
+    ports_probe(addresses, 2, PATIENT_MS, answers);
+    assert_int_equal(answers[0], PORT_SILENT);
+    assert_int_equal(answers[1], PORT_ACCEPTS);
     close(filler);
     close(full);
     close(other);
