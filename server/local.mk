@@ -8,6 +8,8 @@ server_libserver_a_SOURCES = \
 	server/adopt/input.c server/adopt/input.h \
 	server/adopt/others.c server/adopt/others.h \
 	server/adopt/ports.c server/adopt/ports.h \
+	server/adopt/process.c server/adopt/process.h \
+	server/adopt/properties.c server/adopt/properties.h \
 	server/adopt/provenance.c server/adopt/provenance.h \
 	server/adopt/reading.c server/adopt/reading.h \
 	server/adopt/replay.c server/adopt/replay.h \
@@ -16,6 +18,7 @@ server_libserver_a_SOURCES = \
 	server/adopt/stale.c server/adopt/stale.h \
 	server/adopt/survey.c server/adopt/survey.h \
 	server/adopt/txn_log.c server/adopt/txn_log.h \
+	server/adopt/zoo_cfg.c server/adopt/zoo_cfg.h \
 	server/backup/check.c server/backup/check.h \
 	server/backup/choice.c server/backup/choice.h \
 	server/backup/erase.c server/backup/erase.h \
@@ -51,6 +54,7 @@ server_libserver_a_SOURCES = \
 	server/config/peer_list.c server/config/peer_list.h \
 	server/config/protocols.c \
 	server/config/risks.c server/config/risks.h \
+	server/config/text_file.c server/config/text_file.h \
 	server/config/usage.c server/config/usage.h \
 	server/host/database_space.c server/host/database_space.h \
 	server/host/fatal.c server/host/fatal.h \
@@ -125,16 +129,12 @@ server_libserver_a_SOURCES = \
 	server/takeover/keys.c server/takeover/keys.h \
 	server/takeover/order.c server/takeover/order.h \
 	server/takeover/pact.c server/takeover/pact.h \
-	server/takeover/process.c server/takeover/process.h \
-	server/takeover/properties.c server/takeover/properties.h \
 	server/takeover/reach.c server/takeover/reach.h \
 	server/takeover/service.c server/takeover/service.h \
 	server/takeover/serving.c server/takeover/serving.h \
 	server/takeover/settings.c server/takeover/settings.h \
 	server/takeover/systemctl.c server/takeover/systemctl.h \
 	server/takeover/target.c server/takeover/target.h \
-	server/takeover/text_file.c server/takeover/text_file.h \
-	server/takeover/zoo_cfg.c server/takeover/zoo_cfg.h \
 	server/tools/health.c server/tools/health.h \
 	server/tools/task.c server/tools/task.h
 

@@ -7,15 +7,14 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/memory.h"
-
-enum { COMMAND_LINE_MAX = 256 << 10 };
+#include "server/adopt/process.h"
+#include "server/config/text_file.h"
 
 static bool is_same_file(int directory, const char *name, const char *path)
 {
@@ -54,76 +53,31 @@ static bool has_open(long process, const char *log)
     return found;
 }
 
-// Translates a path of `process` into one that this process can open. Without permission to inspect
-// the process, assumes that both see the same files. Ownership: free.
-static char *seen_by(long process, const char *path)
+static bool configures(long process, const char *zoo_cfg, const char *directory)
 {
-    char *start = memory_format("/proc/%ld/%s", process, path[0] == '/' ? "root" : "cwd");
-    char *seen =
-        access(start, F_OK) == 0 ? memory_format("%s/%s", start, path) : memory_string(path);
+    struct properties properties = {0};
+    size_t length;
+    char *text;
 
-    free(start);
-    return seen;
-}
-
-// Returns the value if this line of a zoo.cfg sets dataDir, or else NULL. As in all of Java's
-// properties, a colon or a blank may replace the equals sign, and the value may contain blanks.
-static const char *data_dir_in(char *line)
-{
-    static const char key[] = "dataDir";
-    size_t length = strlen(line);
-
-    while (length > 0 && strchr(" \t\r\n", line[length - 1]) != NULL)
-        line[--length] = '\0';
-    line += strspn(line, " \t");
-    if (strncmp(line, key, sizeof key - 1) != 0)
-        return NULL;
-    size_t separators = strspn(line + sizeof key - 1, " \t=:");
-    return separators > 0 ? line + sizeof key - 1 + separators : NULL;
-}
-
-static bool configures(long process, const char *configuration, const char *directory)
-{
-    char *path = seen_by(process, configuration), line[PATH_MAX];
-    struct stat status;
-    FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
-    bool found = false;
-
-    free(path);
-    if (file == NULL)
+    if (text_file_read(zoo_cfg, &text, &length, &(struct failure){0}) != ERROR_OK)
         return false;
-    while (!found && fgets(line, sizeof line, file) != NULL) {
-        const char *value = data_dir_in(line);
-        if (value == NULL)
-            continue;
-        path = seen_by(process, value);
-        found = is_same_file(AT_FDCWD, path, directory);
-        free(path);
-    }
-    fclose(file);
+    properties_parse(&properties, text, length);
+    const char *data_dir = properties_get(&properties, "dataDir");
+    char *path = data_dir != NULL ? process_path(process, data_dir) : NULL;
+    bool found = path != NULL && is_same_file(AT_FDCWD, path, directory);
+    free(path);
+    properties_deinit(&properties);
+    free(text);
     return found;
 }
 
-// The argument after the main class names the configuration.
 static bool serves(long process, const char *directory)
 {
-    static const char server[] = "org.apache.zookeeper.server.";
-    char *path = memory_format("/proc/%ld/cmdline", process),
-         *line = memory_alloc(COMMAND_LINE_MAX);
-    FILE *file = fopen(path, "re");
-    size_t length = file != NULL ? fread(line, 1, COMMAND_LINE_MAX - 2, file) : 0;
-    bool found = false;
+    char *zoo_cfg = process_zoo_cfg(process, NULL);
+    bool found = zoo_cfg != NULL && (file_number(directory, "zookeeper_server.pid") == process ||
+                                     configures(process, zoo_cfg, directory));
 
-    line[length] = line[length + 1] = '\0';
-    for (const char *at = line; at < line + length && !found; at += strlen(at) + 1) {
-        found = strncmp(at, server, sizeof server - 1) == 0 &&
-                (file_number(directory, "zookeeper_server.pid") == process ||
-                 configures(process, at + strlen(at) + 1, directory));
-    }
-    if (file != NULL)
-        fclose(file);
-    free(line);
-    free(path);
+    free(zoo_cfg);
     return found;
 }
 

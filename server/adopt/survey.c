@@ -9,6 +9,7 @@
 
 #include "api/wire/percent.h"
 #include "base/memory.h"
+#include "server/adopt/zoo_cfg.h"
 #include "storage/command/acl.h"
 #include "storage/command/path.h"
 #include "storage/view/view.h"
@@ -75,19 +76,14 @@ static void take_odd(struct survey *survey, const struct note *note, struct jute
 
 // ---- /zookeeper --------------------------------------------------------------------------------
 
-// Finds "a" and 3888 in "server.1=a:2888:3888:participant". More addresses may follow a "|".
 static struct host_port election_address(const char *line)
 {
-    const char *host = line + strcspn(line, "=");
-    struct host_port address = {0};
+    const char *equals = strchr(line, '=');
+    struct zoo_server server = {0};
 
-    host += *host == '=';
-    const char *colon = strchr(host + (*host == '[' ? strcspn(host, "]") : 0), ':');
-    const char *second = colon != NULL ? strchr(colon + 1, ':') : NULL;
-    if (second != NULL)
-        host_port_parse(host, (size_t)(colon - host),
-                        host_port_number(second + 1, strcspn(second + 1, ":;|")), &address);
-    return address;
+    if (equals != NULL)
+        zoo_server_parse(equals + 1, &server);
+    return server.election;
 }
 
 // Parses lines such as "server.1=a:2888:3888:participant;0.0.0.0:2181".

@@ -8,10 +8,10 @@
 
 #include "base/memory.h"
 #include "server/adopt/adopt.h"
+#include "server/adopt/process.h"
 #include "server/config/debris.h"
 #include "server/config/paths.h"
 #include "server/takeover/keys.h"
-#include "server/takeover/process.h"
 #include "server/takeover/reach.h"
 #include "server/takeover/service.h"
 #include "server/takeover/serving.h"

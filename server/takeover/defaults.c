@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/takeover/text_file.h"
+#include "server/config/text_file.h"
 
 #define BEGIN  "# BEGIN curlewd take-over"
 #define GIVEN  "# Given to the command, and kept when it is repeated:"

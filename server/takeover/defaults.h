@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/failure.h"
-#include "server/takeover/properties.h"
+#include "server/adopt/properties.h"
 
 #define DEFAULTS_FILE "/etc/default/curlewd"
 

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
+#include "server/adopt/zoo_cfg.h"
 #include "server/config/options.h"
-#include "server/takeover/zoo_cfg.h"
 
 enum { KEYS_CONNECTIONS = 10000 }; // the default of both limits for connections
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "server/takeover/zoo_cfg.h"
+#include "server/adopt/zoo_cfg.h"
 
 // Appends the lines for the section [Service] of a drop-in; there may be none. Errors: IO, with a
 // message that says what to change, if no such lines suffice.

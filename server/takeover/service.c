@@ -11,11 +11,11 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "server/adopt/process.h"
 #include "server/backup/new_cluster.h"
-#include "server/takeover/process.h"
+#include "server/config/text_file.h"
 #include "server/takeover/systemctl.h"
 #include "server/takeover/target.h"
-#include "server/takeover/text_file.h"
 
 #define UNIT    "curlewd.service"
 #define DROP_IN "/etc/systemd/system/%s.d/curlew-take-over.conf"

@@ -3,7 +3,7 @@
 // right ports and an old dataDir.
 #pragma once
 
-#include "server/takeover/zoo_cfg.h"
+#include "server/adopt/zoo_cfg.h"
 
 // Blocks for up to a few seconds. Errors: MISSING if no server states its zxid, or the files cannot
 // be read; FOREIGN, with a message, if the files lack that zxid.

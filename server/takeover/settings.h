@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "server/takeover/zoo_cfg.h"
+#include "server/adopt/zoo_cfg.h"
 
 struct translation {
     const struct zoo_cfg *cfg;

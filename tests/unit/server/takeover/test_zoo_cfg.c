@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a zoo.cfg is read, and what becomes of its settings.
-#include "server/takeover/zoo_cfg.h"
+#include "server/adopt/zoo_cfg.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // As in ZooKeeper, a server's line decides whether it votes, and peerType has no effect.
-#include "server/takeover/zoo_cfg.h"
+#include "server/adopt/zoo_cfg.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include <strings.h>
 
 #include "base/memory.h"
-#include "server/takeover/text_file.h"
+#include "server/config/text_file.h"
 
 #define SERVER "server."
 

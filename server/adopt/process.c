@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Files are compared by inode, because the server may run in a container.
-#include "server/takeover/process.h"
+#include "server/adopt/process.h"
 
 #include <dirent.h>
 #include <stdbool.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "server/takeover/text_file.h"
+#include "server/config/text_file.h"
 
 // Returns the rest of the text, or NULL if it does not begin with `start`.
 static char *after(char *text, const char *start)
@@ -28,18 +28,14 @@ static char *read_entry(long process, const char *name, size_t *length)
     return text;
 }
 
-// Without permission to inspect the process, assumes that it sees the same files as this one.
-static bool names_file(long process, const char *name, const struct stat *file)
+char *process_path(long process, const char *path)
 {
-    char *start = memory_format("/proc/%ld/%s", process, name[0] == '/' ? "root" : "cwd");
-    char *path = memory_format("%s/%s", start, name);
-    struct stat seen;
-    bool same = stat(access(start, F_OK) == 0 ? path : name, &seen) == 0 &&
-                seen.st_dev == file->st_dev && seen.st_ino == file->st_ino;
+    char *start = memory_format("/proc/%ld/%s", process, path[0] == '/' ? "root" : "cwd");
+    char *seen =
+        access(start, F_OK) == 0 ? memory_format("%s/%s", start, path) : memory_string(path);
 
-    free(path);
     free(start);
-    return same;
+    return seen;
 }
 
 static void add_flag(const char *argument, struct properties *flags)
@@ -57,21 +53,34 @@ static void add_flag(const char *argument, struct properties *flags)
 }
 
 // Java's own arguments come before the main class, and zoo.cfg follows it.
-static bool inspect(long process, const struct stat *zoo_cfg, struct properties *flags)
+char *process_zoo_cfg(long process, struct properties *flags)
 {
     size_t length;
-    char *line = read_entry(process, "cmdline", &length), *class = line;
+    char *line = read_entry(process, "cmdline", &length), *class = line, *path = NULL;
 
     if (line == NULL)
-        return false;
+        return NULL;
     while (class < line + length && after(class, "org.apache.zookeeper.server.") == NULL)
         class += strlen(class) + 1;
-    bool serves = class < line + length && class + strlen(class) < line + length &&
-                  names_file(process, class + strlen(class) + 1, zoo_cfg);
-    for (const char *at = line; serves && at < class; at += strlen(at) + 1)
+    if (class < line + length) {
+        const char *end = class + strlen(class);
+        path = process_path(process, end < line + length ? end + 1 : "");
+    }
+    for (const char *at = line; path != NULL && flags != NULL && at < class; at += strlen(at) + 1)
         add_flag(at, flags);
     free(line);
-    return serves;
+    return path;
+}
+
+static bool uses(long process, const struct stat *zoo_cfg)
+{
+    char *path = process_zoo_cfg(process, NULL);
+    struct stat seen;
+    bool same = path != NULL && stat(path, &seen) == 0 && seen.st_dev == zoo_cfg->st_dev &&
+                seen.st_ino == zoo_cfg->st_ino;
+
+    free(path);
+    return same;
 }
 
 // A wrapper such as `su` has the same arguments as its child, which usually has the higher id.
@@ -86,10 +95,12 @@ long process_find(const char *zoo_cfg, struct properties *flags)
         return 0;
     while ((entry = readdir(processes)) != NULL) {
         long process = strtol(entry->d_name, NULL, 10);
-        if (process > 0 && inspect(process, &file, flags))
+        if (process > 0 && uses(process, &file))
             found = process;
     }
     closedir(processes);
+    if (found != 0)
+        free(process_zoo_cfg(found, flags));
     return found;
 }
 

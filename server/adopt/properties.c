@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lines are joined with their continuations first, and escapes are decoded afterwards.
-#include "server/takeover/properties.h"
+#include "server/adopt/properties.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

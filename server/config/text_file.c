@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file is read to its end, whatever size it reports. It is replaced by renaming a new one.
-#include "server/takeover/text_file.h"
+#include "server/config/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 
 #include "base/failure.h"
 #include "base/host_port.h"
-#include "server/takeover/properties.h"
+#include "server/adopt/properties.h"
 
 enum { ZOO_SERVERS_MAX = 32 };
 
