@@ -285,6 +285,19 @@ static int reopen_environment(struct tables *tables, uint64_t map_bytes)
     return open_environment(tables, map_bytes);
 }
 
+// A saved file may have left the page cache, and the map would read it one page at a time. The
+// kernel shortens a request that is larger than the disk's own.
+static void read_ahead(const struct tables *tables, off_t bytes)
+{
+    const off_t step = 128 << 10;
+    int file;
+
+    if (mdb_env_get_fd(tables->environment, &file) != 0)
+        return;
+    for (off_t at = 0; at < bytes; at += step)
+        posix_fadvise(file, at, step, POSIX_FADV_WILLNEED);
+}
+
 enum error tables_resume(struct tables *tables, const char *name)
 {
     struct stat saved;
@@ -299,6 +312,8 @@ enum error tables_resume(struct tables *tables, const char *name)
     if (code != 0 || used_bytes(tables) > (uint64_t)saved.st_size) {
         remove_files(tables);
         code = reopen_environment(tables, map.me_mapsize);
+    } else {
+        read_ahead(tables, saved.st_size);
     }
     if (code == 0)
         code = open_tables(tables);

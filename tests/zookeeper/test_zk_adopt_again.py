@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """After `curlewd adopt`, ZooKeeper may run again. No node then serves the older data by accident."""
 import os
+import resource
 import shutil
 import socket
 import subprocess
@@ -126,3 +127,18 @@ def test_only_accepted_writes_of_any_named_server_count(tmp_path, target):
     former_leader.new_epoch(3)
     former_leader.create('/later')
     assert f'{former_leader.directory} ends at zxid 0x300000001' in refused_start(target)
+
+
+@pytest.mark.optimised
+def test_preparation_that_has_left_the_page_cache_is_not_read_page_by_page(tmp_path, target):
+    server = Server(tmp_path / 'zookeeper')
+    server.create('/a')
+    server.fill('/a', 100_000)
+    server.create('/b')
+    assert adopt(server.directory, '--prepare', '--data-dir', target).status == 0
+    with open(target / 'live/prepared.mdb', 'rb') as file:
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        pages = os.fstat(file.fileno()).st_size // resource.getpagesize()
+    before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_majflt
+    assert adopt(server.directory, '--data-dir', target).status == 0
+    assert resource.getrusage(resource.RUSAGE_CHILDREN).ru_majflt - before < pages / 4
