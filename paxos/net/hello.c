@@ -145,8 +145,7 @@ bool hello_is_compatible(const struct hello *own, bool secret, const struct intr
                  we, they);
     else
         snprintf(sentence, SENTENCE_MAX,
-                 "%s was started without --peer-secret, and %s with it: start all nodes with the "
-                 "same secret",
+                 "%s " HELLO_NO_SECRET ", and %s with it: start all nodes with the same secret",
                  secret ? they : we, secret ? we : they);
     return false;
 }

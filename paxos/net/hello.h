@@ -6,6 +6,8 @@
 #include "base/bytes.h"
 #include "paxos/net/types.h"
 
+#define HELLO_NO_SECRET "was started without --peer-secret" // in a refusal of any release
+
 enum {
     SENTENCE_MAX = 256, // size of a message for the operator, with its NUL
     NONCE_BYTES = 16,

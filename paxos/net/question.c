@@ -98,7 +98,12 @@ static void conclude(struct inquiry *inquiry, struct standing standing)
 
 static void on_refused(void *context, const char *sentence)
 {
-    conclude(context, parse(sentence));
+    struct inquiry *inquiry = context;
+    struct standing standing = parse(sentence);
+
+    if (inquiry->peers->secret == NULL && strstr(sentence, HELLO_NO_SECRET) != NULL)
+        standing.kind = STANDING_GUARDED;
+    conclude(inquiry, standing);
 }
 
 // No node accepts a question.

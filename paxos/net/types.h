@@ -57,6 +57,7 @@ struct peer_address {
 enum standing_kind {
     STANDING_SILENT,   // no answer
     STANDING_UNKNOWN,  // a node of an older release, or one with another secret
+    STANDING_GUARDED,  // a node with a secret, if the asking one has none
     STANDING_NEW,      // it has no cluster
     STANDING_STARTING, // it has a cluster, but does not serve clients yet, or has no leader
     STANDING_HELD,     // it has a cluster, but yields to another one

@@ -78,6 +78,15 @@ unsigned rivals_found(const struct rivals *rivals, const struct standing *own)
     return found;
 }
 
+unsigned rivals_guarded(const struct rivals *rivals)
+{
+    unsigned guarded = 0;
+
+    for (size_t i = 0; i < rivals->list->count; i++)
+        guarded |= (unsigned)(rivals->answers[i].kind == STANDING_GUARDED) << i;
+    return guarded;
+}
+
 // Ranks two nodes that both start, or both serve.
 static bool outranks(const struct standing *a, const struct standing *b)
 {
@@ -183,7 +192,8 @@ void rivals_decide(struct rivals *rivals, const struct rivals_moment *moment)
         stronger |= (unsigned)yields(own, answer, is_hidden) << i;
     }
     bool starts = rivals->phase == STANDING_STARTING;
-    if (starts && (own_cluster_serves(rivals, own) || (is_complete && active == 0)))
+    bool is_clear = is_complete && active == 0 && rivals_guarded(rivals) == 0;
+    if (starts && (own_cluster_serves(rivals, own) || is_clear))
         enter(rivals, STANDING_SERVING, 0);
     // The missing answers may show that the other members of this cluster serve.
     else if (stronger != 0 && !moment->is_replaying && (is_complete || own->members == 1))

@@ -33,6 +33,9 @@ bool rivals_is_doubtful(const struct identity *identity, const struct peer_list 
 bool rivals_is_other_cluster(const struct standing *own, const struct standing *other);
 // Returns the entries whose last answer came from a rival.
 unsigned rivals_found(const struct rivals *rivals, const struct standing *own);
+// Returns the entries that may have a rival, but do not say so because this node has no secret.
+// They keep it from beginning to serve.
+unsigned rivals_guarded(const struct rivals *rivals);
 
 void rivals_note(struct rivals *rivals, const struct standing *own, size_t entry,
                  const struct standing *answer);

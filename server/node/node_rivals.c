@@ -14,8 +14,8 @@
 
 #define HELD_FILE "held"
 #define WAYS_OUT                                                                                   \
-    "empty this data directory to join it, empty its directories to keep this data, or leave out " \
-    "--peers to try a backup"
+    "stop the cluster whose writes you can do without, and move its data directories away, so "    \
+    "that its nodes join the other; to try a backup, leave out --peers"
 
 enum {
     STARTING_PAUSE_MS = 100, // between two questions to an address
@@ -260,19 +260,28 @@ static void log_rival(const struct node *node, const char *message, unsigned hol
     log_write(LOG_ERROR, message, "address=%s action=\"" WAYS_OUT "\"", address);
 }
 
-static void show_wait(struct node *node, unsigned holders, unsigned found)
+// Requires the lock.
+static void show_wait(struct node *node)
 {
+    unsigned holders = node->rivalry->rivals.holders, found = node->rivalry->found;
+    unsigned guarded = rivals_guarded(&node->rivalry->rivals);
     char address[PEER_TEXT_MAX];
 
-    if (holders == 0 && found == 0) {
+    if ((holders | found | guarded) == 0) {
         start_status_set(&node->start, "the node is starting: it looks for other clusters");
         return;
     }
-    name_first(node, holders != 0 ? holders : found, address);
+    name_first(node, holders != 0 ? holders : found != 0 ? found : guarded, address);
     if (holders != 0)
         start_status_set(&node->start,
                          "this node yields to another cluster with the same --peers, found at "
                          "%s: " WAYS_OUT,
+                         address);
+    else if (found == 0)
+        start_status_set(&node->start,
+                         "this node has no --peer-secret, so it cannot ask the node at %s whether "
+                         "another cluster serves: start it with that node's secret, or leave out "
+                         "--peers to try a backup",
                          address);
     else
         start_status_set(&node->start,
@@ -303,7 +312,7 @@ void node_rivals_wait(struct node *node)
         } else if (rivalry->rivals.phase == STANDING_SERVING || rivalry->gave_way) {
             break;
         } else {
-            show_wait(node, holders, rivalry->found);
+            show_wait(node);
             pthread_cond_wait(&rivalry->changed, &rivalry->lock);
         }
     }

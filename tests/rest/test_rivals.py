@@ -135,6 +135,26 @@ def test_a_rehearsal_with_the_list_of_a_healthy_cluster_is_held(cluster, backup,
     assert not (unlisted.directory / 'held').exists()
 
 
+def test_a_restored_node_without_the_secret_does_not_serve_beside_the_cluster(cluster, backup, tmp_path):
+    secret = tmp_path / 'secret'
+    secret.write_text('mZ3qT8vLx1Rk7Wc2Yb9Hn4')
+    secret.chmod(0o600)
+    for node in cluster:
+        node.environ = {'CURLEW_PEER_SECRET': str(secret)}
+        node.expected_errors, node.expected_faults = True, '--peer-secret'
+    cluster.start(1, 2, 3).stop(1)
+    shutil.rmtree(cluster[1].directory)
+    restored = restore(backup, cluster[1])
+    restored.environ = {}
+    restored.spawn()
+    cluster.wait(lambda: 'this node has no --peer-secret' in why(restored), 'it says why it waits')
+    write(cluster[2], 'after')
+    assert 'msg="listening"' not in restored.log()
+    cluster.stop(2)
+    cluster.stop(3)
+    cluster.wait_ready([restored])
+
+
 def test_an_unlisted_node_yields_although_it_served_first(cluster, backup):
     listed, unlisted = restore(backup, cluster[2]), restore(backup, cluster[4])
     cluster.start(4).start(2)

@@ -154,19 +154,19 @@ static void a_node_with_another_secret_learns_nothing(void **state)
 {
     give_secret(*state, 1, "the secret of node one");
     give_secret(*state, 2, "the secret of node two");
-    assert_true(ask(*state) < STANDING_NEW);
+    assert_true(ask(*state) <= STANDING_UNKNOWN);
 }
 
 static void a_node_without_the_secret_learns_nothing(void **state)
 {
     give_secret(*state, 2, "the secret of node two");
-    assert_true(ask(*state) < STANDING_NEW);
+    assert_int_equal(ask(*state), STANDING_GUARDED);
 }
 
 static void a_node_with_a_secret_believes_no_node_without_it(void **state)
 {
     give_secret(*state, 1, "the secret of node one");
-    assert_true(ask(*state) < STANDING_NEW);
+    assert_true(ask(*state) <= STANDING_UNKNOWN);
 }
 
 static void a_node_with_a_stray_certificate_learns_nothing(void **state)

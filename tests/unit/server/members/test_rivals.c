@@ -105,6 +105,15 @@ static void other_lists_old_releases_and_clusters_without_a_leader_stop_no_node(
     }
 }
 
+static void a_node_without_the_secret_does_not_begin_to_serve_but_goes_on(void **state)
+{
+    const struct standing guarded = {.kind = STANDING_GUARDED};
+
+    (void)state;
+    assert_int_equal(meet(restored(1, STANDING_STARTING), guarded), STANDING_STARTING);
+    assert_int_equal(meet(restored(1, STANDING_SERVING), guarded), STANDING_SERVING);
+}
+
 static void a_node_waits_for_all_answers_until_they_are_overdue(void **state)
 {
     struct standing own = restored(1, STANDING_STARTING);
@@ -218,6 +227,7 @@ int main(void)
         cmocka_unit_test(of_serving_rivals_the_larger_wins_and_then_the_older),
         cmocka_unit_test(a_serving_node_yields_to_a_starting_one_only_if_it_is_unused),
         cmocka_unit_test(other_lists_old_releases_and_clusters_without_a_leader_stop_no_node),
+        cmocka_unit_test(a_node_without_the_secret_does_not_begin_to_serve_but_goes_on),
         cmocka_unit_test(a_node_waits_for_all_answers_until_they_are_overdue),
         cmocka_unit_test(a_node_does_not_yield_before_it_knows_its_data),
         cmocka_unit_test(a_member_of_a_serving_cluster_does_not_yield_at_its_start),
