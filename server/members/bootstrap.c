@@ -22,10 +22,6 @@ enum {
     LINGER_MS = 500,
 };
 
-static const char held_back[] =
-    "this node has no cluster, and --create-cluster is never: start a member that can admit it, "
-    "stop it and restore a backup here, or remove the setting to create an empty cluster";
-
 // Another node in the list or, once this node is admitted, a member that knows it.
 struct other {
     uint16_t node;
@@ -64,7 +60,7 @@ static struct other *other_of(struct bootstrap *bootstrap, uint16_t node)
 
 static bool may_create(const struct bootstrap *bootstrap)
 {
-    return !bootstrap->cluster_exists && !bootstrap->settings->only_joins;
+    return !bootstrap->cluster_exists && bootstrap->settings->only_joins == NULL;
 }
 
 // Returns whether this node asks to join a cluster instead of creating one.
@@ -407,7 +403,7 @@ static bool is_held_back(const struct bootstrap *bootstrap)
 {
     const struct peer_list *list = bootstrap->settings->network.list;
 
-    if (!bootstrap->settings->only_joins || bootstrap->cluster_exists ||
+    if (bootstrap->settings->only_joins == NULL || bootstrap->cluster_exists ||
         (list->count > 0 && peer_list_find(list, bootstrap->identity->node) == NULL))
         return false;
     for (size_t i = 0; i < bootstrap->other_count; i++) {
@@ -432,7 +428,7 @@ static void update_start_status(const struct bootstrap *bootstrap)
         return;
     }
     if (is_held_back(bootstrap)) {
-        start_status_set(bootstrap->settings->start, "%s", held_back);
+        start_status_set(bootstrap->settings->start, "%s", bootstrap->settings->only_joins);
         return;
     }
     if (!joins(bootstrap) && is_first(bootstrap) && all_are_connected_and_new(bootstrap)) {
@@ -467,7 +463,7 @@ static void report(struct bootstrap *bootstrap)
     char quoted[LOG_QUOTED_MAX];
 
     if (is_held_back(bootstrap))
-        buffer_printf(&missing, "%s", held_back);
+        buffer_printf(&missing, "%s", bootstrap->settings->only_joins);
     explain_unlisted_cluster(bootstrap, &missing);
     for (size_t i = 0; i < bootstrap->other_count; i++) {
         struct peer_state state;

@@ -14,7 +14,9 @@
 struct bootstrap_settings {
     struct disk *disk;
     struct network_settings network;
-    bool only_joins;            // the node neither creates a cluster nor helps others to create one
+    // Unless NULL, the node neither creates a cluster nor helps others to create one. This is then
+    // its status while it hears of none.
+    const char *only_joins;
     struct start_status *start; // receives the text that says what the node waits for
 };
 

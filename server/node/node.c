@@ -62,6 +62,18 @@ static struct network_settings network_of(const struct node *node)
         .silence_ms = node->silence_ms};
 }
 
+static const char *why_only_joins(const struct options *options)
+{
+    if (options_may_create_cluster(options))
+        return NULL;
+    if (order_is_fenced(options->data_dir))
+        return "another node may have taken over, but does not answer: start curlewd there, and "
+               "leave ZooKeeper stopped";
+    return "this node has no cluster, and --create-cluster is never: start a member that can admit "
+           "it, stop it and restore a backup here, or remove the setting to create an empty "
+           "cluster";
+}
+
 // Makes sure that the node belongs to a cluster. A new node that other nodes cannot reach creates
 // its own cluster immediately.
 static enum error found(struct node *node, struct failure *failure)
@@ -70,14 +82,14 @@ static enum error found(struct node *node, struct failure *failure)
     uint8_t cluster[16];
     struct bootstrap_settings settings = {.disk = node->disk,
                                           .network = network_of(node),
-                                          .only_joins = !options_may_create_cluster(node->options),
+                                          .only_joins = why_only_joins(node->options),
                                           .start = &node->start};
 
     if (node->identity.member_count > 0)
         return bootstrap_check_list(&node->identity, &node->list, failure);
     if (node->self.port != 0)
         return bootstrap_run(&settings, &node->identity, failure);
-    if (settings.only_joins)
+    if (settings.only_joins != NULL)
         return failure_set(failure, ERROR_MISSING,
                            "this node has no cluster, --create-cluster is never, and no member can "
                            "admit it: check --data-dir, restore a backup here, give --peers, or "

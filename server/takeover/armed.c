@@ -47,6 +47,7 @@ struct armed {
 
     struct host host;
     const struct addrinfo *listen; // from `host`, once it is known
+    bool is_replaced;              // as above
     uv_work_t work;
     enum job job;
     bool job_holds; // the node held the port when the job began
@@ -183,6 +184,7 @@ static void end_job(uv_work_t *work, int status)
     if (armed->finished)
         return;
     armed->listen = armed->host.listen;
+    armed->is_replaced = armed->host.is_replaced;
     armed->own->server = armed->host.server;
     armed->own->ensemble = armed->host.ensemble;
     if (job == JOB_ADOPT)
@@ -233,7 +235,7 @@ static void observe(struct armed *armed)
     armed->own->phase = find_phase(armed);
     armed->own->is_stopped = armed->own->phase >= PACT_STOPPED ||
                              (armed->own->phase == PACT_TROUBLE && armed->listen != NULL &&
-                              !host_port_is_taken(armed->listen));
+                              !armed->is_replaced && !host_port_is_taken(armed->listen));
     armed->own->hears_all = true;
     for (size_t i = 0; i < armed->pact.count; i++) {
         struct pact_node *node = &armed->pact.nodes[i];

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "server/adopt/adopt.h"
 #include "server/adopt/process.h"
+#include "server/backup/new_cluster.h"
 #include "server/config/debris.h"
 #include "server/config/paths.h"
 #include "server/takeover/keys.h"
@@ -119,6 +120,16 @@ static void print_settings(const struct takeover *takeover)
 
 // ---- The checks --------------------------------------------------------------------------------
 
+// The node in the data directory may have the port. If it was never used, arming discards it.
+static enum error require_current(struct takeover *takeover)
+{
+    enum error error = serving_compare(&takeover->cfg, &takeover->failure);
+
+    if (error == ERROR_LOCKED && new_cluster_has_node(takeover->data_dir))
+        return ERROR_OK;
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
 static enum error judge(struct takeover *takeover)
 {
     const struct options *node = &takeover->node;
@@ -133,10 +144,10 @@ static enum error judge(struct takeover *takeover)
             "command line are not checked\n",
             stderr);
     enum error error = keys_judge(&given, stderr, &takeover->failure);
-    if (error == ERROR_OK && serving_compare(&takeover->cfg, &takeover->failure) == ERROR_FOREIGN)
-        error = ERROR_FOREIGN;
     if (error == ERROR_OK)
         error = target_check(node, &takeover->failure);
+    if (error == ERROR_OK)
+        error = require_current(takeover);
     if (error == ERROR_OK && takeover->is_service)
         error = reach_plan(takeover->order.zoo_cfg, &takeover->cfg, &takeover->service.reach,
                            &takeover->failure);

@@ -156,8 +156,12 @@ static enum error require_port_or_end(struct host *host, const struct zoo_cfg *c
 // Only a running server can show that the files are stale, so the result holds after its stop.
 static enum error require_current(struct host *host, const struct zoo_cfg *cfg)
 {
-    if (serving_compare(cfg, &host->stale) == ERROR_OK)
+    enum error error = serving_compare(cfg, &host->stale);
+
+    if (error == ERROR_OK)
         host->stale.text[0] = '\0';
+    if (error != ERROR_MISSING)
+        host->is_replaced = error == ERROR_LOCKED;
     host->failure = host->stale;
     return host->stale.text[0] == '\0' ? ERROR_OK : ERROR_FOREIGN;
 }

@@ -33,7 +33,7 @@ enum pact_phase {
 struct pact_state {
     enum pact_phase phase;
     bool hears_all;    // of the other nodes
-    bool is_stopped;   // its server is known not to run, even in PACT_TROUBLE
+    bool is_stopped;   // its server may be started again; also known in PACT_TROUBLE
     uint64_t server;   // its server's myid
     uint64_t ensemble; // hash of the voters in its zoo.cfg; 0: not known yet
     uint64_t round;    // never 0

@@ -37,20 +37,26 @@ static void ask(const struct addrinfo *info, char answer[ANSWER_MAX])
     close(fd);
 }
 
-static bool find_zxid(const struct host_port *client, uint64_t *zxid)
+static void ask_all(const struct host_port *client, char answer[ANSWER_MAX])
 {
-    static const char label[] = "\nZxid: 0x";
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    char answer[ANSWER_MAX] = "", port[8], *end;
     struct addrinfo *found;
+    char port[8];
 
     snprintf(port, sizeof port, "%u", (unsigned)client->port);
     if (getaddrinfo(client->host[0] != '\0' ? client->host : NULL, port, &hints, &found) != 0)
-        return false;
+        return;
     for (const struct addrinfo *info = found; info != NULL && !answer[0]; info = info->ai_next)
         ask(info, answer);
     freeaddrinfo(found);
+}
+
+static bool find_zxid(const char *answer, uint64_t *zxid)
+{
+    static const char label[] = "\nZxid: 0x";
     const char *line = strstr(answer, label);
+    char *end;
+
     if (line == NULL)
         return false;
     *zxid = strtoull(line + strlen(label), &end, 16);
@@ -74,10 +80,18 @@ static enum error find_last(const struct zoo_cfg *cfg, uint64_t *zxid)
 
 enum error serving_compare(const struct zoo_cfg *cfg, struct failure *failure)
 {
+    char answer[ANSWER_MAX] = "";
     uint64_t served, stored;
 
-    if (!find_zxid(&cfg->client, &served))
+    ask_all(&cfg->client, answer);
+    if (!find_zxid(answer, &served))
         return ERROR_MISSING;
+    if (strstr(answer, "-curlew-") != NULL)
+        return failure_set(
+            failure, ERROR_LOCKED,
+            "a Curlew node has served at ZooKeeper's port %u, so ZooKeeper's files may lack "
+            "writes: keep that node, and start neither ZooKeeper nor a second node here",
+            (unsigned)cfg->client.port);
     uint64_t deadline_ns = clock_monotonic_ns() + LOGGING_MS * 1000000ull;
     for (bool is_last = false; !is_last; usleep(LOGGING_POLL_US)) {
         is_last = clock_monotonic_ns() > deadline_ns;

@@ -6,5 +6,5 @@
 #include "server/adopt/zoo_cfg.h"
 
 // Blocks for up to a few seconds. Errors: MISSING if no server states its zxid, or the files cannot
-// be read; FOREIGN, with a message, if the files lack that zxid.
+// be read. With a message: FOREIGN if the files lack that zxid, LOCKED if the server is Curlew.
 enum error serving_compare(const struct zoo_cfg *cfg, struct failure *failure);

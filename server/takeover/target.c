@@ -43,7 +43,11 @@ enum error target_check(const struct options *node, struct failure *failure)
     }
     if (here >= 0)
         close(here);
-    return used ? refuse_cluster(node, failure) : ERROR_OK;
+    if (used)
+        return refuse_cluster(node, failure);
+    return access(node->data_dir, R_OK) == 0
+               ? disk_posix_refuse_other_files(node->data_dir, failure)
+               : ERROR_OK;
 }
 
 bool target_is_armed(const struct options *node, const struct order *order)

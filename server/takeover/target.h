@@ -5,8 +5,8 @@
 #include "server/config/options.h"
 #include "server/takeover/order.h"
 
-// Refuses a directory that plainly has a cluster in use. Only reads, so a node may run there.
-// Errors: FOREIGN, with a message.
+// Refuses a directory that has unrelated files, or plainly a cluster in use. Only reads, so a node
+// may run there. Errors: FOREIGN, IO, with a message.
 enum error target_check(const struct options *node, struct failure *failure);
 // Returns whether target_arm has nothing to do.
 bool target_is_armed(const struct options *node, const struct order *order);

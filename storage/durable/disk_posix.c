@@ -439,8 +439,7 @@ static bool is_ignorable(const char *name)
            strcmp(name, "lock") == 0 || strcmp(name, "live") == 0;
 }
 
-// Refuses a directory that holds only unrelated files, such as /etc given by mistake.
-static enum error refuse_other_files(const char *directory, struct failure *failure)
+enum error disk_posix_refuse_other_files(const char *directory, struct failure *failure)
 {
     DIR *stream = opendir(directory);
     char other[NAME_MAX + 1] = "";
@@ -531,7 +530,7 @@ enum error disk_posix_open(const char *directory, struct disk **disk, struct fai
 
     if (error != ERROR_OK)
         return error;
-    error = refuse_other_files(directory, failure);
+    error = disk_posix_refuse_other_files(directory, failure);
     if (error == ERROR_OK)
         error = lock_directory(directory, descriptor, &lock, failure);
     if (error != ERROR_OK) {

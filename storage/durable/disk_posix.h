@@ -11,6 +11,9 @@
 // `failure`: LOCKED, FOREIGN (the directory holds only unrelated files; nothing was changed), IO.
 // Ownership: disk_posix_close.
 enum error disk_posix_open(const char *directory, struct disk **disk, struct failure *failure);
+// The check of disk_posix_open that refuses a directory with only unrelated files, such as /etc.
+// Changes nothing. Errors: FOREIGN, IO, with a message.
+enum error disk_posix_refuse_other_files(const char *directory, struct failure *failure);
 // Releases the lock; NULL is allowed. All files must be closed.
 void disk_posix_close(struct disk *disk);
 

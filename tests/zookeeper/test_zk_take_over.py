@@ -3,11 +3,15 @@
 import contextlib
 import shutil
 import socket
+import subprocess
 import threading
+import time
 import types
 
 import pytest
 
+from harness.node import Daemon, binary, environment
+from harness.pace import patience
 from harness.zookeeper import ensemble
 from harness.zookeeper.takeover import Takeover
 from harness.zookeeper.zk_files import Server
@@ -126,7 +130,7 @@ def test_a_refusal_after_the_stop_frees_all_ports_and_a_second_attempt_has_the_l
 
 
 @pytest.mark.takes_turns
-def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
+def test_a_pledged_node_that_missed_the_end_joins_after_its_restart_or_says_why_not(site):
     site.arm()
     site.wait_until_armed()
     order = (site.nodes[3].directory / 'take-over').read_bytes()
@@ -139,6 +143,14 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart(site):
     (site.nodes[3].directory / 'take-over').write_bytes(order)
     (site.nodes[3].directory / 'zookeeper-replaced').write_bytes(fence)
     assert site.nodes[3].spawn().wait_line('joining its cluster')
+
+    for node in site.cluster:
+        node.terminate()
+    shutil.rmtree(site.nodes[3].directory)
+    site.nodes[3].directory.mkdir()
+    (site.nodes[3].directory / 'zookeeper-replaced').write_bytes(fence)
+    site.nodes[3].spawn()
+    site.wait_status(3, 'another node may have taken over, but does not answer')
 
 
 def test_a_node_that_is_not_armed_creates_no_cluster_with_the_armed_ones(site):
@@ -195,3 +207,29 @@ def test_adopt_replaces_the_order_if_a_host_is_dead(site):
     assert value(site, '/app') == 'all have this'
     allow_errors(site, 'has a Curlew cluster already')
     site.wait_status(2, 'has a Curlew cluster already, so do not start ZooKeeper')
+
+
+@pytest.mark.takes_turns
+@pytest.mark.parametrize('site', [1], indirect=True)
+def test_a_second_node_beside_a_replaced_server_offers_no_way_back(site, tmp_path):
+    site.arm()
+    site.wait_until_armed()
+    order = (site.nodes[1].directory / 'take-over').read_bytes()
+    site.stop_zookeeper()
+    wait_until_ready(site)
+    second = Daemon(tmp_path / 'second', listen=site.nodes[1].listen)
+    second.expected_errors = True
+
+    def curlewd(*arguments):
+        return subprocess.run([binary(), *arguments, '--data-dir', second.directory], env=environment(), capture_output=True, text=True, timeout=patience(60))
+
+    refused = curlewd('take-over', site.zookeepers[1].directory / 'zoo.cfg')
+    assert refused.returncode == 1 and 'a Curlew node has served' in refused.stderr
+    second.directory.mkdir()
+    (second.directory / 'take-over').write_bytes(order)
+    site.callback(second.spawn().kill)
+    assert second.wait_line('a Curlew node has served')
+    site.nodes[1].terminate()
+    time.sleep(0.3)  # many ticks, in which the node sees the free port
+    status = curlewd('health').stdout
+    assert 'a Curlew node has served' in status and 'can be started again' not in status

@@ -131,7 +131,7 @@ def test_other_refusals_change_nothing(zookeeper, target):
     assert 'hunter2' not in refusal(zookeeper, target, '--root-token-file', 'hunter2')
     target.mkdir()
     (target / 'notes').touch()
-    assert 'holds other files' in refusal(zookeeper, target)
+    assert 'holds other files' in refusal(zookeeper, target) and 'holds other files' in refusal(zookeeper, target, '--dry-run')
     (target / 'notes').unlink()
     zookeeper.server.create('/' + 'n' * 9000, b'')
     assert 'give --leave-out' in refusal(zookeeper, target)
