@@ -5,7 +5,7 @@ source tools/stages.sh
 
 usual_jobs=(build sim sanitize cluster system clients upgrades timed containers rotate)
 # Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
-declare -A budgets=([build]=2 [sim]=2 [sanitize]=8 [cluster]=2 [system]=2 [clients]=3 [upgrades]=2 [timed]=1 [containers]=2 [rotate]=2 [release]=45)
+declare -A budgets=([build]=2 [sim]=2 [sanitize]=10 [cluster]=3 [system]=2 [clients]=3 [upgrades]=2 [timed]=1 [containers]=1 [rotate]=2 [release]=45)
 
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
@@ -217,6 +217,24 @@ run_job() {
     echo "== $1: $(clock $((SECONDS - began)))$budget" | tee -a "$results/summary"
 }
 
+finish_beside() {
+    local status=0
+    wait "$1" || status=$?
+    cat "$results/beside.log"
+    return $status
+}
+
+# The simulator does not depend on time, so it gets what the jobs with real processes leave of the processors.
+run_usual_jobs() {
+    local job beside
+    for job in build sanitize; do run_job $job; done
+    env --default-signal=INT nice -n 19 ./dev ci "--turn=$turn" sim >"$results/beside.log" 2>&1 &
+    beside=$!
+    for job in cluster system clients upgrades; do run_job $job; done
+    stage 'the job sim, which began with cluster' finish_beside $beside
+    for job in timed containers rotate; do run_job $job; done
+}
+
 # choose_tests ALL: derives the seed from the files of the last commit, so that a new message does not change it. Turn and
 # slice follow the number of commits, so that consecutive commits cover all tests.
 choose_tests() {
@@ -254,7 +272,7 @@ run_ci() {
         fi
     done
     [ ${#chosen[@]} -gt 0 ] || [ $long = no ] || chosen=("${usual_jobs[@]/rotate/release}")
-    [ ${#chosen[@]} -gt 0 ] || chosen=("${usual_jobs[@]}")
+    [ ${#chosen[@]} -gt 0 ] || [ $all = no ] || chosen=("${usual_jobs[@]}")
     require_git
     require_ci_packages "${zookeeper_packages[@]}"
     ! command -v dpkg-query >/dev/null || export TESTS_PACKAGES="${test_packages[*]} ${ci_packages[*]} ${zookeeper_packages[*]}"
@@ -268,6 +286,7 @@ run_ci() {
     cat "$results/summary"
     build_stage 'the programs' build_gcc
     [ $list = no ] || { slice_tests --collect-only -n 0; return; }
+    [ ${#chosen[@]} -gt 0 ] || run_usual_jobs
     for word in "${chosen[@]}"; do run_job "$word"; done
     summary
 }

@@ -38,6 +38,15 @@ def test_a_simulated_cluster_that_stalls_fails_the_run(tmp_path):
     assert done.returncode != 0 and re.search(r'\n  FAIL --seed 7 --mode power --count \d+\n0 passed, 1 failed\n$', done.stdout)
 
 
+@pytest.mark.parametrize('result, counts', [('echo 3 passed, 0 failed', '3 passed, 0 failed'), ('false', '0 passed, 1 failed')])
+def test_each_usual_job_runs_once_and_the_one_beside_the_others_counts(tmp_path, result, counts):
+    (tmp_path / 'dev').write_text(f'#!/bin/sh\necho $3 >>ran\n{result}\n', encoding='utf-8')
+    (tmp_path / 'dev').chmod(0o755)
+    done = jobs('run_job() { echo $1 >>ran; }; echo ${usual_jobs[@]} >usual; turn=1/4; run_usual_jobs; summary', tmp_path)
+    assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')
+    assert sorted((tmp_path / 'ran').read_text().split()) == sorted((tmp_path / 'usual').read_text().split())
+
+
 def test_the_seed_follows_the_files_and_the_slice_follows_the_number_of_commits(tmp_path):
     def commit(change):
         done = jobs(f"""git init -q; {change}; git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m any
