@@ -48,7 +48,9 @@ class Site:
         other hosts cannot resolve it during a reboot."""
         self.machines.boot(*self.names)
         addresses = [self.machines.run(name, 'hostname -i') for name in self.names]
-        self.hosts = ','.join(addresses)
+        # A single ZooKeeper 3.8.0 may never answer a client that connects during its start. kazoo waits for the session
+        # timeout divided by the number of addresses, so it gets three.
+        self.hosts = ','.join((addresses * 3)[:3])
         servers = [f'server.{number}={address}:2888:3888' for number, address in enumerate(addresses, 1) if len(addresses) > 1]
         for number, name in enumerate(self.names, 1):
             self.machines.run(name, f'printf "%s\\n" {" ".join(SETTINGS + servers)} >/etc/zookeeper/conf/zoo.cfg; '
