@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A copy shows only states that existed, and is `live` only when it is current (F12, F13)."""
+import contextlib
 import json
 
 from harness.client import expect
@@ -74,12 +75,15 @@ def test_f12_a_resumed_stream_is_live_only_when_it_has_caught_up(connect, networ
     assert all(texts(snapshot) == states[-1] for snapshot in watch.snapshots()[since:] if snapshot['state'] == 'live')
 
 
-def test_f12_an_omitted_value_is_never_shown(connect, network, api, top):
+def test_f12_an_omitted_value_is_never_shown(connect, network, trio, api, top):
     states = [put_all(api, state(top, 'old'))]
     watch = connect().watch(top)
     watch.until('live', states[0])
     with network.down():
         states += [put_all(api, {**state(top, letter), top + '/a': letter * 70000}) for letter in 'xy']
+        for node in trio:  # a node that lacks the second write would still have the first value
+            with contextlib.closing(trio.client(node.number)) as client:
+                expect(client.get(top), 200)
     watch.until('live', states[-1])
     assert any(b'data_omitted' in stream.reply for stream in network.seen(watching))
     assert_only(watch, states)
