@@ -228,7 +228,7 @@ finish_beside() {
 run_usual_jobs() {
     local job beside
     for job in build sanitize; do run_job $job; done
-    env --default-signal=INT nice -n 19 ./dev ci "--turn=$turn" sim >"$results/beside.log" 2>&1 &
+    env --default-signal=INT chrt --idle 0 ./dev ci "--turn=$turn" sim >"$results/beside.log" 2>&1 &
     beside=$!
     for job in cluster system clients upgrades; do run_job $job; done
     stage 'the job sim, which began with cluster' finish_beside $beside
