@@ -117,6 +117,17 @@ static char *put_character(char *into, unsigned long code)
     return into;
 }
 
+bool properties_to_latin1(char *value)
+{
+    const unsigned char *at = (const unsigned char *)value;
+
+    for (; *at != '\0' && *at <= 0xc3; at += *at < 0x80 ? 1 : 2)
+        *value++ = (char)(*at < 0x80 ? at[0] : at[0] << 6 | (at[1] & 0x3f));
+    bool is_whole = *at == '\0';
+    *value = '\0';
+    return is_whole;
+}
+
 // Decodes and trims the text up to the first of `stops` that is not escaped. `into` needs twice its
 // length.
 static bool take_text(const char **at, const char *stops, char *into)

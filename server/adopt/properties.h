@@ -26,5 +26,7 @@ void properties_set_all(struct properties *properties, const struct properties *
 void properties_print(const struct properties *properties, struct buffer *into);
 // Returns NULL if the key is absent.
 const char *properties_get(const struct properties *properties, const char *key);
+// Converts a value back to Latin-1, in place. Returns false if it has other characters.
+bool properties_to_latin1(char *value);
 // Accepts a zeroed struct.
 void properties_deinit(struct properties *properties);

@@ -53,6 +53,16 @@ static bool has_open(long process, const char *log)
     return found;
 }
 
+static bool names(long process, const char *data_dir, const char *directory)
+{
+    char *path = process_path(process, data_dir);
+    bool same = path != NULL && is_same_file(AT_FDCWD, path, directory);
+
+    free(path);
+    return same;
+}
+
+// Java encodes a file's name as the server's locale says, so both usual encodings count.
 static bool configures(long process, const char *zoo_cfg, const char *directory)
 {
     struct properties properties = {0};
@@ -62,10 +72,12 @@ static bool configures(long process, const char *zoo_cfg, const char *directory)
     if (text_file_read(zoo_cfg, &text, &length, &(struct failure){0}) != ERROR_OK)
         return false;
     properties_parse(&properties, text, length);
-    const char *data_dir = properties_get(&properties, "dataDir");
-    char *path = data_dir != NULL ? process_path(process, data_dir) : NULL;
-    bool found = path != NULL && is_same_file(AT_FDCWD, path, directory);
-    free(path);
+    const char *value = properties_get(&properties, "dataDir");
+    char *data_dir = value != NULL ? memory_string(value) : NULL;
+    bool found = data_dir != NULL &&
+                 (names(process, data_dir, directory) ||
+                  (properties_to_latin1(data_dir) && names(process, data_dir, directory)));
+    free(data_dir);
     properties_deinit(&properties);
     free(text);
     return found;

@@ -34,10 +34,10 @@ def test_myid_is_read_as_editors_save_it(tmp_path, text, works):
     assert done.status == 0 if works else 'myid cannot be read or has no number' in done.text, done
 
 
-@pytest.mark.parametrize('line', ['dataDir={} \r\n', 'dataDir: {}\n', '\tdataDir {}'])
-def test_a_running_server_is_found_by_each_form_of_its_configuration(tmp_path, line):
-    server = server_in(tmp_path / 'my data')
-    (tmp_path / 'zoo.cfg').write_bytes(line.format(server.directory).encode())
+@pytest.mark.parametrize('line, encoding', [('dataDir={} \r\n', 'latin-1'), ('dataDir: {}\n', 'latin-1'), ('\tdataDir {}', 'utf-8')])
+def test_a_running_server_is_found_by_each_form_of_its_configuration(tmp_path, line, encoding):
+    server = server_in(tmp_path / 'my données')
+    (tmp_path / 'zoo.cfg').write_bytes(line.format(server.directory).encode(encoding))
     command = [sys.executable, '-c', 'input()', 'org.apache.zookeeper.server.quorum.QuorumPeerMain', tmp_path / 'zoo.cfg']
     with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL):
         assert_refuses(1, 'stop ZooKeeper first', tmp_path / 'curlew', server.directory)
