@@ -195,6 +195,23 @@ static void report_removed(const struct call *call, struct json_object *old,
     }
 }
 
+// The change has succeeded, so a failure of this request is not reported.
+static void report_open_node(struct call *call)
+{
+    const struct request request = {.method = "GET", .target = "/v1/whoami"};
+    struct reply reply = {0};
+
+    if (client_send_to(&call->client, call->client.at, &request, &reply)) {
+        struct json_object *identity = json_read(reply.body.data, reply.body.length);
+        if (strcmp(json_text(identity, "access"), "open") == 0)
+            notify(
+                "this node is open, so its clients may read and write everything without a token; "
+                "to enforce grants, start the nodes with --access closed");
+        json_object_put(identity);
+    }
+    reply_deinit(&reply);
+}
+
 // Creates or changes the user. Skips a write that would change nothing, unless it was confirmed at
 // a prompt, because each write ends the user's access to the earlier history.
 static enum status change(struct call *call, const char *target, const char *token_file)
@@ -224,6 +241,8 @@ static enum status change(struct call *call, const char *target, const char *tok
             "user %s exists, so it gets these grants but no new token; `curlew token %s` creates "
             "one",
             name, name);
+    if (status == STATUS_DONE)
+        report_open_node(call);
     json_object_put(body);
     json_object_put(grants);
     json_object_put(found.user);

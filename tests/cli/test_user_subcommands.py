@@ -199,3 +199,14 @@ def test_config_and_token_files_may_have_comments_crlf_and_a_bom(known, tmp_path
     assert curlew('@prod', 'whoami').startswith('root\n')
     (folder / 'root.token').write_text(token, encoding='utf-16')
     assert 'root.token is UTF-16' in curlew.run('@prod', 'whoami').stderr
+
+
+@pytest.mark.parametrize('access', ['open', 'closed'])
+def test_a_change_of_grants_warns_if_the_node_does_not_enforce_them(start, tmp_path, access):
+    node = start('--access', access)
+    (tmp_path / 'root.token').write_text(root_token(node), encoding='utf-8')
+    curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
+    curlew.environ['CURLEW_TOKEN_FILE'] = str(tmp_path / 'root.token')
+    done = curlew.run('user', 'anonymous', '/=read')
+    assert (done.returncode, done.stdout) == (0, b'')
+    assert ('--access closed' in done.stderr) == (access == 'open')
