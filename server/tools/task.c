@@ -95,7 +95,14 @@ static int run_restore(const struct task *task, const struct options *options)
 
 static int run_adopt(const struct task *task, const struct options *options)
 {
-    return adopt_run(options, &task->adopt);
+    if (task->adopt.dry_run || !order_is_fenced(options->data_dir))
+        return adopt_run(options, &task->adopt);
+    fprintf(stderr,
+            "curlewd: %s has the file " ORDER_FENCE
+            ", so Curlew may have taken writes that ZooKeeper's files lack. Start the nodes, and "
+            "follow what curlewd health says. To give those writes up, move the directory away\n",
+            options->data_dir);
+    return EXIT_FAILURE;
 }
 
 static int run_takeover(const struct task *task, const struct options *options)

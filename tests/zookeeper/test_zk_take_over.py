@@ -5,7 +5,6 @@ import shutil
 import socket
 import subprocess
 import threading
-import time
 import types
 
 import pytest
@@ -149,6 +148,8 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart_or_says_why_
     shutil.rmtree(site.nodes[3].directory)
     site.nodes[3].directory.mkdir()
     (site.nodes[3].directory / 'zookeeper-replaced').write_bytes(fence)
+    refused = site.curlewd(3, 'adopt', *(server.files.directory for server in site.zookeepers.values()))
+    assert refused.returncode == 1 and "writes that ZooKeeper's files lack" in refused.stderr
     site.nodes[3].spawn()
     site.wait_status(3, 'another node may have taken over, but does not answer')
 
@@ -195,11 +196,11 @@ def test_files_that_lack_the_writes_of_the_running_server_are_not_taken_over(sit
 
 
 @pytest.mark.takes_turns
-def test_adopt_replaces_the_order_if_a_host_is_dead(site):
+def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     site.arm(1, 2)
     site.wait_status(1, 'node 3 ')
     site.stop_zookeeper()
-    adopt = ['adopt', *(site.zookeepers[number].files.directory for number in (1, 2))]
+    adopt = ['adopt', *(shutil.copytree(site.zookeepers[number].files.directory, tmp_path / f'copy{number}') for number in (1, 2))]
     assert 'stop it first' in site.curlewd(1, *adopt).stderr
     site.nodes[1].terminate()
     assert site.curlewd(1, *adopt).returncode == 0
@@ -230,6 +231,7 @@ def test_a_second_node_beside_a_replaced_server_offers_no_way_back(site, tmp_pat
     site.callback(second.spawn().kill)
     assert second.wait_line('a Curlew node has served')
     site.nodes[1].terminate()
-    time.sleep(0.3)  # many ticks, in which the node sees the free port
+    (site.zookeepers[1].directory / 'zoo.cfg').write_text('')  # causes a new status, which knows of the free port
+    assert second.wait_line('is not a zoo.cfg')
     status = curlewd('health').stdout
-    assert 'a Curlew node has served' in status and 'can be started again' not in status
+    assert 'is not a zoo.cfg' in status and 'can be started again' not in status
