@@ -115,11 +115,17 @@ def class_path(version=None):
     return ':'.join(f'{UNPACKED}/{name}.jar' for name in sum(JARS_39.values(), []))
 
 
+# Tests adopt the ensembles of tests/zookeeper/old_files, which fails while one of their election ports is open.
+OLD_ELECTION_PORTS = {24078, 24079, 24080, 26997, 26998, 26999}
+
+
 def free_ports(count):
     """Returns consecutive free ports. They are below the ephemeral range, so the kernel does not hand them out
     before the server binds them."""
     while True:
         first = random.SystemRandom().randrange(20000, 32000)
+        if OLD_ELECTION_PORTS.intersection(range(first, first + count)):
+            continue
         with contextlib.suppress(OSError), contextlib.ExitStack() as held:
             for port in range(first, first + count):
                 held.enter_context(socket.create_server(('127.0.0.1', port)))
