@@ -195,23 +195,6 @@ static void report_removed(const struct call *call, struct json_object *old,
     }
 }
 
-// The change has succeeded, so a failure of this request is not reported.
-static void report_open_node(struct call *call)
-{
-    const struct request request = {.method = "GET", .target = "/v1/whoami"};
-    struct reply reply = {0};
-
-    if (client_send_to(&call->client, call->client.at, &request, &reply)) {
-        struct json_object *identity = json_read(reply.body.data, reply.body.length);
-        if (strcmp(json_text(identity, "access"), "open") == 0)
-            notify(
-                "this node is open, so its clients may read and write everything without a token; "
-                "to enforce grants, start the nodes with --access closed");
-        json_object_put(identity);
-    }
-    reply_deinit(&reply);
-}
-
 // Creates or changes the user. Skips a write that would change nothing, unless it was confirmed at
 // a prompt, because each write ends the user's access to the earlier history.
 static enum status change(struct call *call, const char *target, const char *token_file)
@@ -241,8 +224,6 @@ static enum status change(struct call *call, const char *target, const char *tok
             "user %s exists, so it gets these grants but no new token; `curlew token %s` creates "
             "one",
             name, name);
-    if (status == STATUS_DONE)
-        report_open_node(call);
     json_object_put(body);
     json_object_put(grants);
     json_object_put(found.user);
@@ -279,6 +260,30 @@ static enum status delete_user(struct call *call, const char *target, const char
     return status;
 }
 
+// The change has succeeded, so a failure of this request is not reported.
+static void report_open_node(struct call *call)
+{
+    const struct request request = {.method = "GET", .target = "/v1/cluster"};
+    struct json_object *cluster = NULL;
+    struct reply reply = {0};
+
+    if (client_send_to(&call->client, call->client.at, &request, &reply))
+        cluster = json_read(reply.body.data, reply.body.length);
+    struct json_object *nodes = json_member(cluster, "members");
+    for (size_t i = 0; i < json_length(nodes); i++) {
+        struct json_object *node = json_object_array_get_idx(nodes, i);
+        if (strcmp(json_text(node, "access"), "open") != 0)
+            continue;
+        notify(
+            "node %u is open, so its clients may read and write everything without a token; to "
+            "enforce grants, start all nodes with --access closed",
+            (unsigned)json_number(node, "id"));
+        break;
+    }
+    json_object_put(cluster);
+    reply_deinit(&reply);
+}
+
 enum status subcommand_user(struct call *call)
 {
     const char *token_file = NULL;
@@ -312,6 +317,8 @@ enum status subcommand_user(struct call *call)
         status = show(call, target_text(&target), at[0]);
     else
         status = change(call, target_text(&target), token_file);
+    if (status == STATUS_DONE && (gone || call->operands.count > 1))
+        report_open_node(call);
     buffer_deinit(&target);
     return status;
 }

@@ -207,6 +207,7 @@ def test_a_change_of_grants_warns_if_the_node_does_not_enforce_them(start, tmp_p
     (tmp_path / 'root.token').write_text(root_token(node), encoding='utf-8')
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     curlew.environ['CURLEW_TOKEN_FILE'] = str(tmp_path / 'root.token')
-    done = curlew.run('user', 'anonymous', '/=read')
-    assert (done.returncode, done.stdout) == (0, b'')
-    assert ('--access closed' in done.stderr) == (access == 'open')
+    for change in '/=read', '--delete':
+        done = curlew.run('user', 'anonymous', change)
+        assert (done.returncode, done.stdout) == (0, b'')
+        assert ('node 1 is open' in done.stderr) == (access == 'open')
