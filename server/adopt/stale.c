@@ -35,9 +35,9 @@ static enum error refuse_unknown(const char *data_dir, struct failure *failure)
 {
     return failure_set(failure, ERROR_FOREIGN,
                        "%s belongs to a node already, and does not say where its data came from. "
-                       "If adopt has made it and ZooKeeper has not run since, start that node. If "
-                       "curlewd was only started there too early, remove the directory: that node "
-                       "would serve an empty tree",
+                       "If that node has joined a cluster, or adopt has made it and ZooKeeper has "
+                       "not run since, start it. If curlewd was only started there too early, move "
+                       "the directory away: that node would serve an empty tree",
                        data_dir);
 }
 

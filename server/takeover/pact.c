@@ -262,7 +262,8 @@ static enum order_stage describe(const struct pact *pact, struct buffer *into)
         name(node_with_cluster(pact), into);
         buffer_text(into,
                     " has a Curlew cluster already, so do not start ZooKeeper. To join that "
-                    "cluster, stop this node, empty its data directory, and start it again");
+                    "cluster, disable ZooKeeper on this host. Then stop this node, empty its data "
+                    "directory, and start it again");
         return ORDER_TROUBLE;
     }
     if (own->phase == PACT_CHECKING) {

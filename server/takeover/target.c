@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "server/adopt/zoo_cfg.h"
 #include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/unused_cluster.h"
@@ -48,6 +49,64 @@ enum error target_check(const struct options *node, struct failure *failure)
     return access(node->data_dir, R_OK) == 0
                ? disk_posix_refuse_other_files(node->data_dir, failure)
                : ERROR_OK;
+}
+
+// Takes a directory of ZooKeeper, or its version-2.
+static bool stat_version_2(const char *directory, struct stat *status)
+{
+    if (directory == NULL)
+        return false;
+    char *inner = memory_format("%s/version-2", directory);
+    bool found = stat(inner, status) == 0 || stat(directory, status) == 0;
+    free(inner);
+    return found;
+}
+
+static bool is_same(const char *one, const char *other)
+{
+    struct stat a, b;
+
+    return stat_version_2(one, &a) && stat_version_2(other, &b) && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+static bool has_server(const struct adopt_request *request, const struct zoo_cfg *cfg)
+{
+    for (size_t i = 0; i < request->count; i++) {
+        const char *data = request->directories[i], *logs = request->log_directories[i];
+        if (is_same(data, cfg->data_dir) && is_same(logs != NULL ? logs : data, cfg->log_dir))
+            return true;
+    }
+    return false;
+}
+
+enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
+                              struct failure *failure)
+{
+    struct failure ignored;
+    struct zoo_cfg cfg = {0};
+    struct order order;
+    enum error error = ERROR_OK;
+
+    if (order_is_fenced(node->data_dir))
+        return failure_set(failure, ERROR_FOREIGN,
+                           "%s has the file " ORDER_FENCE
+                           ", so Curlew may have taken writes that ZooKeeper's files lack. Start "
+                           "the nodes, and follow what curlewd health says. To give those writes "
+                           "up, move the directory away",
+                           node->data_dir);
+    if (order_read(node->data_dir, &order, &ignored) == ERROR_OK &&
+        zoo_cfg_read(order.zoo_cfg, &cfg, &ignored) == ERROR_OK && !has_server(request, &cfg)) {
+        bool has_two = strcmp(cfg.data_dir, cfg.log_dir) != 0;
+        error = failure_set(failure, ERROR_FOREIGN,
+                            "%s is armed for this host's ZooKeeper, which may be ahead of a copy: "
+                            "name %s%s%s itself. To rehearse, use another --data-dir. If those "
+                            "files are damaged, move the armed directory away",
+                            node->data_dir, cfg.data_dir, has_two ? " with --log-dir " : "",
+                            has_two ? cfg.log_dir : "");
+    }
+    zoo_cfg_deinit(&cfg);
+    return error;
 }
 
 bool target_is_armed(const struct options *node, const struct order *order)

@@ -2,12 +2,18 @@
 // Prepares the data directory of the new node, and arms it.
 #pragma once
 
+#include "server/adopt/adopt.h"
 #include "server/config/options.h"
 #include "server/takeover/order.h"
 
 // Refuses a directory that has unrelated files, or plainly a cluster in use. Only reads, so a node
 // may run there. Errors: FOREIGN, IO, with a message.
 enum error target_check(const struct options *node, struct failure *failure);
+// For `curlewd adopt` in the directory of a takeover. Refuses it if the nodes may have taken over,
+// or if the request lacks the server for which the node is armed: adopt could not see that this
+// server runs, or has written since a copy was made. Errors: FOREIGN, with a message.
+enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
+                              struct failure *failure);
 // Returns whether target_arm has nothing to do.
 bool target_is_armed(const struct options *node, const struct order *order);
 // Discards a node that holds nothing, and stores the order in node->data_dir. Errors, with a

@@ -15,6 +15,7 @@
 #include "server/backup/export.h"
 #include "server/config/debris.h"
 #include "server/takeover/order.h"
+#include "server/takeover/target.h"
 #include "server/tools/health.h"
 
 struct task_kind {
@@ -95,13 +96,11 @@ static int run_restore(const struct task *task, const struct options *options)
 
 static int run_adopt(const struct task *task, const struct options *options)
 {
-    if (task->adopt.dry_run || !order_is_fenced(options->data_dir))
+    struct failure failure = {0};
+
+    if (target_check_adopt(options, &task->adopt, &failure) == ERROR_OK)
         return adopt_run(options, &task->adopt);
-    fprintf(stderr,
-            "curlewd: %s has the file " ORDER_FENCE
-            ", so Curlew may have taken writes that ZooKeeper's files lack. Start the nodes, and "
-            "follow what curlewd health says. To give those writes up, move the directory away\n",
-            options->data_dir);
+    fprintf(stderr, "curlewd: %s\n", failure.text);
     return EXIT_FAILURE;
 }
 

@@ -154,6 +154,24 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart_or_says_why_
     site.wait_status(3, 'another node may have taken over, but does not answer')
 
 
+@pytest.mark.takes_turns
+def test_adopt_on_a_host_with_a_new_disk_yields_to_the_nodes_that_took_over(site):
+    site.arm()
+    site.wait_until_armed()
+    site.stop_zookeeper()
+    site.wait_until_all_vote()
+    for node in site.cluster:
+        node.terminate()
+    shutil.rmtree(site.nodes[3].directory)
+    assert site.curlewd(3, 'adopt', *(site.zookeepers[number].files.directory for number in (1, 2))).returncode == 0
+    allow_errors(site, 'another cluster|other cluster')
+    for number in 1, 2:
+        site.nodes[number].spawn()
+    site.wait_status(1, 'ready\n')
+    site.nodes[3].spawn()
+    site.wait_status(3, 'this node yields to another cluster')
+
+
 def test_a_node_that_is_not_armed_creates_no_cluster_with_the_armed_ones(site):
     site.arm(2, 3)
     site.stop_zookeeper(1)
@@ -200,12 +218,19 @@ def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     site.arm(1, 2)
     site.wait_status(1, 'node 3 ')
     site.stop_zookeeper()
-    adopt = ['adopt', *(shutil.copytree(site.zookeepers[number].files.directory, tmp_path / f'copy{number}') for number in (1, 2))]
+    copies = [shutil.copytree(site.zookeepers[number].files.directory, tmp_path / f'copy{number}') for number in (1, 2)]
+    adopt = ['adopt', site.zookeepers[1].files.directory / 'version-2', copies[1]]
     assert 'stop it first' in site.curlewd(1, *adopt).stderr
     site.nodes[1].terminate()
+    for more in [], ['--dry-run']:
+        refused = site.curlewd(1, 'adopt', *copies, *more)
+        assert refused.returncode == 1 and f'name {site.zookeepers[1].files.directory} itself' in refused.stderr
+    assert site.curlewd(1, *adopt).returncode == 0
+    site.zookeepers[1].files.create('/later', b'only ZooKeeper has this')
+    assert 'ahead of a copy' in site.curlewd(1, 'adopt', *copies).stderr
     assert site.curlewd(1, *adopt).returncode == 0
     site.nodes[1].start()
-    assert value(site, '/app') == 'all have this'
+    assert value(site, '/later') == 'only ZooKeeper has this'
     allow_errors(site, 'has a Curlew cluster already')
     site.wait_status(2, 'has a Curlew cluster already, so do not start ZooKeeper')
 
