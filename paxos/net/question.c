@@ -13,7 +13,7 @@
 // A later release may append to the answer, but must keep this beginning.
 #define ANSWER_START "standing "
 
-enum { ANSWER_NUMBERS = 8, FLAG_ASKS = 1, FLAG_HAS_DATA = 2 };
+enum { ANSWER_NUMBERS = 9, FLAG_ASKS = 1, FLAG_HAS_DATA = 2 };
 
 struct inquiry {
     struct peers *peers;
@@ -41,10 +41,11 @@ void question_answer(struct peers *peers, char sentence[SENTENCE_MAX])
     if (peers->ports.standing != NULL)
         peers->ports.standing(peers->ports.context, &own);
     snprintf(sentence, SENTENCE_MAX,
-             ANSWER_START "%x %" PRIx64 " %" PRIx64 " %x %x %" PRIx64 " %" PRIx64 " %x",
+             ANSWER_START "%x %" PRIx64 " %" PRIx64 " %x %x %" PRIx64 " %" PRIx64 " %x %x",
              (unsigned)own.kind, bytes_get_u64_be(own.cluster), bytes_get_u64_be(own.cluster + 8),
              (unsigned)own.node, (unsigned)own.members, own.since_ms, own.list,
-             (own.asks ? FLAG_ASKS : 0u) | (own.has_data ? FLAG_HAS_DATA : 0u));
+             (own.asks ? FLAG_ASKS : 0u) | (own.has_data ? FLAG_HAS_DATA : 0u),
+             (unsigned)own.adopted_epoch);
 }
 
 static struct standing parse(const char *sentence)
@@ -70,7 +71,8 @@ static struct standing parse(const char *sentence)
                                 .since_ms = numbers[5],
                                 .list = numbers[6],
                                 .asks = (numbers[7] & FLAG_ASKS) != 0,
-                                .has_data = (numbers[7] & FLAG_HAS_DATA) != 0};
+                                .has_data = (numbers[7] & FLAG_HAS_DATA) != 0,
+                                .adopted_epoch = (uint32_t)numbers[8]};
     bytes_put_u64_be(standing.cluster, numbers[1]);
     bytes_put_u64_be(standing.cluster + 8, numbers[2]);
     return standing;

@@ -69,11 +69,12 @@ struct standing {
     enum standing_kind kind;
     uint16_t node;
     uint8_t cluster[16];
-    uint16_t members;  // of its cluster
-    uint64_t since_ms; // wall time at which it began to serve
-    uint64_t list;     // hash of the addresses in its --peers
-    bool asks;         // it looks for other clusters, and may yield to one
-    bool has_data;     // false: its cluster is one node, and was never written to
+    uint16_t members;       // of its cluster
+    uint64_t since_ms;      // wall time at which it began to serve
+    uint64_t list;          // hash of the addresses in its --peers
+    bool asks;              // it looks for other clusters, and may yield to one
+    bool has_data;          // false: its cluster is one node, and was never written to
+    uint32_t adopted_epoch; // ZooKeeper's, if this node has adopted an ensemble; otherwise 0
 };
 
 // The owner's callbacks. `hello` is called once for a connection, in either direction, when a

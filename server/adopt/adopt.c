@@ -450,8 +450,8 @@ static void report_assumptions(const struct adopt *adopt)
             "missing");
     if (adopt->final && adopt->chosen->epoch >= 0)
         puts(
-            "do not adopt on the other hosts: start their nodes with empty directories, and they "
-            "join");
+            "do not adopt on the other hosts: start their nodes, and do what curlewd health says "
+            "there; nodes with empty directories join");
     else if (adopt->request->prepare && adopt->chosen->epoch >= 0)
         puts("adopt on one host only; if that is not this one, empty the data directory here");
     if (adopt->others.length > 0)

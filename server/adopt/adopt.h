@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "server/config/options.h"
+#include "storage/durable/identity.h"
 
 enum { ADOPT_SERVERS_MAX = 16 };
 
@@ -33,6 +34,9 @@ enum error adopt_in_node(const struct options *options, const struct adopt_reque
 // a warning if that ZooKeeper still runs. Errors: FOREIGN and those of disk_posix_open, with a
 // message.
 enum error adopt_require_current(const struct options *options, struct failure *failure);
+
+// Returns the epoch of the ensemble that this node has adopted, or 0.
+uint32_t adopt_epoch(const char *data_dir, const struct identity *identity);
 
 // Runs the subcommand and returns its exit status. A refusal creates no cluster in
 // options->data_dir.

@@ -186,3 +186,14 @@ enum error adopt_require_current(const struct options *options, struct failure *
     provenance_deinit(&provenance);
     return error;
 }
+
+uint32_t adopt_epoch(const char *data_dir, const struct identity *identity)
+{
+    struct provenance provenance;
+    bool is_known = provenance_read(data_dir, &provenance) &&
+                    provenance_describes(&provenance, identity) && provenance.epoch > 0;
+    uint32_t epoch = is_known ? (uint32_t)provenance.epoch : 0;
+
+    provenance_deinit(&provenance);
+    return epoch;
+}

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "server/adopt/adopt.h"
 #include "server/members/rivals.h"
 #include "server/node/node_parts.h"
 
@@ -30,6 +31,7 @@ struct rivalry {
     // Only the core loop uses these fields.
     uint64_t list_hash;
     uint64_t since_ms;
+    uint32_t adopted_epoch;
     bool is_asking;
     unsigned ticks;             // since the questions began, up to PATIENCE_TICKS
     unsigned warned;            // the entries at which a cluster with another list was logged
@@ -63,6 +65,7 @@ static struct standing own_standing(const struct node *node)
                            .members = rivals_count_members(&node->identity),
                            .since_ms = rivalry->since_ms,
                            .list = rivalry->list_hash,
+                           .adopted_epoch = rivalry->adopted_epoch,
                            .asks = phase != STANDING_SERVING ||
                                    rivals_is_doubtful(&node->identity, &node->list)};
 
@@ -234,6 +237,7 @@ enum error node_rivals_open(struct node *node, struct failure *failure)
     pthread_mutex_init(&rivalry->lock, NULL);
     pthread_cond_init(&rivalry->changed, NULL);
     rivalry->list_hash = rivals_list_hash(&node->list);
+    rivalry->adopted_epoch = adopt_epoch(node->options->data_dir, &node->identity);
     rivalry->stored = error == ERROR_OK ? UINT_MAX : 0;
     rivals->list = &node->list;
     for (size_t i = 0; i < node->list.count; i++) {

@@ -185,6 +185,7 @@ static void end_job(uv_work_t *work, int status)
         return;
     armed->listen = armed->host.listen;
     armed->is_replaced = armed->host.is_replaced;
+    armed->pact.epoch = armed->host.epoch;
     armed->own->server = armed->host.server;
     armed->own->ensemble = armed->host.ensemble;
     if (job == JOB_ADOPT)
@@ -411,6 +412,7 @@ static void on_answer(void *context, size_t key, const struct standing *standing
     struct armed *armed = context;
 
     armed->pact.nodes[key].has_a_cluster = standing->kind > STANDING_NEW;
+    armed->pact.nodes[key].adopted_epoch = standing->adopted_epoch;
 }
 
 static enum error open_peers(struct armed *armed, struct failure *failure)

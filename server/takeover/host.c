@@ -140,6 +140,8 @@ static enum error require_port_or_end(struct host *host, const struct zoo_cfg *c
     struct server_files files;
 
     enum error error = server_files_list(cfg->data_dir, cfg->log_dir, &files, &host->failure);
+    if (error == ERROR_OK)
+        host->epoch = files.epoch;
     while (error == ERROR_OK && (holds || !host_port_is_taken(host->listen)) &&
            shows_life(cfg, &files)) {
         usleep(ENDING_POLL_US);

@@ -18,6 +18,7 @@ struct host {
     // Results:
     uint64_t server;   // myid
     uint64_t ensemble; // hash of the voters; 0: not known yet
+    int64_t epoch;     // as in struct server_files
     bool is_replaced;  // the last server at the client port was Curlew
     struct server_rank rank;
     struct failure failure;

@@ -254,21 +254,43 @@ static void describe_switch(const struct pact *pact, struct buffer *into)
                       own_state(pact)->pledge.server);
 }
 
+// Only a quorum begins an epoch. A later zxid proves less: it may never have been acknowledged.
+static bool has_served_since_adopt(const struct pact *pact)
+{
+    for (size_t i = 0; i < pact->count; i++) {
+        if (pact->nodes[i].adopted_epoch != 0 && pact->epoch > pact->nodes[i].adopted_epoch)
+            return true;
+    }
+    return false;
+}
+
+static void describe_cluster(const struct pact *pact, struct buffer *into)
+{
+    name(node_with_cluster(pact), into);
+    buffer_text(into, " has a Curlew cluster already, ");
+    if (has_served_since_adopt(pact))
+        buffer_text(into,
+                    "but ZooKeeper has served since adopt, so each may have writes that the other "
+                    "lacks. To keep ZooKeeper's, stop that cluster, move its data directories "
+                    "away, and adopt again. To give them up");
+    else
+        buffer_text(into, "so do not start ZooKeeper. To join that cluster");
+    buffer_text(into,
+                ", disable ZooKeeper on this host. Then stop this node, empty its data directory, "
+                "and start it again");
+}
+
 static enum order_stage describe(const struct pact *pact, struct buffer *into)
 {
     const struct pact_state *own = own_state(pact);
 
-    if (own->pledge.round == 0 && node_with_cluster(pact) != NULL) {
-        name(node_with_cluster(pact), into);
-        buffer_text(into,
-                    " has a Curlew cluster already, so do not start ZooKeeper. To join that "
-                    "cluster, disable ZooKeeper on this host. Then stop this node, empty its data "
-                    "directory, and start it again");
-        return ORDER_TROUBLE;
-    }
     if (own->phase == PACT_CHECKING) {
         buffer_text(into, "this node is reading ZooKeeper's files");
         return ORDER_CHECKING;
+    }
+    if (own->pledge.round == 0 && node_with_cluster(pact) != NULL) {
+        describe_cluster(pact, into);
+        return ORDER_TROUBLE;
     }
     if (own->phase == PACT_TROUBLE) {
         buffer_printf(into, "this node cannot take over: %s", own->trouble);

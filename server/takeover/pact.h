@@ -47,15 +47,17 @@ struct pact_node {
     bool heard;   // it is connected in both directions, and `state` is current
     bool reached; // this node's own connection to it is up
     struct pact_state state;
-    char refused[256];  // why it is not heard; may be empty
-    bool has_a_cluster; // a node with a cluster answers at its address
+    char refused[256];      // why it is not heard; may be empty
+    bool has_a_cluster;     // a node with a cluster answers at its address
+    uint32_t adopted_epoch; // from that answer
 };
 
 // What one node knows.
 struct pact {
     struct pact_node nodes[PAXOS_VOTERS_MAX]; // in ascending order of their numbers
     size_t count;
-    size_t self; // index into `nodes`; always heard
+    size_t self;   // index into `nodes`; always heard
+    int64_t epoch; // the current one of this node's server
 };
 
 enum pact_step {

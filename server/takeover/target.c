@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "server/adopt/ports.h"
 #include "server/adopt/zoo_cfg.h"
 #include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
@@ -18,6 +19,8 @@
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
+
+enum { ELECTION_PORTS_MS = 500 };
 
 static enum error refuse_cluster(const struct options *node, struct failure *failure)
 {
@@ -70,14 +73,45 @@ static bool is_same(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
-static bool has_server(const struct adopt_request *request, const struct zoo_cfg *cfg)
+static enum error require_own_server(const char *data_dir, const struct adopt_request *request,
+                                     const struct zoo_cfg *cfg, struct failure *failure)
 {
+    bool has_two = strcmp(cfg->data_dir, cfg->log_dir) != 0;
+
     for (size_t i = 0; i < request->count; i++) {
         const char *data = request->directories[i], *logs = request->log_directories[i];
         if (is_same(data, cfg->data_dir) && is_same(logs != NULL ? logs : data, cfg->log_dir))
-            return true;
+            return ERROR_OK;
     }
-    return false;
+    return failure_set(failure, ERROR_FOREIGN,
+                       "%s is armed for this host's ZooKeeper, which may be ahead of a copy: name "
+                       "%s%s%s itself. To rehearse, use another --data-dir. If those files are "
+                       "damaged, move the armed directory away",
+                       data_dir, cfg->data_dir, has_two ? " with --log-dir " : "",
+                       has_two ? cfg->log_dir : "");
+}
+
+// A copy does not show whether its server still runs.
+static enum error require_voters_stopped(const struct zoo_cfg *cfg, struct failure *failure)
+{
+    struct host_port ports[ZOO_SERVERS_MAX];
+    enum port_answer answers[ZOO_SERVERS_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < cfg->server_count; i++) {
+        if (cfg->servers[i].votes)
+            ports[count++] = cfg->servers[i].election;
+    }
+    if (count > 0)
+        ports_probe(ports, count, ELECTION_PORTS_MS, answers);
+    for (size_t i = 0; i < count; i++) {
+        if (answers[i] == PORT_ACCEPTS)
+            return failure_set(failure, ERROR_FOREIGN,
+                               "a voter accepts connections at its election port %u on %s: stop "
+                               "ZooKeeper first, on all hosts, and then make the copies again",
+                               (unsigned)ports[i].port, ports[i].host);
+    }
+    return ERROR_OK;
 }
 
 enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
@@ -96,15 +130,10 @@ enum error target_check_adopt(const struct options *node, const struct adopt_req
                            "up, move the directory away",
                            node->data_dir);
     if (order_read(node->data_dir, &order, &ignored) == ERROR_OK &&
-        zoo_cfg_read(order.zoo_cfg, &cfg, &ignored) == ERROR_OK && !has_server(request, &cfg)) {
-        bool has_two = strcmp(cfg.data_dir, cfg.log_dir) != 0;
-        error = failure_set(failure, ERROR_FOREIGN,
-                            "%s is armed for this host's ZooKeeper, which may be ahead of a copy: "
-                            "name %s%s%s itself. To rehearse, use another --data-dir. If those "
-                            "files are damaged, move the armed directory away",
-                            node->data_dir, cfg.data_dir, has_two ? " with --log-dir " : "",
-                            has_two ? cfg.log_dir : "");
-    }
+        zoo_cfg_read(order.zoo_cfg, &cfg, &ignored) == ERROR_OK)
+        error = require_own_server(node->data_dir, request, &cfg, failure);
+    if (error == ERROR_OK && !request->prepare && !request->dry_run)
+        error = require_voters_stopped(&cfg, failure);
     zoo_cfg_deinit(&cfg);
     return error;
 }

@@ -10,8 +10,8 @@
 // may run there. Errors: FOREIGN, IO, with a message.
 enum error target_check(const struct options *node, struct failure *failure);
 // For `curlewd adopt` in the directory of a takeover. Refuses it if the nodes may have taken over,
-// or if the request lacks the server for which the node is armed: adopt could not see that this
-// server runs, or has written since a copy was made. Errors: FOREIGN, with a message.
+// if the request lacks the server for which the node is armed, or if a voter still runs. Copies
+// alone would hide later writes. Errors: FOREIGN, with a message.
 enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
                               struct failure *failure);
 // Returns whether target_arm has nothing to do.

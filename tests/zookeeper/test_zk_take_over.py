@@ -46,12 +46,21 @@ class FakeZooKeeper:
         self.socket = None
 
 
+def reserve(port):
+    """Returns a socket that refuses connections, and keeps other tests from listening at its port."""
+    reserved = socket.create_server(('127.0.0.1', port))
+    reserved.shutdown(socket.SHUT_RDWR)
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 0)
+    return reserved
+
+
 @pytest.fixture
 def site(request, tmp_path):
     count = getattr(request, 'param', 3)
     ports = ensemble.free_ports(3 * count)
     servers = [f'server.{i + 1}=127.0.0.1:{ports[count + i]}:{ports[2 * count + i]}' for i in range(count) if count > 1]
     with Takeover(tmp_path, [FakeZooKeeper(tmp_path / f'zookeeper{i + 1}', ports[i], i + 1, servers) for i in range(count)]) as made:
+        made.election_ports = {i + 1: made.enter_context(reserve(ports[2 * count + i])) for i in range(count)}
         yield made
 
 
@@ -225,6 +234,9 @@ def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     for more in [], ['--dry-run']:
         refused = site.curlewd(1, 'adopt', *copies, *more)
         assert refused.returncode == 1 and f'name {site.zookeepers[1].files.directory} itself' in refused.stderr
+    site.election_ports[2].listen()
+    assert 'a voter accepts connections' in site.curlewd(1, *adopt).stderr
+    site.election_ports[2].shutdown(socket.SHUT_RDWR)
     assert site.curlewd(1, *adopt).returncode == 0
     site.zookeepers[1].files.create('/later', b'only ZooKeeper has this')
     assert 'ahead of a copy' in site.curlewd(1, 'adopt', *copies).stderr
@@ -233,6 +245,12 @@ def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     assert value(site, '/later') == 'only ZooKeeper has this'
     allow_errors(site, 'has a Curlew cluster already')
     site.wait_status(2, 'has a Curlew cluster already, so do not start ZooKeeper')
+
+    site.nodes[2].terminate()
+    site.zookeepers[2].files.new_epoch(7)
+    site.zookeepers[2].files.create('/with-the-dead-host')
+    site.nodes[2].spawn()
+    site.wait_status(2, 'but ZooKeeper has served since adopt')
 
 
 @pytest.mark.takes_turns

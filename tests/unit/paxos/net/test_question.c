@@ -20,7 +20,8 @@ static const struct standing serving = {.kind = STANDING_SERVING,
                                         .since_ms = UINT64_MAX - 1,
                                         .list = UINT64_MAX - 2,
                                         .asks = true,
-                                        .has_data = true};
+                                        .has_data = true,
+                                        .adopted_epoch = UINT32_MAX};
 static struct certificates certificates;
 static char paths[PARTY_MAX][FILE_PATH_MAX]; // of the secrets, by node
 static struct standing last;
@@ -90,7 +91,7 @@ static void the_answer_arrives_whole_and_the_owner_sees_no_hello(void **state)
     assert_memory_equal(last.cluster, serving.cluster, sizeof last.cluster);
     assert_true(last.node == serving.node && last.members == serving.members);
     assert_true(last.since_ms == serving.since_ms && last.list == serving.list);
-    assert_true(last.asks && last.has_data);
+    assert_true(last.asks && last.has_data && last.adopted_epoch == UINT32_MAX);
     assert_int_equal(party->members[1].questions + party->members[2].questions, 0);
 }
 
