@@ -11,7 +11,7 @@ enum { NAME_MAX_BYTES = 32, LIFE_S = 12 * 3600 };
 
 static bool is_secure(const struct request *request)
 {
-    return request->client != NULL && request->client->wire != 0;
+    return request->client != NULL && request->client->encrypted;
 }
 
 static void write_name(const struct request *request, char name[NAME_MAX_BYTES])

@@ -134,7 +134,7 @@ struct long_read_memo *long_read_take(const struct request *request)
 // Returns the request to its worker. The read must not be used afterwards.
 static void give_back(struct long_read *read)
 {
-    read->request->service->unpark(read->request);
+    read->request->carrier->unpark(read->request);
 }
 
 // Returns whether the read must end, and notes the reason. A client that has closed only its
@@ -349,7 +349,7 @@ static void join_queue(struct request *request)
 
     request->finish = finish;
     request->gone = note_gone;
-    if (service->park(request)) {
+    if (request->carrier->park(request)) {
         counter_add(&service->metrics.long_reads, 1);
         enqueue(service->long_reads, read);
         return;
@@ -373,7 +373,7 @@ static void leave_worker(struct request *request, read_answer work, request_step
     request->finish = join_queue;
     if (request_deadline(request, &read->deadline_ns, &read->refusal) != ERROR_OK)
         finish(request);
-    else if (request->service->park(request))
+    else if (request->carrier->park(request))
         give_back(read);
     else
         join_queue(request);

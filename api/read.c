@@ -53,7 +53,7 @@ static void complete(struct read_wait *wait, enum error error)
 
     request->timing.completed_ns = clock_monotonic_ns();
     request->outcome = error;
-    request->service->unpark(request);
+    request->carrier->unpark(request);
 }
 
 void read_park(struct request *request, struct read_wait wait, request_step finish)
@@ -71,7 +71,7 @@ void read_park(struct request *request, struct read_wait wait, request_step fini
     wait.complete = complete;
     request->read = wait;
     request->finish = finish;
-    if (service->park(request)) {
+    if (request->carrier->park(request)) {
         service->backend.read(service->backend.context, &request->read);
         return;
     }

@@ -185,19 +185,19 @@ enum error request_expect_reply(struct request *request, uint64_t bytes, struct 
     return error;
 }
 
-enum error request_hold_reply(struct request *request, struct problem *problem)
+enum error request_hold_reply(struct request *request, uint64_t unread, struct problem *problem)
 {
     struct buffer *body = &request->reply.body;
 
     request_hold(request, request->held - request->expected);
     request->expected = 0;
-    if (body->length <= BUDGET_SMALL_BYTES)
+    if (body->length <= REQUEST_FREE_BYTES || unread + body->length <= BUDGET_SMALL_BYTES)
         return ERROR_OK;
     if (request->submission.command != NULL) { // the result of a write is always sent
         request_hold(request, request->held + body->length);
         return ERROR_OK;
     }
-    enum error error = take(request, body->length, body->length, problem);
+    enum error error = take(request, body->length, unread + body->length, problem);
     if (error != ERROR_OK)
         buffer_deinit(body);
     return error;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request and its reply as handlers see them, independent of the HTTP library. Each connection
-// has one `struct request`, and reuses it for all its requests.
+// A request and its reply as handlers see them, independent of the HTTP library. A connection
+// reuses a `struct request` for its later requests.
 #pragma once
 
 #include "api/auth.h"
@@ -25,6 +25,7 @@
 #include "storage/view/live.h"
 #include "base/log.h"
 
+enum { REQUEST_FREE_BYTES = 4 << 10 }; // output up to this size is not charged to the budget
 enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
 
 struct request;
@@ -58,14 +59,20 @@ struct service {
     atomic_uint_fast64_t next_origin_warning_ns; // no origin is logged before this time
     struct turns semaphores;                     // the streams that wait for a slot
     struct turns merges;                         // the merges that have a value to write
-    // Provided by the HTTP server. `park` suspends the request, or returns false if the api is
-    // stopping. After true, exactly one unpark must follow, from any thread. After that, only the
-    // connection's own thread may touch the request. Use `unpark_later` when many requests resume
-    // together.
+    atomic_size_t in_flight; // what a stop waits for, mainly requests between head and end
+    atomic_size_t parked;
+    atomic_bool closed; // parking is refused
+};
+
+// What a request asks of its connection. Each version of HTTP has one such table.
+struct carrier {
+    // `park` suspends the request, or returns false if the api is stopping. After true, exactly one
+    // unpark must follow, from any thread. After that, only the connection's own thread may touch
+    // the request. Use `unpark_later` when many requests resume together.
     bool (*park)(struct request *request);
     void (*unpark)(struct request *request);
     void (*unpark_later)(struct request *request);
-    // Sets how long sent data may stay unacknowledged before the connection is dropped.
+    // Sets how long sent data may stay unacknowledged before the reply is cut.
     void (*set_ack_timeout)(struct request *request, uint32_t milliseconds);
     // Returns whether the client's host has acknowledged all sent data, or any data within the last
     // `milliseconds`. If its receive window is full, the period is at least 2 s, because only the
@@ -119,6 +126,7 @@ struct reply {
 
 struct request {
     struct service *service;             // borrowed
+    const struct carrier *carrier;       // static
     const struct client_address *client; // borrowed
     struct auth auth;        // belongs to the previous request until this one's head is checked
     uint32_t access_changes; // `auth.changes` when the route's `needs` were last found to be met
@@ -202,8 +210,9 @@ void request_hold(struct request *request, uint64_t bytes);
 // write is done. Errors: OVERLOADED.
 enum error request_expect_reply(struct request *request, uint64_t bytes, struct problem *problem);
 // Charges a finished reply to the memory budget. Errors: OVERLOADED, only for the large reply of a
-// read. Its body is then dropped, and the caller must reply with the problem.
-enum error request_hold_reply(struct request *request, struct problem *problem);
+// read. Its body is then dropped, and the caller must reply with the problem. A reply also counts
+// as large if it is so together with the `unread` bytes of other replies on its connection.
+enum error request_hold_reply(struct request *request, uint64_t unread, struct problem *problem);
 // Returns the maximum body size for the request. For a multi it is large enough for the largest
 // value in base64.
 uint32_t request_body_max(const struct request *request);

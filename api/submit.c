@@ -126,7 +126,7 @@ static void complete(struct submission *submission, enum error error, struct blo
         counter_add(&request->service->metrics.submissions_failed[error], 1);
     request->outcome = error;
     request->result = result;
-    request->service->unpark(request);
+    request->carrier->unpark(request);
 }
 
 // The commands of locks and groups are never bulk, even if their label is long.
@@ -200,7 +200,7 @@ void submit_command(struct request *request, struct buffer *encoded, bool shrink
     request->finish = finish;
     atomic_store(&request->submission.abandoned, false);
     request->gone = request->submission.bulk ? abandon : NULL;
-    if (service->park(request)) {
+    if (request->carrier->park(request)) {
         service->backend.submit(service->backend.context, &request->submission);
         return;
     }

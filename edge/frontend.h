@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
+#include "base/log.h"
 #include "edge/access/audit.h"
 #include "edge/clients/budget.h"
 #include "edge/clients/hangup.h"
@@ -27,7 +28,8 @@ struct frontend {
     struct frontend_limits limits;
     struct admission *admission;
     struct hangups *hangups;
-    atomic_uint undecided; // admitted connections without enough first bytes yet
+    struct log_pace failed_handshakes; // limits their log lines
+    atomic_uint undecided;             // admitted connections without enough first bytes yet
     // When the door's certificate expires, since 1970; 0: there is none.
     atomic_uint_fast64_t certificate_end_s;
     struct budget budget;

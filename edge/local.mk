@@ -25,11 +25,12 @@ edge_libedge_a_SOURCES = \
 	edge/clients/client_host.c edge/clients/client_host.h \
 	edge/clients/hangup.c edge/clients/hangup.h \
 	edge/clients/rebind.c edge/clients/rebind.h \
+	edge/clients/transport.c edge/clients/transport.h \
 	edge/door/door.c edge/door/door.h \
 	edge/door/door_connections.c edge/door/door_connections.h \
+	edge/door/handshaker.c edge/door/handshaker.h \
 	edge/door/listen_address.c edge/door/listen_address.h \
 	edge/door/listener.c edge/door/listener.h \
-	edge/door/tunnel.c edge/door/tunnel.h \
 	edge/hub/deadlines.c edge/hub/deadlines.h \
 	edge/hub/hub.c edge/hub/hub.h \
 	edge/hub/hub_keys.c edge/hub/hub_keys.h \

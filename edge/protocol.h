@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 #include "base/errors.h"
-#include "edge/clients/client_address.h"
+#include "edge/clients/transport.h"
 
 enum {
     FIRST_BYTES_MAX = 2048, // bytes of a connection that are enough to classify it
@@ -19,17 +19,17 @@ enum {
     CONNECTION_TIMEOUT_MS = 30000,
 };
 
-// Thread: the door. No callback may block.
+// Thread: the door. Its handshake threads also call `judge` and `adopt`. No callback may block.
 struct protocol {
     void *context;
-    // Classifies a connection by its first bytes, which stay in the socket. Returns a FIRST_*
+    // Classifies a connection by its first bytes, which it does not consume. Returns a FIRST_*
     // result or a number of the protocol's own, which is passed back as `first` below.
     int (*judge)(const char *bytes, size_t length);
-    // Takes over a non-blocking socket that admission.h has counted; call admission_leave when
+    // Takes over a non-blocking transport that admission.h has counted; call admission_leave when
     // closing it. `first` is FIRST_PARTIAL if the rest did not arrive soon or the client stopped
     // sending. The last protocol also gets FIRST_UNKNOWN if the client stopped sending after too
-    // few bytes, and FIRST_TLS if the door could not start the handshake.
-    void (*adopt)(void *context, int fd, const struct client_address *address, int first);
+    // few bytes.
+    void (*adopt)(void *context, struct transport transport, int first);
     // Sends the client the reason for a refusal (OVERLOADED, TOO_MANY_REQUESTS), or sends nothing.
     // Called once per refused connection. The door keeps the socket, and gives the client time to
     // read.

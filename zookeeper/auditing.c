@@ -47,7 +47,7 @@ static bool is_refusal(enum error error)
 static void note(const struct zk_client *client, struct audit_entry *entry)
 {
     entry->principal = &client->identity.principal;
-    entry->client = &client->address;
+    entry->client = &client->transport.address;
     entry->session = client->session;
     entry->refused = is_refusal(entry->error);
     audit_note(&client->ports->service->frontend->audit, entry);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Events, activity and memory accounting of one connection: see client.h.
+// Output, events, activity and memory accounting of one connection: see client.h.
 #include "zookeeper/client.h"
+
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -11,7 +13,42 @@ enum {
     // An event closes a client that has more unread bytes than this. The longest list fits.
     UNREAD_MAX = ZK_LONG_LISTING_MAX + (8 << 20),
     TOUCH_NS = 100000000, // between two reports to the session clock
+    KEPT_BYTES = 1024,    // capacity that an empty output buffer may keep
 };
+
+// Discards sent bytes, or the buffer of a client that never reads everything would keep growing. To
+// stay cheap, it never moves more bytes than were sent.
+static void drop_sent(struct zk_client *client)
+{
+    size_t left = client->out.length - client->sent;
+
+    if (client->sent < left)
+        return;
+    memmove(client->out.data, client->out.data + client->sent, left);
+    client->out.length = left;
+    client->sent = 0;
+}
+
+void zk_client_transmit(struct zk_client *client)
+{
+    size_t left = client->out.length - client->sent;
+
+    if (left == 0)
+        return;
+    ssize_t length = transport_write(&client->transport, client->out.data + client->sent, left);
+    if (length < 0 && !transport_must_wait(length))
+        client->phase = ZK_LOST;
+    client->sent += length > 0 ? (size_t)length : 0;
+    if (client->sent < client->out.length) {
+        drop_sent(client);
+        return;
+    }
+    client->sent = 0;
+    if (client->out.capacity > KEPT_BYTES)
+        buffer_deinit(&client->out);
+    else
+        buffer_clear(&client->out);
+}
 
 uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid)
 {

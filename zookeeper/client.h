@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "base/fifo.h"
+#include "edge/clients/transport.h"
 #include "edge/hub/deadlines.h"
 #include "zookeeper/identity.h"
 #include "zookeeper/long_read.h"
@@ -65,8 +66,7 @@ struct zk_ports {
 
 struct zk_client {
     // Used by the worker:
-    int fd; // -1: closed, and waiting for `under_way` to reach 0
-    struct client_address address;
+    struct transport transport; // once closed, the client waits for `under_way` to reach 0
     struct fifo_link due, touched, arrival;
     bool is_due, is_touched, needs_check;
     LIST_ENTRY(zk_client) link; // in the list of clients with an open socket
@@ -127,6 +127,8 @@ static inline size_t zk_client_unread(const struct zk_client *client)
     return client->out.length - client->sent;
 }
 
+// Sends as much of the output as the socket takes. Sets ZK_LOST if that fails.
+void zk_client_transmit(struct zk_client *client);
 // Returns the zxid for the next reply or event: `zxid`, or a higher one that the client has already
 // seen.
 uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid);

@@ -200,7 +200,7 @@ static enum zk_error answer_who_am_i(struct zk_client *client)
     struct acl_entry entry;
     int32_t count = 1;
 
-    client_address_write(&client->address, address);
+    client_address_write(&client->transport.address, address);
     jute_put_int(&client->out, 0);
     put_identity(&client->out, "ip", address, strlen(address));
     struct buffer list = {0};
@@ -564,6 +564,6 @@ void zk_conversation_leave(struct zk_client *client)
     if (client->is_anonymous && client->is_new && client->session != 0)
         zk_queue_close_session(client, 0);
     if (client->is_anonymous)
-        admission_leave(client->ports->service->anonymous_clients, &client->address.any);
+        admission_leave(client->ports->service->anonymous_clients, &client->transport.address.any);
     client->is_anonymous = false;
 }

@@ -72,7 +72,7 @@ static void open_session(struct zk_client *client, struct buffer *into)
         .type = OP_SESSION_OPEN,
         .session = {.timeout_ms = client->timeout_ms, .proof = client->proof, .address = address}};
 
-    client_address_write(&client->address, address);
+    client_address_write(&client->transport.address, address);
     op.session.address_length = strlen(address);
     random_bytes(client->password, sizeof client->password);
     credential_prove(client->password, client->proof);
@@ -84,7 +84,6 @@ static void open_session(struct zk_client *client, struct buffer *into)
 static void bind_session(struct zk_client *client, uint64_t generation, struct buffer *into)
 {
     const struct backend *backend = &client->ports->service->backend;
-    int wire = client->address.wire != 0 ? client->address.wire : client->fd;
     uint64_t bound_ns = backend->bound_ns(backend->context, client->session);
     struct command command = {.op_count = 1,
                               .actor = client->session,
@@ -94,7 +93,7 @@ static void bind_session(struct zk_client *client, uint64_t generation, struct b
     struct op op = {.type = OP_SESSION_BIND,
                     .session = {.id = client->session, .binding = client->binding}};
 
-    if (!rebind_is_allowed(rebind_inspect(wire, client->connect_ns), bound_ns,
+    if (!rebind_is_allowed(rebind_inspect(client->transport.fd, client->connect_ns), bound_ns,
                            clock_monotonic_ns())) {
         client->phase = ZK_LOST;
         return;
@@ -130,8 +129,8 @@ static bool is_transport_allowed(const struct zk_client *client)
 {
     const struct zookeeper_settings *settings = &client->ports->service->settings;
 
-    return !settings->needs_tls || client->address.wire != 0 ||
-           client_address_is_local(&client->address);
+    return !settings->needs_tls || client->transport.address.encrypted ||
+           client_address_is_local(&client->transport.address);
 }
 
 bool zk_join_count(struct zk_client *client)
@@ -140,10 +139,10 @@ bool zk_join_count(struct zk_client *client)
     bool anonymous = zk_identity_is_anonymous(&client->identity);
 
     if (anonymous && !client->is_anonymous &&
-        admission_enter(anonymous_clients, &client->address.any) != ERROR_OK)
+        admission_enter(anonymous_clients, &client->transport.address.any) != ERROR_OK)
         return false;
     if (!anonymous && client->is_anonymous)
-        admission_leave(anonymous_clients, &client->address.any);
+        admission_leave(anonymous_clients, &client->transport.address.any);
     client->is_anonymous = anonymous;
     return true;
 }

@@ -8,10 +8,8 @@
 // for the apply thread to call zookeeper_applied, a moment later.
 #include "zookeeper/worker.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -31,7 +29,6 @@ enum {
     EVENTS = 4096,             // per iteration; many, since input keeps sessions alive
     RECEIVED_MAX = 64 << 10,   // bytes per read from one connection
     RECEIVED_ENOUGH = 4 << 20, // bytes per iteration; the rest stays in the sockets
-    KEPT_BYTES = 1024,         // capacity that an empty output buffer may keep
     PIECE_NS = 10000000,       // per turn, for a request that takes several
     TICK_MS = 500,
     CONNECT_MS = 10000,           // for the first frame, and then to authenticate
@@ -44,8 +41,7 @@ enum {
 
 struct new_socket {
     struct fifo_link link;
-    int fd;
-    struct client_address address;
+    struct transport transport;
 };
 
 struct zk_worker {
@@ -125,12 +121,11 @@ static void passed(void *context, struct zk_client *client)
     post(worker, &worker->passed, &client->arrival);
 }
 
-void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address)
+void zk_worker_adopt(struct zk_worker *worker, struct transport transport)
 {
     struct new_socket *new_socket = memory_zalloc(sizeof *new_socket);
 
-    new_socket->fd = fd;
-    new_socket->address = *address;
+    new_socket->transport = transport;
     post(worker, &worker->new_sockets, &new_socket->link);
 }
 
@@ -167,7 +162,7 @@ static void hand_over(struct zk_worker *worker)
 
 static void make_due(struct zk_worker *worker, struct zk_client *client)
 {
-    if (client->is_due || client->fd < 0)
+    if (client->is_due || client->transport.fd < 0)
         return;
     client->is_due = true;
     worker->due_count++;
@@ -176,7 +171,7 @@ static void make_due(struct zk_worker *worker, struct zk_client *client)
 
 static void touch(struct zk_worker *worker, struct zk_client *client)
 {
-    if (client->is_touched || client->fd < 0)
+    if (client->is_touched || client->transport.fd < 0)
         return;
     client->is_touched = true;
     fifo_push(&worker->touched, &client->touched);
@@ -196,17 +191,34 @@ static void set_deadline(struct zk_worker *worker, struct zk_client *client, uin
     deadlines_add(&worker->deadlines, &client->deadline);
 }
 
+static void suspect(struct zk_worker *worker, struct zk_client *client)
+{
+    worker->suspected += !client->needs_check;
+    client->needs_check = true;
+}
+
+static void take_input(struct zk_worker *worker, struct zk_client *client, const uint8_t *data,
+                       size_t length)
+{
+    worker->received_now += length;
+    buffer_append(&client->in, data, length);
+    if (!zk_client_hear(client, clock_monotonic_ns()))
+        suspect(worker, client);
+    make_due(worker, client);
+}
+
 static void add_client(struct zk_worker *worker, const struct new_socket *new_socket)
 {
     struct zk_client *client = memory_zalloc(sizeof *client);
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
+    struct buffer *early = &client->transport.early;
 
-    client->fd = new_socket->fd;
-    client->address = new_socket->address;
+    client->transport = new_socket->transport;
     struct requester *requester = &client->identity.principal.requester;
-    requester->address_length = client_address_bytes(&client->address, requester->address);
+    requester->address_length =
+        client_address_bytes(&client->transport.address, requester->address);
     client->identity.closed =
-        access_mode_is_closed(worker->service->settings.access_mode, &client->address);
+        access_mode_is_closed(worker->service->settings.access_mode, &client->transport.address);
     client->ports = &worker->ports;
     client->watcher.id = ++worker->last_id;
     client->polled = event.events;
@@ -214,17 +226,21 @@ static void add_client(struct zk_worker *worker, const struct new_socket *new_so
     atomic_fetch_add(&worker->service->connections, 1);
     session_changes_want(&worker->changes);
     set_deadline(worker, client, clock_monotonic_ns() + CONNECT_MS * NS_PER_MS);
-    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0)
+    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->transport.fd, &event) != 0)
         lose(worker, client);
+    else if (early->length > 0)
+        take_input(worker, client, early->data, early->length);
+    buffer_deinit(early);
 }
 
 // Frees a closed client once nothing refers to it.
 static void release(struct zk_worker *worker, struct zk_client *client)
 {
-    if (client->fd >= 0 || client->under_way > 0 || client->is_due || client->is_touched)
+    if (client->transport.fd >= 0 || client->under_way > 0 || client->is_due || client->is_touched)
         return;
     worker->closed_count--;
     zk_client_deinit(client);
+    transport_deinit(&client->transport);
     free(client);
 }
 
@@ -240,10 +256,9 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     deadlines_remove(&worker->deadlines, &client->deadline);
     session_changes_unwant(&worker->changes);
     LIST_REMOVE(client, link);
-    close(client->fd);
-    admission_leave(worker->service->frontend->admission, &client->address.any);
+    transport_close(&client->transport);
+    admission_leave(worker->service->frontend->admission, &client->transport.address.any);
     atomic_fetch_sub(&worker->service->connections, 1);
-    client->fd = -1;
     client->phase = ZK_LOST;
     worker->closed_count++;
     release(worker, client);
@@ -255,12 +270,6 @@ static void resume_client(struct zk_worker *worker, struct zk_client *client)
     make_due(worker, client);
     touch(worker, client);
     release(worker, client);
-}
-
-static void suspect(struct zk_worker *worker, struct zk_client *client)
-{
-    worker->suspected += !client->needs_check;
-    client->needs_check = true;
 }
 
 // If this worker has an earlier connection of the session, checks whether that one has lost it.
@@ -281,54 +290,14 @@ static void joined(void *context, struct zk_client *client)
 
 static void receive(struct zk_worker *worker, struct zk_client *client)
 {
-    ssize_t length = recv(client->fd, worker->received, RECEIVED_MAX, MSG_DONTWAIT);
+    ssize_t length = transport_read(&client->transport, worker->received, RECEIVED_MAX);
 
-    if (length < 0 && (errno == EAGAIN || errno == EINTR))
+    if (transport_must_wait(length))
         return;
-    if (length <= 0) {
+    if (length <= 0)
         client->phase = ZK_LOST;
-    } else if (client->phase != ZK_CLOSING && client->phase != ZK_HALF_CLOSED) {
-        worker->received_now += (size_t)length;
-        buffer_append(&client->in, worker->received, (size_t)length);
-        if (!zk_client_hear(client, clock_monotonic_ns()))
-            suspect(worker, client);
-        make_due(worker, client);
-    }
-}
-
-// Discards sent bytes, or the buffer of a client that never reads everything would keep growing. To
-// stay cheap, it never moves more bytes than were sent.
-static void drop_sent(struct zk_client *client)
-{
-    size_t left = client->out.length - client->sent;
-
-    if (client->sent < left)
-        return;
-    memmove(client->out.data, client->out.data + client->sent, left);
-    client->out.length = left;
-    client->sent = 0;
-}
-
-static void transmit(struct zk_client *client)
-{
-    size_t left = client->out.length - client->sent;
-
-    if (left == 0)
-        return;
-    ssize_t length =
-        send(client->fd, client->out.data + client->sent, left, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (length < 0 && errno != EAGAIN && errno != EINTR)
-        client->phase = ZK_LOST;
-    client->sent += length > 0 ? (size_t)length : 0;
-    if (client->sent < client->out.length) {
-        drop_sent(client);
-        return;
-    }
-    client->sent = 0;
-    if (client->out.capacity > KEPT_BYTES)
-        buffer_deinit(&client->out);
-    else
-        buffer_clear(&client->out);
+    else if (client->phase != ZK_CLOSING && client->phase != ZK_HALF_CLOSED)
+        take_input(worker, client, worker->received, (size_t)length);
 }
 
 static void poll_for(struct zk_worker *worker, struct zk_client *client)
@@ -343,7 +312,7 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
     if (event.events == client->polled)
         return;
     client->polled = event.events;
-    epoll_ctl(worker->epoll, EPOLL_CTL_MOD, client->fd, &event);
+    epoll_ctl(worker->epoll, EPOLL_CTL_MOD, client->transport.fd, &event);
 }
 
 // Sends the pending output, then closes the connection or updates its epoll events.
@@ -352,10 +321,10 @@ static void flush_client(struct zk_worker *worker, struct zk_client *client)
     size_t unsent = client->out.length - client->sent;
 
     if (client->phase != ZK_LOST)
-        transmit(client);
+        zk_client_transmit(client);
     if (client->phase == ZK_CLOSING && client->out.length == client->sent) {
         client->phase = ZK_HALF_CLOSED;
-        shutdown(client->fd, SHUT_WR);
+        transport_end_output(&client->transport);
         set_deadline(worker, client, clock_monotonic_ns() + CLOSING_MS * NS_PER_MS);
     }
     if (client->phase == ZK_LOST || !zk_client_account(client)) {
@@ -377,7 +346,7 @@ static void flush_clients(struct zk_worker *worker)
     while ((link = fifo_pop(&touched)) != NULL) {
         struct zk_client *client = CONTAINER_OF(link, struct zk_client, touched);
         client->is_touched = false;
-        if (client->fd >= 0)
+        if (client->transport.fd >= 0)
             flush_client(worker, client);
         else
             release(worker, client);
@@ -435,7 +404,7 @@ static void fire(void *context, struct zk_watcher *watcher, const struct zk_noti
     if (client->phase != ZK_SERVED ||
         client->out.length - client->sent < client->held + EVENT_FLUSH_BYTES)
         return;
-    transmit(client);
+    zk_client_transmit(client);
     make_due(context, client); // its requests may have waited for the output to shrink
     if (!zk_client_account(client))
         client->phase = ZK_LOST;
@@ -554,7 +523,7 @@ static void run_due(struct zk_worker *worker, struct view *view)
         struct zk_client *client = CONTAINER_OF(fifo_pop(&worker->due), struct zk_client, due);
         worker->due_count--;
         client->is_due = false;
-        if (client->fd < 0) {
+        if (client->transport.fd < 0) {
             release(worker, client);
             continue;
         }

@@ -4,14 +4,15 @@
 // beside those of later iterations.
 #pragma once
 
+#include "edge/clients/transport.h"
 #include "zookeeper/service.h"
 
 struct zk_worker;
 
 // Starts the thread.
 struct zk_worker *zk_worker_start(struct zk_service *service);
-// Takes over a socket that edge/clients/admission.h has counted. Thread: any, as for the next two.
-void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address);
+// Takes over a connection that the admission has counted. Thread: any, as for the next two.
+void zk_worker_adopt(struct zk_worker *worker, struct transport transport);
 // See zookeeper_session_changed.
 void zk_worker_session_changed(struct zk_worker *worker, uint64_t session);
 // Reports that `service->answered` has advanced.

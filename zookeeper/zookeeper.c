@@ -20,7 +20,7 @@ enum {
 struct zookeeper {
     struct zk_service service;
     struct zk_worker **workers; // owned, settings.workers of them
-    unsigned adopted;           // sockets so far, for the round robin; only the door uses it
+    atomic_uint adopted;        // connections so far, for the round robin
 };
 
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
@@ -48,13 +48,13 @@ static int judge(const char *bytes, size_t length)
     return length >= ZK_FOUR_LETTER_BYTES ? FIRST_ZOOKEEPER : FIRST_UNKNOWN;
 }
 
-static void adopt(void *context, int fd, const struct client_address *address, int first)
+static void adopt(void *context, struct transport transport, int first)
 {
     struct zookeeper *zookeeper = context;
-    unsigned number = zookeeper->adopted++;
+    unsigned number = atomic_fetch_add(&zookeeper->adopted, 1);
 
     (void)first;
-    zk_worker_adopt(zookeeper->workers[number % zookeeper->service.settings.workers], fd, address);
+    zk_worker_adopt(zookeeper->workers[number % zookeeper->service.settings.workers], transport);
 }
 
 // The protocol has no message for a refusal. A client whose connection is closed tries another

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "api/http/http.h"
+#include "api/http/http1.h"
 #include "api/long_read.h"
 #include "api/request.h"
 #include "base/assert.h"
@@ -35,7 +36,7 @@ static void init_service(struct service *service, const struct api_options *opti
         .allowed_origins = options->allowed_origins,
         .token_origins = options->token_origins,
         .header_bytes = options->limits.header_bytes,
-        .header_memory = http_head_memory(&options->limits),
+        .header_memory = http1_head_memory(&options->limits),
     };
     backend->status(backend->context, &status);
     atomic_init(&service->node, status.node);

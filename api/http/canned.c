@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/http/exchange.h"
 #include "base/assert.h"
 
 static const char *reason_phrase(int status)
@@ -64,10 +65,6 @@ static size_t alive(const struct service *service, char into[CANNED_MAX])
 
 size_t canned_refusal(struct service *service, bool probes, enum error error, char into[CANNED_MAX])
 {
-    const char *detail =
-        error == ERROR_OVERLOADED
-            ? "the server has reached its connection limit (--max-connections)"
-            : "this address has reached its connection limit (--max-connections-per-address)";
-
-    return probes ? alive(service, into) : canned_reply(service, error, detail, into);
+    return probes ? alive(service, into)
+                  : canned_reply(service, error, exchange_detail(error), into);
 }

@@ -3,12 +3,10 @@
 // closed, and its descriptor from being reused, while another thread shuts it down.
 #include "api/http/connection.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "api/http/dispatch.h"
+#include "api/http/exchange.h"
 #include "api/http/canned.h"
 #include "base/clock.h"
 #include "base/memory.h"
@@ -35,36 +33,30 @@ static void set_ack_timeout(struct request *request, uint32_t milliseconds)
     struct connection *connection = connection_of(request);
 
     atomic_store(&connection->has_own_timeout, true);
-    client_host_set_timeout(connection->wire, milliseconds);
+    client_host_set_timeout(connection->client.wire, milliseconds);
 }
 
 static bool has_room(struct request *request)
 {
-    return client_host_has_room(connection_of(request)->wire);
+    return client_host_has_room(connection_of(request)->client.wire);
 }
 
 static bool is_acknowledged(struct request *request, uint32_t milliseconds)
 {
-    return client_host_answers(connection_of(request)->wire, milliseconds);
+    return client_host_answers(connection_of(request)->client.wire, milliseconds);
 }
 
 static struct rebind_request inspect(struct request *request)
 {
-    return rebind_inspect(connection_of(request)->wire, request->timing.begun_ns);
+    return rebind_inspect(connection_of(request)->client.wire, request->timing.begun_ns);
 }
 
-// Increments `parked` before it reads `closed`, so that either http_stop sees the count or this
-// function sees `closed`.
 static bool park(struct request *request)
 {
     struct connection *connection = connection_of(request);
-    struct connections *connections = connection->owner;
 
-    atomic_fetch_add(&connections->parked, 1);
-    if (atomic_load(&connections->closed)) {
-        atomic_fetch_sub(&connections->parked, 1);
+    if (!exchange_park(request))
         return false;
-    }
     connection->parked = true;
     MHD_suspend_connection(connection->handle);
     if (request->gone != NULL)
@@ -78,34 +70,39 @@ void connection_leave_park(struct connection *connection)
 
     if (request->gone != NULL)
         hangups_disarm(request->service->frontend->hangups, &connection->hangup);
-    request->gone = NULL;
     connection->parked = false;
-    atomic_fetch_sub(&connection->owner->parked, 1);
+    exchange_leave_park(request);
 }
 
 static void unpark(struct request *request)
 {
     struct connection *connection = connection_of(request);
 
-    worker_resume(connection->worker, &connection->resume);
+    worker_post(connection->library->worker, &connection->resume);
 }
 
 static void unpark_later(struct request *request)
 {
     struct connection *connection = connection_of(request);
 
-    worker_resume_later(connection->worker, &connection->resume);
+    worker_post_later(connection->library->worker, &connection->resume);
 }
 
-bool connection_yield(struct connection *connection)
+static void resume(struct worker_task *task)
 {
-    struct request *request = &connection->request;
+    struct connection *connection = CONTAINER_OF(task, struct connection, resume);
 
-    if (!worker_is_late(connection->worker) || dispatch_is_urgent(request) || !park(request))
-        return false;
-    unpark_later(request);
-    return true;
+    connection->library->due = true;
+    MHD_resume_connection(connection->handle);
 }
+
+static const struct carrier carrier = {.park = park,
+                                       .unpark = unpark,
+                                       .unpark_later = unpark_later,
+                                       .set_ack_timeout = set_ack_timeout,
+                                       .is_acknowledged = is_acknowledged,
+                                       .has_room = has_room,
+                                       .inspect = inspect};
 
 // ---- The list and the phases -------------------------------------------------------------------
 
@@ -114,13 +111,6 @@ void connections_init(struct connections *connections, struct service *service)
     pthread_mutex_init(&connections->lock, NULL);
     LIST_INIT(&connections->list);
     connections->service = service;
-    service->park = park;
-    service->unpark = unpark;
-    service->unpark_later = unpark_later;
-    service->set_ack_timeout = set_ack_timeout;
-    service->is_acknowledged = is_acknowledged;
-    service->has_room = has_room;
-    service->inspect = inspect;
 }
 
 void connections_deinit(struct connections *connections)
@@ -128,29 +118,19 @@ void connections_deinit(struct connections *connections)
     pthread_mutex_destroy(&connections->lock);
 }
 
-// Returns the client's TCP socket. With TLS this is a duplicate, because the tunnel may close its
-// own descriptor at any time. If no descriptor is left, falls back to `fd`, which shows that the
-// client has disconnected, but not why.
-static int wire_of(int fd, const struct client_address *address)
-{
-    int wire = address->wire != 0 ? fcntl(address->wire, F_DUPFD_CLOEXEC, 0) : fd;
-
-    return wire >= 0 ? wire : fd;
-}
-
 struct connection *connections_open(struct connections *connections, int fd,
-                                    const struct client_address *address)
+                                    const struct client *client)
 {
     struct connection *connection = memory_zalloc(sizeof *connection);
 
     connection->request.service = connections->service;
     connection->owner = connections;
     connection->fd = fd;
-    connection->address = *address;
-    if (address->subject != NULL)
-        connection->address.subject = connection->subject = memory_string(address->subject);
-    connection->request.client = &connection->address;
-    connection->wire = connection->hangup.fd = wire_of(fd, address);
+    connection->client = *client;
+    connection->request.carrier = &carrier;
+    connection->request.client = &connection->client.address;
+    connection->resume.run = resume;
+    connection->hangup.fd = client->wire;
     atomic_init(&connection->since_ns, clock_monotonic_ns());
     pthread_mutex_lock(&connections->lock);
     LIST_INSERT_HEAD(&connections->list, connection, link);
@@ -163,10 +143,7 @@ void connections_close(struct connections *connections, struct connection *conne
     pthread_mutex_lock(&connections->lock);
     LIST_REMOVE(connection, link);
     pthread_mutex_unlock(&connections->lock);
-    if (connection->wire != connection->fd)
-        close(connection->wire);
     request_deinit(&connection->request);
-    free(connection->subject);
     free(connection);
 }
 
@@ -183,11 +160,9 @@ bool connection_enter(struct connection *connection, enum connection_phase from,
 
 void connection_progress(struct connection *connection, size_t bytes)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-    uint64_t since_ns = atomic_load_explicit(&connection->since_ns, memory_order_relaxed) +
-                        bytes * ns_per_s / BODY_LEAST_RATE;
+    uint64_t since_ns = atomic_load_explicit(&connection->since_ns, memory_order_relaxed);
 
-    atomic_store_explicit(&connection->since_ns, since_ns < now_ns ? since_ns : now_ns,
+    atomic_store_explicit(&connection->since_ns, exchange_credit(since_ns, bytes),
                           memory_order_relaxed);
 }
 
@@ -208,7 +183,7 @@ void connection_refuse(struct connection *connection, enum connection_phase phas
 bool connection_is_lost(const struct connection *connection)
 {
     // No events: poll reports only errors and hangups.
-    struct pollfd wire = {.fd = connection->wire};
+    struct pollfd wire = {.fd = connection->client.wire};
 
     return poll(&wire, 1, 0) > 0;
 }
@@ -237,9 +212,8 @@ void connections_expire(struct connections *connections, uint64_t reading_before
         bool trickles = phase == PHASE_IDLE && since_ns < idle_before_ns &&
                         (at->reader.since_ns == 0 || since_ns < pause_before_ns);
         if (slow || trickles)
-            connection_refuse(
-                at, phase, ERROR_REQUEST_TIMEOUT,
-                "the request stopped arriving, or arrived too slowly (--request-timeout)");
+            connection_refuse(at, phase, ERROR_REQUEST_TIMEOUT,
+                              exchange_detail(ERROR_REQUEST_TIMEOUT));
     }
     pthread_mutex_unlock(&connections->lock);
 }
@@ -264,7 +238,8 @@ void connections_check_readers(struct connections *connections, uint64_t now_ns,
     for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
          at = LIST_NEXT(at, link)) {
         if (!atomic_load(&at->has_own_timeout) && may_have_unread_output(at))
-            pausing_reader_check(&at->reader, at->wire, now_ns, CONNECTION_TIMEOUT_MS, spared);
+            pausing_reader_check(&at->reader, at->client.wire, now_ns, CONNECTION_TIMEOUT_MS,
+                                 spared);
     }
     pthread_mutex_unlock(&connections->lock);
 }
@@ -273,7 +248,8 @@ static bool has_sent(const struct connection *connection)
 {
     char byte;
 
-    return recv(connection->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) > 0;
+    return recv(connection->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) > 0 ||
+           recv(connection->client.wire, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) > 0;
 }
 
 bool connections_expect(struct connections *connections, uint64_t since_ns)

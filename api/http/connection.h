@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The open connections, each with its one request, and the deadlines for slow senders. The total
-// deadline of a request is enforced here, because the HTTP library's timeout restarts with every
-// byte.
+// The open connections of HTTP/1.1, each with its one request, and the deadlines for slow senders.
+// The total deadline of a request is enforced here, because the HTTP library's timeout restarts
+// with every byte.
 #pragma once
 
 #include <pthread.h>
@@ -11,6 +11,7 @@
 #include "edge/clients/hangup.h"
 #include "edge/protocol.h"
 #include "api/http/kept_replies.h"
+#include "api/http/relay.h"
 #include "api/request.h"
 #include "api/http/worker.h"
 
@@ -28,21 +29,33 @@ enum connection_output {
     OUTPUT_SENDING, // a reply is being sent
 };
 
+// What the connections of one worker share.
+struct library {
+    struct worker *worker;
+    struct kept_replies *kept;
+    bool due;           // the library must run in this iteration
+    unsigned idle_runs; // consecutive runs without an event or a callback
+};
+
+// What is known of a client before the library has its connection.
+struct client {
+    struct client_address address; // first, because the library takes this struct for an address
+    int wire;                      // its TCP socket
+    struct relay *relay;           // NULL without TLS; it owns `wire` and the address's subject
+};
+
 struct connection {
     struct request request;
     LIST_ENTRY(connection) link;
     struct connections *owner;
     void *handle;           // the HTTP library's connection
     const char *target_end; // end of the target in the library's buffer
-    struct worker *worker;
-    struct worker_resume resume; // used while the connection is being resumed
-    struct kept_replies *kept;   // the worker's cache of responses
-    struct kept_reply *used;     // the cached response being sent; usually NULL
-    int fd;
-    int wire;             // the client's TCP socket: `fd` itself or, with TLS, an owned duplicate
-    struct hangup hangup; // watches `wire`
-    struct client_address address;
-    char *subject;                 // owns `address.subject`
+    struct library *library;
+    struct worker_task resume;
+    struct kept_reply *used; // the cached response being sent; usually NULL
+    int fd;                  // the library's socket: `client.wire` itself, or the end of a tunnel
+    struct client client;
+    struct hangup hangup;          // watches `client.wire`
     atomic_int phase;              // enum connection_phase
     atomic_uint_fast64_t since_ns; // when the phase began
     atomic_bool has_own_timeout;   // the request has set its own acknowledgement timeout
@@ -60,26 +73,19 @@ struct connections {
     pthread_mutex_t lock; // guards `list`; held while another thread uses a worker's socket
     LIST_HEAD(, connection) list;
     struct service *service;
-    atomic_size_t parked;
-    atomic_bool closed; // parking is refused
 };
 
-// Also sets the callbacks in `service`, such as `park`.
 void connections_init(struct connections *connections, struct service *service);
 void connections_deinit(struct connections *connections);
 // Creates a connection and adds it to the list.
 struct connection *connections_open(struct connections *connections, int fd,
-                                    const struct client_address *address);
+                                    const struct client *client);
 // Removes the connection from the list and frees it. Call this before its socket is closed.
 void connections_close(struct connections *connections, struct connection *connection);
 
 // Ends the parked state when the worker gets the request back: it was resumed, or its client
 // disconnected.
 void connection_leave_park(struct connection *connection);
-// Yields to other requests if the worker's current iteration has taken too long, unless the request
-// is urgent (dispatch_is_urgent). Returns true if the request is parked; it then continues in a
-// later iteration.
-bool connection_yield(struct connection *connection);
 
 // Changes the phase from `from` to `to`. Returns false if the connection is in another phase, for
 // example because it has expired.
@@ -90,9 +96,7 @@ bool connection_enter(struct connection *connection, enum connection_phase from,
 // connection has become idle or begun a request after `since_ns`. Thread: any.
 bool connections_expect(struct connections *connections, uint64_t since_ns);
 
-// connection_progress extends the request's deadline for `bytes` of body. A body that arrives at
-// BODY_LEAST_RATE or faster never times out.
-enum { BODY_LEAST_RATE = 4096 }; // bytes per second
+// Extends the request's deadline for `bytes` of body.
 void connection_progress(struct connection *connection, size_t bytes);
 // If the connection is in `phase`, sends a problem directly to its socket and shuts it down.
 // Thread: the worker's, or any that holds the list's lock.
@@ -106,10 +110,6 @@ bool connection_is_lost(const struct connection *connection);
 // error, because the library closes such a connection only at the next event on its socket. Thread:
 // the worker's.
 void connection_abort_reply(struct connection *connection);
-
-// How long the reader of a backup may pause: as long as the file is kept open for the download. All
-// other clients get --idle-timeout.
-enum { PAUSE_MAX_S = 3600 };
 
 // Sends 408 to, and shuts down, connections that have been reading since before `reading_before_ns`
 // or idle since before `idle_before_ns`. The library closes silent connections earlier. So such an

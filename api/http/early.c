@@ -51,7 +51,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     struct early *early = CONTAINER_OF(wait, struct early, wait);
 
     early->reasons |= reasons;
-    early->request->service->unpark_later(early->request);
+    early->request->carrier->unpark_later(early->request);
 }
 
 static void gone(struct request *request)
@@ -105,7 +105,7 @@ void early_hold(struct request *request, void (*keep_going)(struct request *requ
     }
     request->finish = finish;
     request->gone = gone;
-    if (!service->park(request)) {
+    if (!request->carrier->park(request)) {
         request->gone = NULL;
         refuse(request, ERROR_DRAINING);
         return;
@@ -115,5 +115,5 @@ void early_hold(struct request *request, void (*keep_going)(struct request *requ
         return;
     if (added != HUB_LATE)
         early->reasons |= added == HUB_ENDED ? HUB_GONE : HUB_DRAINING;
-    service->unpark(request);
+    request->carrier->unpark(request);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The HTTP server. This interface hides libmicrohttpd from the rest of the program.
+// The HTTP server. This interface hides its libraries from the rest of the program.
 #pragma once
 
 #include "api/request.h"
@@ -8,11 +8,8 @@
 
 struct http;
 
-// Starts the worker threads, and sets the callbacks in `service`, such as `park`. Errors: IO.
+// Starts the worker threads. Errors: IO.
 enum error http_start(struct service *service, struct http **http, struct failure *failure);
-// Returns how much of a connection's memory a request head may use, so that the head of any reply
-// still fits.
-size_t http_head_memory(const struct api_limits *limits);
 // Returns the HTTP protocol for the door. Valid until http_stop.
 struct protocol http_protocol(struct http *http);
 // Waits until the requests in flight are answered, stops the workers and frees everything. Clients

@@ -5,14 +5,12 @@
 
 #include <stdlib.h>
 
+#include "api/http/exchange.h"
 #include "api/http/http_reply.h"
 #include "api/wire/stream.h"
 #include "base/memory.h"
 
-enum {
-    BLOCK_BYTES = 1024,   // unused for chunked replies, which are read into the send buffer
-    FREE_BYTES = 4 << 10, // a piece up to this size is not charged to the budget
-};
+enum { BLOCK_BYTES = 1024 }; // unused for chunked replies, which are read into the send buffer
 
 struct reading {
     struct connection *connection;
@@ -23,7 +21,7 @@ static void resume(void *context)
 {
     struct connection *connection = context;
 
-    connection->request.service->unpark_later(&connection->request);
+    connection->request.carrier->unpark_later(&connection->request);
 }
 
 static void hang_up(void *context, bool left)
@@ -39,21 +37,20 @@ static ssize_t read_next(void *context, uint64_t position, char *into, size_t ro
     struct request *request = &reading->connection->request;
 
     (void)position;
-    worker_progress(reading->connection->worker);
+    reading->connection->library->idle_runs = 0;
     if (reading->connection->parked)
         connection_leave_park(reading->connection);
-    if (connection_yield(reading->connection))
+    if (exchange_yield(request, reading->connection->library->worker))
         return 0;
     ssize_t length = stream_read(reading->stream, into, room);
-    size_t held = stream_held(reading->stream);
-    request_hold(request, held > FREE_BYTES ? held : 0);
+    exchange_hold_stream(request, 0);
     if (length > 0) {
         atomic_store(&reading->connection->output, OUTPUT_RECENT);
         return length;
     }
     if (length == STREAM_AT_END)
         return MHD_CONTENT_READER_END_OF_STREAM;
-    bool waits = length == 0 && request->service->park(request);
+    bool waits = length == 0 && request->carrier->park(request);
     if (!waits && (length == STREAM_BROKEN_OFF || stream_is_cut(reading->stream))) {
         connection_abort_reply(reading->connection);
         return MHD_CONTENT_READER_END_WITH_ERROR;

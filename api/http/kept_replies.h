@@ -9,20 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "api/http/reply_head.h"
 #include "base/map.h"
-
-// What is fixed in a cached response: its length, and which headers it has.
-struct reply_shape {
-    size_t length;
-    const char *content_type; // static text, or NULL
-    bool etag;
-    bool curlew_stat;
-    bool raw;
-    bool local;
-    bool timed; // Server-Timing
-    bool route; // Curlew-Route
-    bool v1;    // under /v1/
-};
 
 struct kept_reply {
     struct map_link link; // used while the reply is in the cache

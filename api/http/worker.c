@@ -1,80 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each iteration waits for the daemon's epoll descriptor or for the inbox, processes what other
-// threads put into the inbox, and runs the daemon without blocking. Only this thread uses the
-// daemon while it runs.
+// A post costs a system call only if the thread sleeps. The eventfd is edge-triggered, so it is
+// never read.
 #include "api/http/worker.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <pthread.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "edge/clients/admission.h"
 
 enum {
+    EVENTS = 256, // per iteration; epoll reports the other sockets first in the next one
     LATER_GROUP = 256,
     LATE_NS =
         20000000, // Shorter than one step of the session clock (server/sessions/heard_time.h).
-    IDLE_ITERATIONS_MAX = 64,
-    IDLE_MS = 10,
-};
-
-struct arrival {
-    struct fifo_link link;
-    int fd;
-    struct client_address address;
 };
 
 struct worker {
-    struct MHD_Daemon *daemon;
-    struct admission *admission;
-    atomic_size_t *adopting;
+    int (*finish)(void *context);
+    void *context;
     struct busy_timer *timer;
     pthread_t thread;
-    unsigned idle_iterations; // consecutive iterations without an event or a callback
-    int wake;                 // eventfd, signalled when the inbox becomes non-empty
-    pthread_mutex_t lock;     // guards the inbox: all fields below
-    struct fifo arrivals;
-    struct fifo resumes;
+    int epoll;
+    int wake;             // eventfd
+    pthread_mutex_t lock; // guards the inbox: all fields below
+    struct fifo tasks;
     struct fifo later;
-    bool stopping;
+    bool asleep; // the next post must wake the thread
 };
 
-static void post(struct worker *worker, struct fifo *queue, struct fifo_link *link)
+static void post(struct worker *worker, struct fifo *queue, struct worker_task *task)
 {
     pthread_mutex_lock(&worker->lock);
-    bool first =
-        fifo_empty(&worker->arrivals) && fifo_empty(&worker->resumes) && fifo_empty(&worker->later);
-    fifo_push(queue, link);
+    bool asleep = worker->asleep;
+    worker->asleep = false;
+    fifo_push(queue, &task->link);
     pthread_mutex_unlock(&worker->lock);
-    if (first)
+    if (asleep)
         eventfd_write(worker->wake, 1);
 }
 
-void worker_adopt(struct worker *worker, int fd, const struct client_address *address)
+void worker_post(struct worker *worker, struct worker_task *task)
 {
-    struct arrival *arrival = memory_zalloc(sizeof *arrival);
-
-    arrival->fd = fd;
-    arrival->address = *address;
-    atomic_fetch_add(worker->adopting, 1);
-    post(worker, &worker->arrivals, &arrival->link);
+    post(worker, &worker->tasks, task);
 }
 
-void worker_resume(struct worker *worker, struct worker_resume *resume)
+void worker_post_later(struct worker *worker, struct worker_task *task)
 {
-    post(worker, &worker->resumes, &resume->link);
+    post(worker, &worker->later, task);
 }
 
-void worker_resume_later(struct worker *worker, struct worker_resume *resume)
+bool worker_watch(struct worker *worker, struct worker_socket *socket, uint32_t events)
 {
-    post(worker, &worker->later, &resume->link);
+    struct epoll_event event = {.events = events, .data.ptr = socket};
+    int operation = socket->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+
+    if (events == socket->events)
+        return true;
+    if (epoll_ctl(worker->epoll, events == 0 ? EPOLL_CTL_DEL : operation, socket->fd, &event) != 0)
+        return false;
+    socket->events = events;
+    return true;
 }
 
 bool worker_is_late(const struct worker *worker)
@@ -82,122 +72,80 @@ bool worker_is_late(const struct worker *worker)
     return busy_timer_ns(worker->timer) > LATE_NS;
 }
 
-void worker_progress(struct worker *worker)
+// Returns false if tasks are waiting.
+static bool fall_asleep(struct worker *worker)
 {
-    worker->idle_iterations = 0;
+    pthread_mutex_lock(&worker->lock);
+    bool asleep = worker->asleep = fifo_empty(&worker->tasks) && fifo_empty(&worker->later);
+    pthread_mutex_unlock(&worker->lock);
+    return asleep;
 }
 
-static void adopt(struct worker *worker, struct arrival *arrival)
-{
-    const struct sockaddr *address = &arrival->address.any;
-
-    // The library copies as many bytes of the address as it is given, without interpreting them.
-    if (MHD_add_connection(worker->daemon, arrival->fd, address, sizeof arrival->address) !=
-        MHD_YES) {
-        // The library has closed the socket.
-        atomic_fetch_sub(worker->adopting, 1);
-        admission_leave(worker->admission, address);
-    }
-    free(arrival);
-}
-
-// Moves up to LATER_GROUP entries from `later` to `resumes`, and wakes the next iteration if any
-// are left. Requires the lock.
-static void take_group(struct worker *worker, struct fifo *resumes)
-{
-    struct fifo_link *link;
-
-    for (int i = 0; i < LATER_GROUP && (link = fifo_pop(&worker->later)) != NULL; i++)
-        fifo_push(resumes, link);
-    if (!fifo_empty(&worker->later))
-        eventfd_write(worker->wake, 1);
-}
-
-// Processes the inbox. Returns false if the thread must stop.
-static bool drain_inbox(struct worker *worker)
+static void run_tasks(struct worker *worker)
 {
     struct fifo_link *link;
 
     pthread_mutex_lock(&worker->lock);
-    struct fifo arrivals = fifo_take(&worker->arrivals);
-    struct fifo resumes = fifo_take(&worker->resumes);
-    take_group(worker, &resumes);
-    bool stopping = worker->stopping;
+    struct fifo tasks = fifo_take(&worker->tasks);
+    for (int i = 0; i < LATER_GROUP && (link = fifo_pop(&worker->later)) != NULL; i++)
+        fifo_push(&tasks, link);
+    worker->asleep = false;
     pthread_mutex_unlock(&worker->lock);
-    while ((link = fifo_pop(&resumes)) != NULL)
-        MHD_resume_connection(CONTAINER_OF(link, struct worker_resume, link)->connection);
-    while ((link = fifo_pop(&arrivals)) != NULL)
-        adopt(worker, CONTAINER_OF(link, struct arrival, link));
-    return !stopping;
-}
-
-// If the first line of a chunk does not fit into its memory, libmicrohttpd 0.9.75 makes no progress
-// but asks to be called again immediately, until the request times out. So wait IDLE_MS after more
-// than IDLE_ITERATIONS_MAX idle iterations. Fewer are normal: the library reads the end of a head
-// that barely fits at 128 bytes per iteration.
-static int wait_ms(const struct worker *worker)
-{
-    MHD_UNSIGNED_LONG_LONG timeout_ms;
-
-    if (MHD_get_timeout(worker->daemon, &timeout_ms) != MHD_YES)
-        return -1;
-    if (worker->idle_iterations > IDLE_ITERATIONS_MAX && timeout_ms < IDLE_MS)
-        return IDLE_MS;
-    return timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX;
+    while ((link = fifo_pop(&tasks)) != NULL) {
+        struct worker_task *task = CONTAINER_OF(link, struct worker_task, link);
+        task->run(task);
+    }
 }
 
 static void *run(void *argument)
 {
     struct worker *worker = argument;
-    struct pollfd sources[2] = {
-        {.fd = MHD_get_daemon_info(worker->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
-         .events = POLLIN},
-        {.fd = worker->wake, .events = POLLIN}};
-    eventfd_t ignored;
-    bool running = true;
+    struct epoll_event events[EVENTS];
 
     pthread_setname_np(pthread_self(), "http");
-    while (running) {
-        int ready = poll(sources, 2, wait_ms(worker));
-        ASSERT(ready >= 0 || errno == EINTR);
-        worker->idle_iterations = ready > 0 ? 0 : worker->idle_iterations + 1;
+    for (int wait_ms = 0; wait_ms != WORKER_DONE;) {
+        int count = epoll_wait(worker->epoll, events, EVENTS, fall_asleep(worker) ? wait_ms : 0);
+        ASSERT(count >= 0 || errno == EINTR);
         busy_timer_begin(worker->timer);
-        if ((sources[1].revents & POLLIN) != 0) {
-            eventfd_read(worker->wake, &ignored);
-            running = drain_inbox(worker);
+        run_tasks(worker);
+        for (int i = 0; i < count; i++) {
+            struct worker_socket *socket = events[i].data.ptr;
+            if (socket != NULL && socket->events != 0)
+                socket->ready(socket, events[i].events);
         }
-        MHD_run(worker->daemon);
+        wait_ms = worker->finish(worker->context);
         busy_timer_end(worker->timer);
     }
     return NULL;
 }
 
-struct worker *worker_start(struct MHD_Daemon *daemon, struct frontend *frontend,
-                            atomic_size_t *adopting)
+struct worker *worker_new(struct busy_timers *timers)
 {
     struct worker *worker = memory_zalloc(sizeof *worker);
+    struct epoll_event event = {.events = EPOLLIN | EPOLLET};
 
-    worker->daemon = daemon;
-    worker->admission = frontend->admission;
-    worker->adopting = adopting;
-    worker->timer = busy_timers_join(&frontend->busy_timers);
+    worker->timer = busy_timers_join(timers);
+    worker->epoll = epoll_create1(EPOLL_CLOEXEC);
     worker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    ASSERT(worker->wake >= 0);
+    ASSERT(worker->epoll >= 0 && worker->wake >= 0);
+    ASSERT(epoll_ctl(worker->epoll, EPOLL_CTL_ADD, worker->wake, &event) == 0);
     pthread_mutex_init(&worker->lock, NULL);
-    int failed = pthread_create(&worker->thread, NULL, run, worker);
-    ASSERT(failed == 0);
     return worker;
 }
 
-void worker_stop(struct worker *worker)
+void worker_start(struct worker *worker, int (*finish)(void *context), void *context)
 {
-    pthread_mutex_lock(&worker->lock);
-    worker->stopping = true;
-    pthread_mutex_unlock(&worker->lock);
-    eventfd_write(worker->wake, 1);
-    pthread_join(worker->thread, NULL);
-    MHD_stop_daemon(worker->daemon);
+    worker->finish = finish;
+    worker->context = context;
+    ASSERT(pthread_create(&worker->thread, NULL, run, worker) == 0);
+}
+
+void worker_free(struct worker *worker)
+{
+    if (worker->finish != NULL)
+        pthread_join(worker->thread, NULL);
     pthread_mutex_destroy(&worker->lock);
     close(worker->wake);
+    close(worker->epoll);
     free(worker);
 }

@@ -1,43 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-// A worker is one thread that runs the event loop of one libmicrohttpd daemon.
-//
-// The library's own threads are not used, for two reasons. First, their loop blocks for ever when
-// the number of ready sockets is exactly what one epoll_wait can return (128 in version 0.9.75):
-// the library takes a full array as a sign of more, and waits again with the same timeout. Second,
-// each resume from another thread costs them a system call, while here a whole burst costs one.
+// A worker is one thread with an event loop. An iteration runs the tasks that were posted to it,
+// serves the sockets that are ready, and ends with its owner's `finish`.
 #pragma once
 
-#include <microhttpd.h>
 #include <stdbool.h>
+#include <stdint.h>
 
-#include "edge/clients/client_address.h"
-#include "edge/frontend.h"
 #include "base/fifo.h"
+#include "edge/clients/busy.h"
 
 struct worker;
 
-// Takes over a daemon that was started with epoll, without threads and without a listening socket,
-// and starts the thread. `adopting` counts the sockets that no daemon has taken yet; the caller
-// must decrement it for each new connection. `adopting` and `frontend` are borrowed. Ownership:
-// worker_stop.
-struct worker *worker_start(struct MHD_Daemon *daemon, struct frontend *frontend,
-                            atomic_size_t *adopting);
-// Hands over an accepted, non-blocking socket. Thread: any.
-void worker_adopt(struct worker *worker, int fd, const struct client_address *address);
-// worker_resume resumes a connection that is suspended on this worker. The caller provides this
-// struct, and must keep it valid until the connection's handler is called again. Thread: any.
-struct worker_resume {
+// The caller provides this struct, and must keep it valid until `run` is called.
+struct worker_task {
     struct fifo_link link;
-    struct MHD_Connection *connection;
+    void (*run)(struct worker_task *task);
 };
-void worker_resume(struct worker *worker, struct worker_resume *resume);
-// Like worker_resume, for one of many connections that are woken together. These are resumed in
-// groups, so that a worker_resume in between does not wait for all of them.
-void worker_resume_later(struct worker *worker, struct worker_resume *resume);
-// Records that the daemon has called back, so this iteration is not idle. Thread: the worker's.
-void worker_progress(struct worker *worker);
+
+// Zero it, and set `fd` and `ready`. Free it only in `finish`, because an event of the current
+// iteration may refer to it.
+struct worker_socket {
+    int fd;
+    uint32_t events; // those that it waits for
+    void (*ready)(struct worker_socket *socket, uint32_t events);
+};
+
+enum { WORKER_FOR_EVER = INT32_MAX, WORKER_DONE = -1 };
+
+// Creates a worker without its thread. Ownership: worker_free.
+struct worker *worker_new(struct busy_timers *timers);
+// Starts the thread. `finish` returns the longest wait before the next iteration in ms, or
+// WORKER_DONE to end the thread.
+void worker_start(struct worker *worker, int (*finish)(void *context), void *context);
+// Waits until the thread has ended, and frees the worker.
+void worker_free(struct worker *worker);
+
+// Runs the task in the next iteration. Thread: any, also for worker_post_later.
+void worker_post(struct worker *worker, struct worker_task *task);
+// Like worker_post, for one of many tasks that are posted together. These run in groups, so that a
+// worker_post in between does not wait for all of them.
+void worker_post_later(struct worker *worker, struct worker_task *task);
+
+// Sets the epoll events that the socket waits for; they are level-triggered. With 0, not even a
+// hangup is reported. Returns false if the kernel is out of memory or at its limit. Thread: the
+// worker's, also for worker_is_late.
+bool worker_watch(struct worker *worker, struct worker_socket *socket, uint32_t events);
 // Returns whether this iteration has taken so long that its remaining work should wait for the next
-// one, to let newer and perhaps quicker requests run. Thread: the worker's.
+// one, to let newer and perhaps quicker requests run.
 bool worker_is_late(const struct worker *worker);
-// Stops the thread and the daemon, and frees the worker. No connection may be suspended.
-void worker_stop(struct worker *worker);

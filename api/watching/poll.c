@@ -132,7 +132,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     struct poll *poll = CONTAINER_OF(wait, struct poll, wait);
 
     poll->reasons |= reasons;
-    poll->request->service->unpark_later(poll->request);
+    poll->request->carrier->unpark_later(poll->request);
 }
 
 static void gone(struct request *request)
@@ -222,7 +222,7 @@ static void wait(struct poll *poll)
     choose_wakes(poll);
     request->finish = finish;
     request->gone = gone;
-    if (!service->park(request)) {
+    if (!request->carrier->park(request)) {
         request->gone = NULL;
         reply_problem(request, &problem);
         return;
@@ -234,7 +234,7 @@ static void wait(struct poll *poll)
         poll->reasons |= added == HUB_ENDED ? HUB_GONE : HUB_DRAINING;
     else if (clock_monotonic_ns() >= poll->wait.deadline_ns && !poll->last_check)
         poll->reasons |= HUB_DEADLINE;
-    service->unpark_later(request);
+    request->carrier->unpark_later(request);
 }
 
 // ---- The poll ----------------------------------------------------------------------------------

@@ -68,7 +68,7 @@ static bool is_path(const struct target *target, const char *path)
 enum error guard_transport(const struct client_address *client, const struct target *target,
                            struct problem *problem)
 {
-    if (client->wire != 0 || client_address_is_local(client) || is_path(target, "/livez") ||
+    if (client->encrypted || client_address_is_local(client) || is_path(target, "/livez") ||
         is_path(target, "/readyz"))
         return ERROR_OK;
     return problem_set(problem, ERROR_TLS_REQUIRED,

@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/credentials/tls_files.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -23,6 +24,8 @@ enum {
     // Maximum bytes received before the handshake completes or the next data arrives. Without it,
     // GnuTLS 3.7 would buffer up to 16 MB of one message.
     PREFACE_MAX = 64 << 10,
+    AHEAD_MAX = 48 << 10, // bytes that tls_read takes from the socket
+    CLOSED = -1,          // `read_error` after close_notify
 };
 
 enum file { CERTIFICATE, KEY, AUTHORITY, APART };
@@ -41,7 +44,8 @@ struct tls_context {
     struct tls_settings settings;
     bool mutual;            // both sides are nodes
     gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
-    pthread_mutex_t lock;   // protects the pointer `credentials`
+    gnutls_priority_t priorities;
+    pthread_mutex_t lock; // protects the pointer `credentials`
     struct credentials *credentials;
 };
 
@@ -54,6 +58,14 @@ struct tls {
     bool ended;           // the other side has closed its sending half
     const char *required; // ALPN protocol that must be negotiated; NULL: none
     unsigned wrong;       // faults of a client's certificate: gnutls_certificate_status_t
+    // After the handshake, GnuTLS no longer uses the socket itself:
+    bool established;
+    struct reader ahead;  // received bytes that GnuTLS has not taken; only during tls_read
+    int read_error;       // an errno or CLOSED, which every later read returns; 0: none
+    struct buffer unsent; // the end of a record that the socket has not taken
+    size_t owed;          // data in that record, which tls_write has not reported yet
+    int write_error;      // an errno, which every later write returns; 0: none
+    bool said_bye;
     char problem[PROBLEM_MAX];
 };
 
@@ -275,6 +287,8 @@ enum error tls_context_open(const struct tls_settings *settings, struct loader *
     made->settings = *settings;
     made->mutual = settings->authority != NULL && !settings->voluntary;
     pthread_mutex_init(&made->lock, NULL);
+    ASSERT(gnutls_priority_init(&made->priorities,
+                                made->mutual ? node_priorities : client_priorities, NULL) == 0);
     if (settings->authority == NULL)
         ASSERT(gnutls_session_ticket_key_generate(&made->tickets) == 0);
     enum error error = loader_add(loader, &use, failure);
@@ -311,6 +325,7 @@ void tls_context_free(struct tls_context *context)
     if (context->tickets.data != NULL)
         gnutls_memset(context->tickets.data, 0, context->tickets.size);
     gnutls_free(context->tickets.data);
+    gnutls_priority_deinit(context->priorities);
     pthread_mutex_destroy(&context->lock);
     free(context);
 }
@@ -328,28 +343,66 @@ static ssize_t refuse(struct tls *tls)
 
 // Reports EOF as EAGAIN. GnuTLS would treat EOF as the end of the whole session, although the other
 // side may still be reading.
+static ssize_t receive(struct tls *tls, void *into, size_t size)
+{
+    ssize_t got = recv(tls->fd, into, size, 0);
+
+    if (got != 0)
+        return got;
+    tls->ended = true;
+    errno = EAGAIN;
+    return -1;
+}
+
+static ssize_t take_ahead(struct tls *tls, void *into, size_t size)
+{
+    size_t length = reader_left(&tls->ahead) < size ? reader_left(&tls->ahead) : size;
+
+    if (length == 0) {
+        errno = EAGAIN;
+        return -1;
+    }
+    memcpy(into, reader_bytes(&tls->ahead, length), length);
+    return (ssize_t)length;
+}
+
+// GnuTLS asks for the header and the body of each record separately. A handshake reads exactly
+// these from the socket, so that it leaves the data that follows to poll.
 static ssize_t pull(gnutls_transport_ptr_t transport, void *into, size_t size)
 {
     struct tls *tls = transport;
 
     if (tls->preface > PREFACE_MAX)
         return refuse(tls);
-    ssize_t got = recv(tls->fd, into, size, 0);
+    ssize_t got = tls->established ? take_ahead(tls, into, size) : receive(tls, into, size);
     tls->preface += got > 0 ? (size_t)got : 0;
-    if (got == 0) {
-        tls->ended = true;
-        errno = EAGAIN;
-        got = -1;
-    }
     tls->error = got < 0 ? errno : 0;
     gnutls_transport_set_errno(tls->session, tls->error);
     return got;
 }
 
+// Returns the number of bytes that the socket has taken.
+static size_t send_some(struct tls *tls, const void *data, size_t length)
+{
+    ssize_t done = send(tls->fd, data, length, MSG_NOSIGNAL);
+
+    if (done < 0 && errno != EAGAIN && errno != EINTR)
+        tls->write_error = errno;
+    return done > 0 ? (size_t)done : 0;
+}
+
+// After the handshake, a write always succeeds for GnuTLS. If it had to repeat one, and read a
+// request for new keys in between, version 3.7 would send the data twice.
 static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t length)
 {
     struct tls *tls = transport;
 
+    if (tls->established) {
+        size_t sent = tls->unsent.length == 0 ? send_some(tls, data, length) : 0;
+        if (sent < length)
+            buffer_append(&tls->unsent, (const uint8_t *)data + sent, length - sent);
+        return (ssize_t)length;
+    }
     ssize_t done = send(tls->fd, data, length, MSG_NOSIGNAL);
     tls->error = done < 0 ? errno : 0;
     gnutls_transport_set_errno(tls->session, tls->error);
@@ -457,13 +510,14 @@ char *tls_subject(const struct tls *tls)
 
 static void offer_protocols(struct tls *tls, const struct tls_settings *settings)
 {
-    const char *const names[] = {settings->protocol, settings->fallback};
-    gnutls_datum_t protocols[2];
-    unsigned count = settings->fallback != NULL ? 2 : 1;
+    const char *const names[] = {settings->protocol, settings->fallbacks[0], settings->fallbacks[1],
+                                 NULL};
+    gnutls_datum_t protocols[3];
+    unsigned count = 0;
 
-    for (unsigned i = 0; i < count; i++)
-        protocols[i] = (gnutls_datum_t){.data = (unsigned char *)(uintptr_t)names[i],
-                                        .size = (unsigned)strlen(names[i])};
+    for (; names[count] != NULL; count++)
+        protocols[count] = (gnutls_datum_t){.data = (unsigned char *)(uintptr_t)names[count],
+                                            .size = (unsigned)strlen(names[count])};
     ASSERT(gnutls_alpn_set_protocols(tls->session, protocols, count,
                                      GNUTLS_ALPN_MANDATORY | GNUTLS_ALPN_SERVER_PRECEDENCE) == 0);
 }
@@ -481,8 +535,7 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
     tls->credentials = acquire(context);
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);
-    ASSERT(gnutls_priority_set_direct(
-               tls->session, context->mutual ? node_priorities : client_priorities, NULL) == 0);
+    ASSERT(gnutls_priority_set(tls->session, context->priorities) == 0);
     ASSERT(gnutls_credentials_set(tls->session, GNUTLS_CRD_CERTIFICATE, tls->credentials->gnutls) ==
            0);
     offer_protocols(tls, &context->settings);
@@ -503,6 +556,7 @@ void tls_free(struct tls *tls)
         return;
     gnutls_deinit(tls->session);
     release(tls->credentials);
+    buffer_deinit(&tls->unsent);
     free(tls);
 }
 
@@ -587,7 +641,8 @@ enum tls_step tls_handshake(struct tls *tls)
         return gnutls_record_get_direction(tls->session) == 1 ? TLS_WANTS_WRITE : TLS_WANTS_READ;
     if (code == 0)
         tls->preface = 0;
-    if (code == 0 && has_required_protocol(tls))
+    tls->established = code == 0 && has_required_protocol(tls);
+    if (tls->established)
         return TLS_DONE;
     if (code == 0)
         code = GNUTLS_E_NO_APPLICATION_PROTOCOL;
@@ -602,43 +657,108 @@ enum tls_step tls_handshake(struct tls *tls)
     return TLS_FAILED;
 }
 
+bool tls_is_modern(const struct tls *tls)
+{
+    gnutls_kx_algorithm_t exchange = gnutls_kx_get(tls->session);
+
+    return gnutls_protocol_get_version(tls->session) == GNUTLS_TLS1_3 ||
+           (gnutls_mac_get(tls->session) == GNUTLS_MAC_AEAD && exchange != GNUTLS_KX_RSA);
+}
+
+// Passes all of `ahead` to GnuTLS, which keeps an incomplete last record. Returns the length of the
+// data.
+static size_t decrypt(struct tls *tls, uint8_t *into, size_t size)
+{
+    size_t done = 0;
+
+    for (int empty = 0; reader_left(&tls->ahead) > 0 && tls->read_error == 0;) {
+        ssize_t got = gnutls_record_recv(tls->session, into + done, size - done);
+        if (got > 0) {
+            done += (size_t)got;
+            tls->preface = 0;
+            empty = 0;
+        } else if (got == 0) {
+            tls->read_error = CLOSED;
+        } else if (gnutls_error_is_fatal((int)got) || ++empty > WARNINGS_MAX) {
+            if (tls->error != EPROTO)
+                describe(tls, (int)got);
+            tls->read_error = EPROTO;
+        }
+    }
+    tls->ahead = (struct reader){0};
+    if (tls->read_error != 0)
+        shutdown(tls->fd, SHUT_RD); // the end may follow data, so poll has to report it
+    return done;
+}
+
+// A record that began in an earlier call can add TLS_RECORD_MAX bytes to the data of this one.
 ssize_t tls_read(struct tls *tls, void *into, size_t size)
 {
-    ssize_t got = gnutls_record_recv(tls->session, into, size);
+    uint8_t bytes[AHEAD_MAX];
 
-    for (int i = 0; i < WARNINGS_MAX && is_warning(got); i++)
-        got = gnutls_record_recv(tls->session, into, size);
-    if (got >= 0) {
-        tls->preface = 0;
-        return got;
+    ASSERT(size >= TLS_READ_LEAST);
+    if (tls->read_error == 0) {
+        size_t room = size - TLS_RECORD_MAX;
+        ssize_t got = recv(tls->fd, bytes, room < sizeof bytes ? room : sizeof bytes, 0);
+        if (got == 0)
+            errno = ECONNRESET;
+        if (got <= 0)
+            return -1;
+        reader_init(&tls->ahead, bytes, (size_t)got);
+        size_t done = decrypt(tls, into, size);
+        if (done > 0)
+            return (ssize_t)done;
     }
-    errno = got == GNUTLS_E_AGAIN && tls->ended ? ECONNRESET : errno_of(tls, (int)got);
+    if (tls->read_error == CLOSED)
+        return 0;
+    errno = tls->read_error != 0 ? tls->read_error : EAGAIN;
     return -1;
+}
+
+// Returns whether the socket has taken everything.
+static bool flush(struct tls *tls)
+{
+    struct buffer *unsent = &tls->unsent;
+
+    if (unsent->length > 0 && tls->write_error == 0) {
+        size_t sent = send_some(tls, unsent->data, unsent->length);
+        unsent->length -= sent;
+        memmove(unsent->data, unsent->data + sent, unsent->length);
+        if (unsent->length == 0)
+            buffer_deinit(unsent);
+    }
+    return unsent->length == 0 && tls->write_error == 0;
 }
 
 ssize_t tls_write(struct tls *tls, const void *data, size_t length)
 {
-    const uint8_t *at = data;
     size_t done = 0;
 
-    while (done < length) {
-        ssize_t part = gnutls_record_send(tls->session, at + done, length - done);
-        if (part < 0 && done > 0)
-            break;
-        if (part < 0) {
-            errno = errno_of(tls, (int)part);
-            return -1;
-        }
-        done += (size_t)part;
+    ASSERT(length >= tls->owed);
+    while (flush(tls)) {
+        done += tls->owed;
+        tls->owed = 0;
+        if (done == length)
+            return (ssize_t)done;
+        ssize_t part =
+            gnutls_record_send(tls->session, (const uint8_t *)data + done, length - done);
+        if (part < 0)
+            tls->write_error = EPROTO;
+        else
+            tls->owed = (size_t)part;
     }
-    return (ssize_t)done;
+    if (done > 0)
+        return (ssize_t)done;
+    errno = tls->write_error != 0 ? tls->write_error : EAGAIN;
+    return -1;
 }
 
 bool tls_bye(struct tls *tls)
 {
-    int code = gnutls_bye(tls->session, GNUTLS_SHUT_WR);
-
-    return code != GNUTLS_E_AGAIN && code != GNUTLS_E_INTERRUPTED;
+    if (tls->established && !tls->said_bye && tls->write_error == 0)
+        gnutls_bye(tls->session, GNUTLS_SHUT_WR);
+    tls->said_bye = true;
+    return flush(tls) || tls->write_error != 0;
 }
 
 const char *tls_problem(const struct tls *tls)

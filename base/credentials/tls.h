@@ -29,7 +29,8 @@ struct tls_settings {
     // more; NULL: none.
     const char *apart;
     const char *protocol; // between nodes, the other side must offer it too
-    const char *fallback; // for a client that does not offer `protocol`; NULL: none
+    // For a client that does not offer `protocol`, in this order; NULL: no more.
+    const char *fallbacks[2];
 };
 
 // Reads the files through `loader`, as loader_add does; free the context only after loader_stop.
@@ -69,14 +70,17 @@ enum tls_step { TLS_DONE, TLS_WANTS_READ, TLS_WANTS_WRITE, TLS_FAILED };
 
 // Continues the handshake. After TLS_FAILED, errno is set as by tls_read.
 enum tls_step tls_handshake(struct tls *tls);
+// Returns whether the keys are ephemeral and the cipher is an AEAD, as HTTP/2 requires. Call it
+// after the handshake.
+bool tls_is_modern(const struct tls *tls);
 // Like recv and send on the descriptor. If errno is EPROTO, tls_problem describes the error.
 // ECONNRESET from a read may be a close without close_notify, after which the other side may still
 // read.
 //
-// A read returns at most one record. With a buffer of TLS_RECORD_MAX bytes, no data stays behind
-// that poll would miss. While a write must be repeated, do not read from a side that may request
-// new keys (nodes never do), because GnuTLS would then send the written data twice.
-enum { TLS_RECORD_MAX = 16 << 10 };
+// A read needs a buffer of at least TLS_READ_LEAST bytes. It makes one system call, and leaves
+// nothing behind that poll would miss. After a write that did not take everything, the next one
+// must begin with the rest.
+enum { TLS_RECORD_MAX = 16 << 10, TLS_READ_LEAST = 2 * TLS_RECORD_MAX };
 ssize_t tls_read(struct tls *tls, void *into, size_t size);
 ssize_t tls_write(struct tls *tls, const void *data, size_t length);
 // Sends close_notify. If it returns false, call it again when the descriptor is writable.

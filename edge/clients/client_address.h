@@ -6,18 +6,14 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-// The socket that a protocol adopts may be one end of a local socket pair (tunnel.h). Then `wire`
-// is the client's real socket, for querying its host and detecting how it disconnects. `wire` stays
-// open until the adopted socket is shut down or closed.
 struct client_address {
     union {
         struct sockaddr any;
         struct sockaddr_in v4;
         struct sockaddr_in6 v6;
     };
-    int wire; // 0: the adopted socket is the real one
-    // Subject of the client's TLS certificate, in RFC 4514 form; NULL: none. Lives as long as
-    // `wire`.
+    bool encrypted; // the client uses TLS
+    // Subject of the client's TLS certificate, in RFC 4514 form; borrowed; NULL: none.
     const char *subject;
 };
 

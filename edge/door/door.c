@@ -22,6 +22,7 @@
 #include "edge/clients/admission.h"
 #include "edge/door/listener.h"
 #include "edge/door/door_connections.h"
+#include "edge/door/handshaker.h"
 
 enum {
     ACCEPT_BURST = 64,
@@ -30,7 +31,6 @@ enum {
     KEEPALIVE_IDLE_S = 60,
     TICK_MOST_MS = 1000,
     CLOSE_GRACE_MS = 1000, // for clients that have not reached their protocol
-    STOP_GRACE_MS = 2000,  // for clients that have not read everything
     RECHECK_MS = 10,       // between checks whether a pause or a grace period is over
 };
 
@@ -45,6 +45,8 @@ struct door {
     struct frontend *frontend;
     struct listener listener;
     struct door_connections *connections;
+    struct handshaker **handshakers; // `settings.handshakers` of them
+    unsigned passed;                 // counts handshakes, for round robin
     struct busy_timer *timer;
     pthread_t thread;
     atomic_int state; // enum door_state
@@ -94,8 +96,16 @@ static bool accept_one(struct door *door, int listen_fd)
     }
     tune(fd);
     enum error refusal = admission_enter(door->frontend->admission, &address.any);
-    door_connections_add(door->connections, fd, &address, refusal);
+    door_connections_add(door->connections, (struct transport){.fd = fd, .address = address},
+                         refusal);
     return true;
+}
+
+static void pass_to_handshaker(void *context, struct transport transport)
+{
+    struct door *door = context;
+
+    handshaker_add(door->handshakers[door->passed++ % door->settings.handshakers], transport);
 }
 
 static void accept_some(struct door *door, int listen_fd, int most)
@@ -177,6 +187,10 @@ static void accept_remaining(struct door *door)
     while (!door_connections_are_settled(door->connections) && clock_monotonic_ns() < until_ns)
         iterate(door, RECHECK_MS);
     door_connections_shut(door->connections);
+    for (uint32_t i = 0; i < door->settings.handshakers; i++)
+        handshaker_hurry(door->handshakers[i], until_ns);
+    for (uint32_t i = 0; i < door->settings.handshakers; i++)
+        handshaker_stop(door->handshakers[i]);
 }
 
 static void *run(void *argument)
@@ -188,14 +202,25 @@ static void *run(void *argument)
     sem_post(&door->closed);
     while (atomic_load(&door->state) == CLOSING)
         iterate(door, TICK_MOST_MS);
-    uint64_t until_ns = clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms;
-    while (door_connections_are_carried(door->connections) && clock_monotonic_ns() < until_ns)
-        iterate(door, RECHECK_MS);
     busy_timer_end(door->timer);
     return NULL;
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------
+
+static void start_handshakers(struct door *door)
+{
+    struct door_settings *settings = &door->settings;
+
+    if (settings->tls == NULL) {
+        settings->handshakers = 0;
+        return;
+    }
+    ASSERT(settings->handshakers > 0);
+    door->handshakers = memory_zalloc(settings->handshakers * sizeof(struct handshaker *));
+    for (uint32_t i = 0; i < settings->handshakers; i++)
+        door->handshakers[i] = handshaker_start(settings, door->frontend);
+}
 
 enum error door_start(const struct door_settings *settings, struct frontend *frontend,
                       struct door **door, struct failure *failure)
@@ -216,7 +241,8 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
     }
     made->settings = *settings;
     made->frontend = frontend;
-    made->connections = door_connections_new(&made->settings, frontend);
+    made->connections = door_connections_new(&made->settings, frontend, pass_to_handshaker, made);
+    start_handshakers(made);
     made->timer = busy_timers_join(&frontend->busy_timers);
     made->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(made->wake >= 0);
@@ -254,6 +280,7 @@ void door_stop(struct door *door)
     enter_state(door, STOPPING);
     pthread_join(door->thread, NULL);
     door_connections_free(door->connections);
+    free(door->handshakers);
     sem_destroy(&door->closed);
     close(door->wake);
     free(door);

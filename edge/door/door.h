@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The door is the client port, in front of all protocols. One thread accepts connections, enforces
-// their limits and passes each one to a protocol, chosen by its first bytes. The same thread does
-// TLS, detects hangups (hangup.h), and calls each protocol's periodic `tick`.
-//
-// The TLS of libmicrohttpd 0.9.75 takes less processor time, but is not used. It runs handshakes on
-// the threads that serve requests, and with epoll it spins while a client is silent.
+// their limits and passes each one to a protocol, chosen by its first bytes. The same thread detects
+// hangups (hangup.h), and calls each protocol's periodic `tick`. Other threads do the handshakes of
+// TLS (handshaker.h), and the protocol's own thread encrypts from then on.
 #pragma once
 
 #include "base/failure.h"
@@ -15,10 +13,8 @@
 
 enum {
     DOOR_PROTOCOLS_MAX = 2,
-    DOOR_REFUSALS_MAX = 64, // refused connections kept open; beyond that, the oldest is closed
-    // Descriptors per TLS connection: the client's socket, the local pair, and the protocol's
-    // duplicate of the client's socket.
-    DOOR_TLS_DESCRIPTORS = 4,
+    DOOR_REFUSALS_MAX = 64,   // refused connections kept open; beyond that, the oldest is closed
+    DOOR_TLS_DESCRIPTORS = 3, // per TLS connection: the client's socket, and the pair of a tunnel
 };
 
 struct door_settings {
@@ -30,6 +26,7 @@ struct door_settings {
     uint64_t silence_ms;     // a connection that sends no first bytes is closed after this
     struct tls_context *tls; // borrowed until door_stop; NULL: there is no TLS
     uint64_t handshake_ms;   // timeout of a TLS handshake, from its first byte; capped at 10 s
+    uint32_t handshakers;    // threads for handshakes; at least 1 if there is TLS
 };
 
 struct door;
@@ -41,8 +38,8 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
 // Returns the port that was bound.
 uint16_t door_port(const struct door *door);
 // Stops accepting, and gives connected clients up to a second to reach their protocol. Afterwards
-// the door calls no protocol, but still relays TLS and detects hangups. NULL is allowed.
+// the door calls no protocol, but still detects hangups. NULL is allowed.
 void door_close(struct door *door);
-// Gives TLS clients up to two seconds to read their last replies, and frees everything. Requires
-// door_close, and that the protocols have closed all their connections. NULL is allowed.
+// Frees everything. Requires door_close, and that the protocols have closed all their connections.
+// NULL is allowed.
 void door_stop(struct door *door);

@@ -16,7 +16,6 @@ enum {
     WRITE_BYTES = 128 << 10,    // collected for one write
     WRITES_PER_ITERATION = 8,   // writes per connection and loop iteration
     READS_PER_ITERATION = 16,   // reads per connection and loop iteration
-    BULK_RECORDS = 4,           // TLS records that a bulk connection reads per iteration
     OUT_KEPT_BYTES = 256 << 10, // buffer memory kept between writes
     ENDING_MAX = 64,            // limit on connections that wait for the other side to close
 };
@@ -302,14 +301,12 @@ static size_t read_once(struct connection *connection)
     return (size_t)got;
 }
 
-// A short read means that nothing is left. With TLS, it only means that a record was short.
+// A short read means that nothing is left, or that poll reports the rest.
 static void read_some(struct connection *connection)
 {
-    size_t full = connection->tls != NULL ? 1 : CONNECTION_SCRATCH_BYTES;
-    unsigned reads = connection->tls != NULL ? BULK_RECORDS : 1;
+    size_t full = connection->tls != NULL ? TLS_RECORD_MAX : CONNECTION_SCRATCH_BYTES;
+    unsigned reads = connection->bulk ? 1 : READS_PER_ITERATION;
 
-    if (!connection->bulk)
-        reads = READS_PER_ITERATION;
     while (reads-- > 0 && connection->state != CLOSED && read_once(connection) >= full)
         ;
 }

@@ -13,10 +13,11 @@
 #include "server/host/memory_limit.h"
 
 enum {
-    OWN_FILES = 40,       // data directory, database, thread wake-ups, and a margin
-    FILES_PER_WORKER = 2, // its epoll and its inbox
-    FILES_PER_PEER = 6,   // three connections each way
-    CLIENTS_MIN = 16,     // the node does not start with fewer
+    OWN_FILES = 34,        // data directory, database, thread wake-ups, and a margin
+    FILES_PER_WORKER = 2,  // its epoll and its inbox
+    FILES_PER_LIBRARY = 2, // the same for libmicrohttpd, in each HTTP worker
+    FILES_PER_PEER = 6,    // three connections each way
+    CLIENTS_MIN = 16,      // the node does not start with fewer
     LARGE_BLOCK_BYTES = 128 << 10,
     ARENAS = 2,
 };
@@ -27,7 +28,9 @@ static const uint64_t small_memory = 512ull << 20;
 static uint64_t own_descriptors(const struct options *options)
 {
     uint64_t workers = 2 * options->http_workers + options->stream_workers; // HTTP and ZooKeeper
-    uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + FILES_PER_WORKER * workers;
+    uint64_t handshakers = options->tls_certificate[0] != '\0' ? options->http_workers : 0;
+    uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + FILES_PER_WORKER * (workers + handshakers) +
+                   FILES_PER_LIBRARY * (options->http_workers + options->stream_workers);
 
     if (options->peers[0] == '\0' && options->peer_address[0] == '\0')
         return own;

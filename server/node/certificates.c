@@ -61,7 +61,7 @@ enum error certificates_open(const struct options *options, bool has_peers, stru
                                      .voluntary = true,
                                      .apart = given(options->peer_authority),
                                      .protocol = "http/1.1",
-                                     .fallback = "http/1.0"}};
+                                     .fallbacks = {"http/1.0"}}};
 
     for (size_t use = 0; use < CERTIFICATE_USES; use++) {
         if (settings[use].certificate == NULL)

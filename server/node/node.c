@@ -344,13 +344,13 @@ static enum error start_door(struct node *node, struct failure *failure)
         .protocol_count = 2,
         .silence_ms = limits.idle_timeout_ms,
         .tls = certificates_tls(node->certificates, CERTIFICATE_FOR_CLIENTS),
-        .handshake_ms = limits.request_timeout_ms};
+        .handshake_ms = limits.request_timeout_ms,
+        .handshakers = limits.workers};
 
     return door_start(&settings, node->frontend, &node->door, failure);
 }
 
-// The door stops last: it relays TLS and detects disconnects until the protocols have sent their
-// last replies.
+// The door stops last: it detects disconnects until the protocols have sent their last replies.
 static void stop_api(struct node *node)
 {
     frontend_drain(node->frontend);

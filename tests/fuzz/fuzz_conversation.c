@@ -344,7 +344,7 @@ static void begin(struct harness *harness)
                                        .joined = joined};
     harness->client.ports = &harness->ports;
     harness->client.watcher.id = 1;
-    harness->client.address.any.sa_family = AF_INET;
+    harness->client.transport.address.any.sa_family = AF_INET;
     run(harness->fixture, op_create("/a", "here"));
     advance(harness);
 }

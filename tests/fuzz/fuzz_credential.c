@@ -28,7 +28,7 @@ enum { LINE_MAX_BYTES = 4096 };
 
 static const char certified[] = "board"; // the user that `subject` identifies
 static const char subject[] = "CN=board,O=Shop";
-static const struct client_address guest = {.wire = 3, .subject = subject};
+static const struct client_address guest = {.encrypted = true, .subject = subject};
 
 static const struct holder {
     const char *name;

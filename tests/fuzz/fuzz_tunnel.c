@@ -2,7 +2,7 @@
 // Fuzz target: the tunnel between TLS and a protocol, after the handshake. The input is a script
 // for both sides: which one sends, reads or closes, how much, and in which pieces the client's
 // bytes arrive. Each side must receive only what the other has sent, in order. The tunnel may
-// buffer at most one record in each direction, and must finish once both sides have closed.
+// buffer at most one read in each direction, and must finish once both sides have closed.
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
@@ -16,7 +16,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "edge/door/tunnel.h"
+#include "api/http/tunnel.h"
 #include "tests/lib/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -243,10 +243,10 @@ static void hear(struct play *play, bool client, size_t length)
     compare(letters, got, client ? &play->down : &play->up);
 }
 
-// Runs one iteration of the loop in door_connections.c. Returns whether there was work to do.
+// Runs one iteration of the loop in relay.c. Returns whether there was work to do.
 static bool turn(struct play *play)
 {
-    static uint8_t scratch[TLS_RECORD_MAX];
+    static uint8_t scratch[TUNNEL_SCRATCH_BYTES];
     struct tunnel *tunnel = &play->tunnel;
     bool done = false;
 
@@ -258,7 +258,8 @@ static bool turn(struct play *play)
         tunnel_carry(tunnel, end, (uint32_t)polled.revents, scratch);
         done = true;
     }
-    ASSERT(tunnel->up.length <= TLS_RECORD_MAX && tunnel->down.length <= TLS_RECORD_MAX);
+    ASSERT(tunnel->up.length <= TUNNEL_SCRATCH_BYTES &&
+           tunnel->down.length <= TUNNEL_SCRATCH_BYTES);
     return done;
 }
 
@@ -313,6 +314,7 @@ static void close_play(struct play *play)
     ASSERT(play->tunnel.over);
     gnutls_deinit(play->client);
     tunnel_deinit(&play->tunnel);
+    tls_free(play->tunnel.tls);
     close(play->tunnel.fd[TUNNEL_WIRE]);
     close(play->tunnel.fd[TUNNEL_INNER]);
     buffer_deinit(&play->sent);

@@ -93,7 +93,7 @@ static void complete(struct download_wait *wait, enum error error, struct downlo
 
     request->outcome = error;
     request->reply.download = download;
-    request->service->unpark(request);
+    request->carrier->unpark(request);
 }
 
 static void request_checkpoint(struct request *request, struct view *view)
@@ -111,7 +111,7 @@ static void request_checkpoint(struct request *request, struct view *view)
                                                 .deadline_ns = deadline_ns,
                                                 .complete = complete};
     request->finish = finish;
-    if (service->park(request)) {
+    if (request->carrier->park(request)) {
         service->backend.open_download(service->backend.context, &request->borrowing);
         return;
     }

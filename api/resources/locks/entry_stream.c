@@ -247,7 +247,7 @@ static void write_heartbeat(struct lock_entry *entry)
     bool holds = atomic_load(&entry->state) == HOLDING;
 
     if ((!holds && now_ns - entry->heartbeat_ns < SILENCE_MS * ns_per_ms) ||
-        !tether->request->service->has_room(tether->request))
+        !tether->request->carrier->has_room(tether->request))
         return;
     entry->heartbeat_ns = now_ns;
     if (tether->text)
@@ -430,7 +430,7 @@ static enum stream_step advance(struct lock_entry *entry, const struct lock_entr
     if (state == FIRST) {
         // Raise the timeout only if the client's machine still answers. A dead one would block the
         // lock for the whole timeout. Not tested: it needs a machine that loses power.
-        if (request->service->is_acknowledged(request, HEARD_MS))
+        if (request->carrier->is_acknowledged(request, HEARD_MS))
             extend(entry);
         return STREAM_IDLE;
     }
@@ -438,7 +438,7 @@ static enum stream_step advance(struct lock_entry *entry, const struct lock_entr
         renew(entry);
         return STREAM_IDLE;
     }
-    request->service->set_ack_timeout(request, atomic_load(&entry->tether.timeout_ms));
+    request->carrier->set_ack_timeout(request, atomic_load(&entry->tether.timeout_ms));
     write_token(entry);
     atomic_store(&entry->state, HOLDING);
     return await(entry, ahead, renewed_until_ns(entry));

@@ -67,7 +67,7 @@ static enum stream_step fill(void *context, struct buffer *into)
     if (first)
         write_bound(tether);
     enum stream_step step = check_session(tether);
-    if (step == STREAM_IDLE && tether->heartbeat_due && request->service->has_room(request))
+    if (step == STREAM_IDLE && tether->heartbeat_due && request->carrier->has_room(request))
         event_comment(&tether->writer);
     return step;
 }

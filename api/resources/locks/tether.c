@@ -32,7 +32,7 @@ bool tether_may_bind(struct request *request, uint64_t session)
     uint64_t bound_ns = service->backend.bound_ns(service->backend.context, session);
     struct problem problem = {0};
 
-    if (rebind_is_allowed(service->inspect(request), bound_ns, clock_monotonic_ns()))
+    if (rebind_is_allowed(request->carrier->inspect(request), bound_ns, clock_monotonic_ns()))
         return true;
     request->reply.replayed = false;
     problem_set(&problem, ERROR_BEHIND,
@@ -44,7 +44,7 @@ bool tether_may_bind(struct request *request, uint64_t session)
 
 uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms)
 {
-    return rebind_grace_ms(request->service->inspect(request), asked_ms, clock_monotonic_ns());
+    return rebind_grace_ms(request->carrier->inspect(request), asked_ms, clock_monotonic_ns());
 }
 
 void tether_open(struct tether *tether, const struct stream_source *source)
@@ -55,7 +55,7 @@ void tether_open(struct tether *tether, const struct stream_source *source)
 
     tether->passive = request->query.value[QUERY_PASSIVE] != 0;
     tether->stream = stream_new(source, tether);
-    request->service->set_ack_timeout(request, atomic_load(&tether->timeout_ms));
+    request->carrier->set_ack_timeout(request, atomic_load(&tether->timeout_ms));
     request->reply.status = 200;
     request->reply.content_type = tether->text ? "text/plain; charset=utf-8" : type;
     request->reply.stream = tether->stream;
@@ -79,7 +79,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     struct request *request = tether->request;
 
     if ((reasons & HUB_DEADLINE) != 0 &&
-        request->service->is_acknowledged(request, atomic_load(&tether->timeout_ms) / 3))
+        request->carrier->is_acknowledged(request, atomic_load(&tether->timeout_ms) / 3))
         tether->renew(tether);
     atomic_fetch_or(&tether->reasons, reasons);
     stream_wake(tether->stream);

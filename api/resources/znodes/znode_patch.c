@@ -88,7 +88,7 @@ static void resume(struct hub_wait *timer, unsigned reasons)
     struct request *request = CONTAINER_OF(timer, struct patch, timer)->request;
 
     (void)reasons;
-    request->service->unpark(request);
+    request->carrier->unpark(request);
 }
 
 static bool is_abandoned(struct request *request)
@@ -97,7 +97,7 @@ static bool is_abandoned(struct request *request)
 
     return patch->bulk &&
            clock_monotonic_ns() - patch->waiting_ns > SUBMISSION_ABANDONED_MS * NS_PER_MS &&
-           request->service->inspect(request).closed;
+           request->carrier->inspect(request).closed;
 }
 
 // The request has passed its read barrier before it waited, so it needs no other.
@@ -129,10 +129,10 @@ static void await_turn(struct request *request, size_t command_bytes)
     patch->bulk = command_bytes > SUBMISSION_SMALL_BYTES;
     patch->timer.deadline_ns = request->deadline_ns - left_ns / RESERVED_PART;
     request->finish = finish_waiting;
-    if (!service->park(request))
+    if (!request->carrier->park(request))
         reply_problem(request, &(struct problem){.error = ERROR_DRAINING});
     else if (!hub_add_timer(service->frontend->hub, &patch->timer))
-        service->unpark(request);
+        request->carrier->unpark(request);
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------

@@ -213,7 +213,8 @@ static void attach(struct lock_client *lock_client)
         return;
     }
     lock_client->node = node;
-    lock_client->request = (struct request){.service = notifier_service(node), .route = &route};
+    lock_client->request = (struct request){
+        .service = notifier_service(node), .carrier = &notifier_carrier, .route = &route};
     lock_client->leave_ns =
         world->now_ns + choose_between(&world->choices, 1, world->healing ? 5 : 15) * SECOND_NS;
     schedule_in(lock_client, lock_client->leave_ns - world->now_ns);

@@ -224,10 +224,10 @@ void notifier_start(struct node *node)
                                                  .submit = submit,
                                                  .touch = touch,
                                                  .depart = depart};
-    notifier->service.set_ack_timeout = set_ack_timeout;
-    notifier->service.is_acknowledged = is_acknowledged;
-    notifier->service.has_room = has_room;
 }
+
+const struct carrier notifier_carrier = {
+    .set_ack_timeout = set_ack_timeout, .is_acknowledged = is_acknowledged, .has_room = has_room};
 
 void notifier_stop(struct node *node)
 {

@@ -19,6 +19,8 @@ void notifier_wake(struct node *node);
 bool notifier_busy(const struct node *node);
 void notifier_on_run(struct world *world, struct event *event);
 struct service *notifier_service(struct node *node);
+// The callbacks of the connection of a simulated request.
+extern const struct carrier notifier_carrier;
 // Submits a command for a client or for the API itself, with a deadline of 2 seconds.
 void notifier_submit(struct node *node, struct submission *submission);
 

@@ -59,6 +59,8 @@ static void end_wait(struct fixture *fixture, enum error error)
     fixture->request.finish(&fixture->request);
 }
 
+static const struct carrier carrier = {.park = park, .unpark = unpark};
+
 static int setup(void **state)
 {
     struct fixture *fixture = *state = calloc(1, sizeof *fixture);
@@ -72,8 +74,7 @@ static int setup(void **state)
     service->frontend = &fixture->frontend;
     service->access_mode = &closed_node;
     service_open(service, fixture->backend.live, 0);
-    service->park = park;
-    service->unpark = unpark;
+    fixture->request.carrier = &carrier;
     fixture->request.service = service;
     fixture->request.client = &fixture->client;
     fixture->request.route = &route;

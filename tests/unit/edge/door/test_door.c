@@ -47,24 +47,24 @@ static int judge(const char *bytes, size_t length)
 
 // Replies with `first`, the result of judging. A client that begins with 'k' still counts against
 // the limit after its connection ends.
-static void adopt(void *context, int fd, const struct client_address *address, int first)
+static void adopt(void *context, struct transport transport, int first)
 {
     struct house *house = context;
     const char answer = first == FIRST_UNKNOWN ? '?' : first == FIRST_PARTIAL ? '-' : (char)first;
     char said[ANSWER_MAX];
 
     // Unread bytes would turn the close into a reset.
-    (void)recv(fd, said, sizeof said, MSG_DONTWAIT);
-    ASSERT(write(fd, &answer, 1) == 1);
-    close(fd);
+    (void)recv(transport.fd, said, sizeof said, MSG_DONTWAIT);
+    ASSERT(transport_write(&transport, &answer, 1) == 1);
+    transport_deinit(&transport);
     if (answer != 'k')
-        admission_leave(house->frontend->admission, &address->any);
+        admission_leave(house->frontend->admission, &transport.address.any);
 }
 
 // Replies with a capital letter.
-static void adopt_star(void *context, int fd, const struct client_address *address, int first)
+static void adopt_star(void *context, struct transport transport, int first)
 {
-    adopt(context, fd, address, toupper(first));
+    adopt(context, transport, toupper(first));
 }
 
 static void refuse_star(void *context, int fd, int first, enum error error)

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -26,7 +27,8 @@ struct house {
     struct door *door;
     struct tls_context *tls;
     gnutls_certificate_credentials_t trust;
-    char subject[64]; // certificate subject of the last adopted connection
+    pthread_mutex_t lock; // for writing `subject`
+    char subject[64];     // certificate subject of the last adopted connection
 };
 
 static void be_patient(int fd)
@@ -41,49 +43,66 @@ static void be_patient(int fd)
 
 struct guest {
     struct house *house;
-    int fd;
-    struct client_address address;
+    struct transport transport;
+    struct buffer said;
+    size_t repeated;
+    bool ended; // no more input follows
 };
 
-// Reads until LAST_LETTER or the end of the input. Returns whether more input may follow.
-static bool hear(const struct guest *guest, uint8_t *said, size_t *length)
+static void hear(struct guest *guest)
 {
-    ssize_t got;
+    uint8_t *into = buffer_reserve(&guest->said, TRANSPORT_READ_LEAST);
+    ssize_t got = transport_read(&guest->transport, into, TRANSPORT_READ_LEAST);
 
-    *length = 0;
-    while ((got = recv(guest->fd, said + *length, LARGE + 1 - *length, 0)) > 0) {
-        *length += (size_t)got;
-        if (said[*length - 1] == LAST_LETTER)
-            return true;
-    }
-    return false;
+    guest->said.length += got > 0 ? (size_t)got : 0;
+    guest->ended = got <= 0 && !transport_must_wait(got);
 }
 
-static void repeat(const struct guest *guest, const uint8_t *said, size_t length)
+static bool has_answer(const struct guest *guest)
 {
-    ssize_t done = 1;
+    const struct buffer *said = &guest->said;
 
-    for (size_t sent = 0; sent < length && done > 0; sent += (size_t)done)
-        done = send(guest->fd, said + sent, length - sent, MSG_NOSIGNAL);
+    return guest->repeated < said->length &&
+           (guest->ended || said->data[said->length - 1] == LAST_LETTER);
 }
 
-// The thread that serves one connection. When a TLS client stops sending, with or without a
-// close_notify, the TCP socket `address.wire` must show a hangup (hangup.h).
+// Returns false if the client is gone.
+static bool repeat(struct guest *guest)
+{
+    ssize_t done = transport_write(&guest->transport, guest->said.data + guest->repeated,
+                                   guest->said.length - guest->repeated);
+
+    guest->repeated += done > 0 ? (size_t)done : 0;
+    return done > 0 || transport_must_wait(done);
+}
+
+// The thread that serves one connection. It reads only what poll reports, and also while a write is
+// blocked. When a TLS client stops sending, its socket must show a hangup (hangup.h).
 static void *answer(void *argument)
 {
     struct guest *guest = argument;
-    struct pollfd wire = {.fd = guest->address.wire, .events = POLLRDHUP};
-    uint8_t *said = malloc(LARGE + 1);
-    size_t length;
+    struct pollfd wire = {.fd = guest->transport.fd};
 
-    while (hear(guest, said, &length))
-        repeat(guest, said, length);
-    ASSERT(wire.fd == 0 || poll(&wire, 1, PATIENCE_S * 1000) == 1);
-    repeat(guest, said, length);
-    close(guest->fd);
-    admission_leave(guest->house->frontend->admission, &guest->address.any);
-    free(said);
+    buffer_append(&guest->said, guest->transport.early.data, guest->transport.early.length);
+    while (!guest->ended || has_answer(guest)) {
+        wire.events = (short)((guest->ended ? 0 : POLLIN) | (has_answer(guest) ? POLLOUT : 0));
+        ASSERT(poll(&wire, 1, PATIENCE_S * 1000) == 1);
+        if (!guest->ended && (wire.revents & ~POLLOUT) != 0)
+            hear(guest);
+        if (has_answer(guest) && !repeat(guest))
+            break;
+    }
+    wire.events = POLLOUT;
+    while (guest->transport.tls != NULL && !tls_bye(guest->transport.tls))
+        ASSERT(poll(&wire, 1, PATIENCE_S * 1000) == 1);
+    wire.events = POLLRDHUP;
+    ASSERT(poll(&wire, 1, 0) == 1);
+    struct admission *admission = guest->house->frontend->admission;
+    struct client_address address = guest->transport.address;
+    transport_deinit(&guest->transport);
+    buffer_deinit(&guest->said);
     free(guest);
+    admission_leave(admission, &address.any);
     return NULL;
 }
 
@@ -94,20 +113,18 @@ static int judge(const char *bytes, size_t length)
     return FIRST_UNKNOWN + 1;
 }
 
-static void adopt(void *context, int fd, const struct client_address *address, int first)
+static void adopt(void *context, struct transport transport, int first)
 {
     struct guest *guest = calloc(1, sizeof *guest);
-    int blocking = 0;
+    struct house *house = guest->house = context;
     pthread_t thread;
 
     (void)first;
-    guest->address = *address;
-    guest->house = context;
-    snprintf(guest->house->subject, sizeof guest->house->subject, "%s",
-             guest->address.subject != NULL ? guest->address.subject : "nobody");
-    guest->fd = fd;
-    ASSERT(ioctl(fd, FIONBIO, &blocking) == 0);
-    be_patient(fd);
+    guest->transport = transport;
+    pthread_mutex_lock(&house->lock);
+    snprintf(house->subject, sizeof house->subject, "%s",
+             transport.address.subject != NULL ? transport.address.subject : "nobody");
+    pthread_mutex_unlock(&house->lock);
     ASSERT(pthread_create(&thread, NULL, answer, guest) == 0);
     pthread_detach(thread);
 }
@@ -140,7 +157,9 @@ static int open_house(void **state, uint64_t handshake_ms)
         .protocol_count = 1,
         .silence_ms = 3600000,
         .tls = house->tls,
-        .handshake_ms = handshake_ms};
+        .handshake_ms = handshake_ms,
+        .handshakers = 2};
+    pthread_mutex_init(&house->lock, NULL);
     house->frontend = frontend_start(&limits);
     assert_int_equal(door_start(&settings, house->frontend, &house->door, &failure), ERROR_OK);
     gnutls_certificate_allocate_credentials(&house->trust);
@@ -239,7 +258,7 @@ static void send_large(gnutls_session_t session)
 }
 
 // The reply starts only after all input has arrived, so first one direction stalls and then the
-// other. The end of the input must pass through the tunnel.
+// other. The end of the input must reach the protocol.
 static void half_closed_client_still_gets_the_reply(void **state)
 {
     const struct house *house = *state;
@@ -256,6 +275,25 @@ static void half_closed_client_still_gets_the_reply(void **state)
     }
     assert_int_equal(got, 0); // a clean TLS close, not a truncation
     assert_int_equal(length, LARGE);
+    gnutls_deinit(session);
+    close(fd);
+}
+
+// The client's socket stays open, and close_notify arrives in the same read as the data before it.
+static void end_that_follows_data_is_reported(void **state)
+{
+    const struct house *house = *state;
+    int fd = connect_to(house), on = 1, off = 0;
+    gnutls_session_t session = greet(house, fd);
+    char said[8] = "";
+
+    setsockopt(fd, IPPROTO_TCP, TCP_CORK, &on, sizeof on);
+    for (const char *letter = "abc"; *letter != '\0'; letter++)
+        assert_int_equal(gnutls_record_send(session, letter, 1), 1);
+    assert_int_equal(gnutls_bye(session, GNUTLS_SHUT_WR), 0);
+    setsockopt(fd, IPPROTO_TCP, TCP_CORK, &off, sizeof off);
+    assert_int_equal(gnutls_record_recv(session, said, sizeof said), 3);
+    assert_string_equal(said, "abc");
     gnutls_deinit(session);
     close(fd);
 }
@@ -528,6 +566,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(half_closed_client_still_gets_the_reply),
+        TEST(end_that_follows_data_is_reported),
         TEST(aborted_connection_stops_counting_against_the_limit),
         TEST(unencrypted_client_passes_through),
         TEST(protocol_receives_the_subject_of_the_client_certificate),

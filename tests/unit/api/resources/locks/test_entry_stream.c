@@ -94,6 +94,9 @@ static void execute(const struct op *op)
 }
 
 // Opens the stream of the only entry of a lock.
+static const struct carrier carrier = {
+    .set_ack_timeout = set_ack_timeout, .is_acknowledged = is_acknowledged, .has_room = has_room};
+
 static int set_up(void **state)
 {
     static const struct route route = {.needs = NEEDS_NOTHING};
@@ -108,14 +111,12 @@ static int set_up(void **state)
     sem_init(&fixture.executed, 0, 0);
     backend_start(&fixture.backend);
     fixture.frontend.hub = hub_start(&fixture.timer);
-    fixture.service = (struct service){.backend = fixture.backend.port,
-                                       .frontend = &fixture.frontend,
-                                       .set_ack_timeout = set_ack_timeout,
-                                       .is_acknowledged = is_acknowledged,
-                                       .has_room = has_room};
+    fixture.service =
+        (struct service){.backend = fixture.backend.port, .frontend = &fixture.frontend};
     service_open(&fixture.service, fixture.backend.live, 0);
     fixture.service.backend.read = hold_renewal;
-    fixture.request = (struct request){.service = &fixture.service, .route = &route};
+    fixture.request =
+        (struct request){.service = &fixture.service, .carrier = &carrier, .route = &route};
     execute(&(struct op){.type = OP_ENTER,
                          .kind = ZNODE_EPHEMERAL,
                          .path = "/lock",

@@ -57,7 +57,9 @@ static struct client *send_merge(const char *path, const char *body, uint64_t wa
     struct request *request = &client->request;
 
     sem_init(&client->unparked, 0, 0);
+    static const struct carrier carrier = {.park = park, .unpark = unpark, .inspect = inspect};
     *request = (struct request){.service = &fixture.service,
+                                .carrier = &carrier,
                                 .client = &fixture.address,
                                 .route = &route,
                                 .parts = {.path = "/v1/znodes/v", .path_length = 12},
@@ -105,10 +107,7 @@ static int set_up(void **state)
     fixture.service = (struct service){.backend = fixture.backend.port,
                                        .frontend = &fixture.frontend,
                                        .access_mode = &open_node,
-                                       .limits = {.body_bytes = 10000, .json_depth = 8},
-                                       .park = park,
-                                       .unpark = unpark,
-                                       .inspect = inspect};
+                                       .limits = {.body_bytes = 10000, .json_depth = 8}};
     service_open(&fixture.service, fixture.backend.live, 0);
     turns_init(&fixture.service.merges);
     backend_hold(&fixture.backend, true);

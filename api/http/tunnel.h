@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relays one TLS connection. The client's data is decrypted and sent through a local socket pair,
 // whose other end the protocol uses as if it were the client's socket. Replies take the reverse
-// path. At most one record is buffered in each direction, so a slow receiver stops the reading from
+// path. At most one read is buffered in each direction, so a slow receiver stops the reading from
 // its sender. Nothing here blocks or uses a clock.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include "base/credentials/tls.h"
 
 enum tunnel_end { TUNNEL_WIRE, TUNNEL_INNER, TUNNEL_ENDS };
+enum { TUNNEL_SCRATCH_BYTES = TLS_READ_LEAST };
 
 // Data from one end that the other end cannot accept yet.
 struct held {
@@ -35,7 +36,9 @@ struct tunnel {
 
 // Returns the events to poll for on one end: EPOLLIN, EPOLLOUT, both or none.
 uint32_t tunnel_waits_for(const struct tunnel *tunnel, enum tunnel_end end);
-// Relays data after polling one end returned `events`. `scratch` must hold TLS_RECORD_MAX bytes.
+// Passes on data that was decrypted before the tunnel existed. Call it before tunnel_carry.
+void tunnel_pass_up(struct tunnel *tunnel, const uint8_t *data, size_t length);
+// Relays data after polling one end returned `events`. `scratch` holds TUNNEL_SCRATCH_BYTES.
 void tunnel_carry(struct tunnel *tunnel, enum tunnel_end end, uint32_t events, uint8_t *scratch);
-// Frees the buffered data and the TLS session. The caller still owns the descriptors.
+// Frees the buffered data. The caller still owns `tls` and the descriptors.
 void tunnel_deinit(struct tunnel *tunnel);

@@ -2,10 +2,7 @@
 // A half-close is preserved: the client's EOF is passed on, and the reply still goes back. After
 // the client is lost, the protocol's output is read and dropped until it closes, because it must
 // find an open socket.
-//
-// The client is not read while a write to it is blocked (tls.h). Reading could start a key update,
-// after which GnuTLS 3.7 sends the data of that write twice.
-#include "edge/door/tunnel.h"
+#include "api/http/tunnel.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -77,9 +74,19 @@ static void flush_up(struct tunnel *tunnel)
         release_held(up);
 }
 
+void tunnel_pass_up(struct tunnel *tunnel, const uint8_t *data, size_t length)
+{
+    ssize_t sent = send_up(tunnel, data, length);
+
+    if (sent < 0)
+        end_up(tunnel);
+    else if ((size_t)sent < length)
+        hold(&tunnel->up, data + sent, length - (size_t)sent);
+}
+
 static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
 {
-    ssize_t got = tls_read(tunnel->tls, scratch, TLS_RECORD_MAX);
+    ssize_t got = tls_read(tunnel->tls, scratch, TUNNEL_SCRATCH_BYTES);
 
     // A client that closes without close_notify may still be reading. If not, a write will fail.
     if (got == 0 || (got < 0 && errno == ECONNRESET)) {
@@ -89,11 +96,7 @@ static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
         if (!should_retry(errno))
             lose_client(tunnel);
     } else {
-        ssize_t sent = send_up(tunnel, scratch, (size_t)got);
-        if (sent < 0)
-            end_up(tunnel);
-        else if (sent < got)
-            hold(&tunnel->up, scratch + sent, (size_t)(got - sent));
+        tunnel_pass_up(tunnel, scratch, (size_t)got);
     }
 }
 
@@ -116,7 +119,7 @@ static void flush_down(struct tunnel *tunnel)
 
 static void carry_down(struct tunnel *tunnel, uint8_t *scratch)
 {
-    ssize_t got = recv(tunnel->fd[TUNNEL_INNER], scratch, TLS_RECORD_MAX, MSG_DONTWAIT);
+    ssize_t got = recv(tunnel->fd[TUNNEL_INNER], scratch, TUNNEL_SCRATCH_BYTES, MSG_DONTWAIT);
 
     if (got < 0 && should_retry(errno))
         return;
@@ -133,7 +136,7 @@ static void carry_down(struct tunnel *tunnel, uint8_t *scratch)
 
 static uint32_t wire_waits_for(const struct tunnel *tunnel)
 {
-    bool reads = !tunnel->up_ended && tunnel->up.data == NULL && tunnel->down.data == NULL;
+    bool reads = !tunnel->up_ended && tunnel->up.data == NULL;
     bool writes = tunnel->down.data != NULL || tunnel->down_ended;
 
     if (tunnel->broken)
@@ -145,6 +148,8 @@ uint32_t tunnel_waits_for(const struct tunnel *tunnel, enum tunnel_end end)
 {
     bool reads = !tunnel->down_ended && tunnel->down.data == NULL;
 
+    if (tunnel->over)
+        return 0;
     if (end == TUNNEL_WIRE)
         return wire_waits_for(tunnel);
     return (reads ? EPOLLIN : 0u) | (tunnel->up.data != NULL ? EPOLLOUT : 0u);
@@ -176,5 +181,4 @@ void tunnel_deinit(struct tunnel *tunnel)
 {
     release_held(&tunnel->up);
     release_held(&tunnel->down);
-    tls_free(tunnel->tls);
 }

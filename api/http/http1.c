@@ -1,0 +1,421 @@
+// SPDX-License-Identifier: Apache-2.0
+// The callbacks for libmicrohttpd. A reply that is queued in the first call for a request closes
+// the connection, so that is done only when the connection must be closed. Otherwise a request is
+// suspended or answered only in the last call.
+#include "api/http/http1.h"
+
+#include <microhttpd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+
+#include "api/http/dispatch.h"
+#include "api/http/exchange.h"
+#include "api/http/http_download.h"
+#include "api/http/http_heads.h"
+#include "api/http/http_reply.h"
+#include "api/http/http_stream.h"
+#include "base/assert.h"
+#include "base/memory.h"
+
+enum {
+    POOL_LEAST_BYTES = 16 << 10, // per connection: request head, reply head, read buffer
+    POOL_SPARE_BYTES = 8 << 10,  // in addition to the request head, whose cookies are stored twice
+    REPLY_HEAD_BYTES = 3 << 10,  // enough for all headers and the longest Location
+    LIMIT_SPARE = 64,            // keeps the library's connection limit above Curlew's
+    IDLE_RUNS_MAX = 64,
+    IDLE_MS = 10,
+};
+
+struct http1 {
+    struct library library;
+    struct service *service;
+    struct connections *connections;
+    struct log_pace *pace;
+    struct MHD_Daemon *daemon;  // NULL after http1_stop
+    struct worker_socket epoll; // the daemon's
+    struct relays *relays;
+    struct heads heads;
+    unsigned announced; // counts the connections that the library has announced
+};
+
+// ---- Requests ----------------------------------------------------------------------------------
+
+// libmicrohttpd 0.9.75 appends the continuation of a folded header to its name, so Content-Len
+// could become Content-Length. To do so it moves the name to after the value; in any other header
+// the value follows the name.
+static bool is_folded(const char *name, size_t name_length, const char *value)
+{
+    return value != NULL && (uintptr_t)value <= (uintptr_t)name + name_length;
+}
+
+static enum MHD_Result take_header(void *context, enum MHD_ValueKind kind, const char *name,
+                                   size_t name_length, const char *value, size_t value_length)
+{
+    struct request *request = context;
+
+    (void)kind;
+    request->headers.folded |= is_folded(name, name_length, value);
+    exchange_add_header(request, name, name_length, value, value_length);
+    return MHD_YES;
+}
+
+static enum MHD_Result queue_reply(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    exchange_prepare_reply(request, 0);
+    if (request->reply.stream != NULL)
+        return http_stream_queue(connection);
+    atomic_store(&connection->output, OUTPUT_SENDING);
+    if (request->reply.download != NULL)
+        return http_download_queue(connection);
+    return http_reply_queue(connection->handle, request, connection->library->kept,
+                            &connection->used);
+}
+
+// libmicrohttpd 0.9.75 cuts the target at a NUL byte. Then the version does not start right after
+// the end of the target. Append %00, so that the request is refused.
+static void keep_nul(struct connection *connection, const char *version)
+{
+    struct buffer *target = &connection->request.target;
+
+    if (version == connection->target_end + 1)
+        return;
+    target->length--; // drop the terminating NUL
+    buffer_text(target, "%00");
+    buffer_u8(target, 0);
+}
+
+static unsigned idle_timeout_s(const struct api_limits *limits)
+{
+    return (unsigned)((limits->idle_timeout_ms + 999) / 1000);
+}
+
+// The timeout of a backup outlasts its request, because the client may still be reading the end.
+static void end_backup_timeout(const struct http1 *http1, struct connection *connection)
+{
+    if (!connection->has_backup_timeout)
+        return;
+    connection->has_backup_timeout = false;
+    MHD_set_connection_option(connection->handle, MHD_CONNECTION_OPTION_TIMEOUT,
+                              idle_timeout_s(&http1->service->limits));
+}
+
+static enum MHD_Result answer_head(struct http1 *http1, struct connection *connection,
+                                   const char *method, const char *version)
+{
+    struct request *request = &connection->request;
+
+    connection->head_seen = true;
+    heads_end(connection);
+    end_backup_timeout(http1, connection);
+    exchange_begin(request);
+    MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header, request);
+    keep_nul(connection, version);
+    if (dispatch_head(request, method, version) && !exchange_skips_body(request))
+        return MHD_YES;
+    if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
+        return MHD_NO;
+    return queue_reply(connection);
+}
+
+static enum MHD_Result take_body(struct connection *connection, const char *data, size_t length)
+{
+    struct request *request = &connection->request;
+
+    if (request->reply.status == STATUS_NONE)
+        connection_progress(connection, length);
+    return exchange_take_body(request, data, length, &connection->discarded) ? MHD_YES : MHD_NO;
+}
+
+static enum MHD_Result answer(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (connection->parked) {
+        connection_leave_park(connection);
+    } else {
+        if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
+            return MHD_NO;
+        dispatch_touch_session(request);
+        request->finish = dispatch_run;
+    }
+    if (request->reply.status != STATUS_NONE ||
+        !exchange_yield(request, connection->library->worker))
+        request->finish(request);
+    if (connection->parked)
+        return MHD_YES;
+    if (request->reply.hang_up)
+        return MHD_NO;
+    ASSERT(request->reply.status != STATUS_NONE);
+    return queue_reply(connection);
+}
+
+static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, const char *url,
+                              const char *method, const char *version, const char *data,
+                              size_t *length, void **state)
+{
+    struct connection *connection = *state;
+
+    (void)handle_;
+    (void)url;
+    if (connection == NULL)
+        return MHD_NO;
+    connection->library->idle_runs = 0;
+    if (!connection->head_seen)
+        return answer_head(context, connection, method, version);
+    if (*length == 0)
+        return answer(connection);
+    size_t taken = *length;
+    *length = 0;
+    return take_body(connection, data, taken);
+}
+
+// Hides the query from the library, which would put every parameter into the connection's pool and
+// send no reply at all if they did not fit. `target` is in that pool, so it is writable.
+static void hide_query(const char *target)
+{
+    char *mark = strchr((char *)(uintptr_t)target, '?');
+
+    if (mark != NULL)
+        mark[1] = '\0';
+}
+
+// This is the only callback that sees the target as it was sent. Its result becomes *state in the
+// other callbacks.
+static void *take_target(void *context, const char *target, struct MHD_Connection *handle_)
+{
+    struct http1 *http1 = context;
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+    struct connection *connection = info != NULL ? info->socket_context : NULL;
+
+    if (connection == NULL || !connection_enter(connection, PHASE_IDLE, PHASE_READING))
+        return NULL;
+    heads_begin(&http1->heads, connection);
+    connection->target_end = target + strlen(target);
+    buffer_append(&connection->request.target, target, strlen(target) + 1);
+    hide_query(target);
+    return connection;
+}
+
+static void end_request(void *context, struct MHD_Connection *handle_, void **state,
+                        enum MHD_RequestTerminationCode code)
+{
+    struct http1 *http1 = context;
+    struct connection *connection = *state;
+
+    (void)handle_;
+    (void)code;
+    *state = NULL;
+    if (connection == NULL)
+        return;
+    heads_end(connection);
+    if (connection->parked)
+        connection_leave_park(connection);
+    if (connection->request.reply.stream != NULL) {
+        hangups_settle(http1->service->frontend->hangups, &connection->hangup);
+        client_host_set_timeout(connection->client.wire, CONNECTION_TIMEOUT_MS);
+        atomic_store(&connection->has_own_timeout, false);
+    }
+    if (connection->used != NULL)
+        kept_replies_give(connection->library->kept, connection->used);
+    connection->used = NULL;
+    connection->discarded = 0;
+    atomic_store(&connection->output, OUTPUT_RECENT);
+    if (!connection_enter(connection, PHASE_BUSY, PHASE_IDLE))
+        connection_enter(connection, PHASE_READING, PHASE_IDLE);
+    exchange_end(&connection->request, connection->head_seen);
+    connection->head_seen = false;
+}
+
+// ---- Connections -------------------------------------------------------------------------------
+
+static void release(struct http1 *http1, const struct client *client)
+{
+    if (client->relay != NULL)
+        relay_release(client->relay);
+    else
+        admission_leave(http1->service->frontend->admission, &client->address.any);
+}
+
+static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
+                              enum MHD_ConnectionNotificationCode code)
+{
+    struct http1 *http1 = context;
+    struct connection *connection = *socket_context;
+
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        int fd = MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+        counter_add(&http1->service->metrics.opened, 1);
+        const void *client =
+            MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+        connection = connections_open(http1->connections, fd, client);
+        http1->announced++;
+        connection->handle = handle_;
+        connection->library = &http1->library;
+        *socket_context = connection;
+    } else if (connection != NULL) {
+        heads_end(connection);
+        hangups_forget(http1->service->frontend->hangups, &connection->hangup);
+        release(http1, &connection->client);
+        connections_close(http1->connections, connection);
+        counter_add(&http1->service->metrics.closed, 1);
+        *socket_context = NULL;
+    }
+}
+
+// Rate-limits the library's log, because it writes a line for each malformed request, which could
+// fill a disk.
+static void __attribute__((format(printf, 2, 0)))
+log_library(void *context, const char *format, va_list arguments)
+{
+    struct http1 *http1 = context;
+    char text[200];
+    char quoted[LOG_QUOTED_MAX];
+    uint64_t left_out;
+
+    heads_inspect_log(&http1->heads, format, arguments);
+    if (!log_pace_allows(http1->pace, 1, &left_out))
+        return;
+    vsnprintf(text, sizeof text, format, arguments);
+    text[strcspn(text, "\r\n")] = '\0';
+    log_write(LOG_DEBUG, "http", "library=%s", log_quote(quoted, text));
+}
+
+static size_t keep_encoded(void *context, struct MHD_Connection *handle_, char *text)
+{
+    (void)context;
+    (void)handle_;
+    return strlen(text);
+}
+
+static size_t pool_bytes(const struct api_limits *limits)
+{
+    size_t head =
+        limits->header_bytes > limits->url_bytes ? limits->header_bytes : limits->url_bytes;
+    size_t wanted = 2 * head + POOL_SPARE_BYTES;
+
+    return wanted > POOL_LEAST_BYTES ? wanted : POOL_LEAST_BYTES;
+}
+
+size_t http1_head_memory(const struct api_limits *limits)
+{
+    return pool_bytes(limits) - REPLY_HEAD_BYTES;
+}
+
+static struct MHD_Daemon *start_daemon(struct http1 *http1)
+{
+    const struct api_limits *limits = &http1->service->limits;
+    unsigned idle_s = idle_timeout_s(limits);
+    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
+                     MHD_USE_NO_LISTEN_SOCKET | MHD_USE_ERROR_LOG;
+
+    return MHD_start_daemon(
+        flags, 0, NULL, NULL, handle, http1, MHD_OPTION_EXTERNAL_LOGGER, log_library, http1,
+        MHD_OPTION_CONNECTION_LIMIT, http1->service->frontend->limits.connections + LIMIT_SPARE,
+        MHD_OPTION_CONNECTION_TIMEOUT, idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        pool_bytes(limits), MHD_OPTION_URI_LOG_CALLBACK, take_target, http1,
+        MHD_OPTION_UNESCAPE_CALLBACK, keep_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
+        http1, MHD_OPTION_NOTIFY_CONNECTION, notice_connection, http1, MHD_OPTION_END);
+}
+
+// ---- The worker's loop -------------------------------------------------------------------------
+
+// The library copies as many bytes of the address as it is given, without interpreting them. If it
+// fails, it closes the socket, perhaps after it has announced the connection and its end.
+void http1_adopt(struct http1 *http1, struct transport transport)
+{
+    struct client client = {.address = transport.address, .wire = transport.fd};
+    int fd = transport.fd;
+
+    if (transport.tls != NULL && (client.relay = relay_open(http1->relays, transport, &fd)) == NULL)
+        return;
+    unsigned announced = http1->announced;
+    if (MHD_add_connection(http1->daemon, fd, &client.address.any, sizeof client) != MHD_YES &&
+        announced == http1->announced)
+        release(http1, &client);
+    http1->library.due = true;
+}
+
+static void note_event(struct worker_socket *socket, uint32_t events)
+{
+    (void)events;
+    CONTAINER_OF(socket, struct http1, epoll)->library.due = true;
+}
+
+static int library_wait_ms(const struct http1 *http1)
+{
+    MHD_UNSIGNED_LONG_LONG timeout_ms;
+
+    if (MHD_get_timeout(http1->daemon, &timeout_ms) != MHD_YES || timeout_ms > WORKER_FOR_EVER)
+        return WORKER_FOR_EVER;
+    return (int)timeout_ms;
+}
+
+// If the first line of a chunk does not fit into its memory, libmicrohttpd 0.9.75 makes no progress
+// but asks to be called again immediately, until the request times out. So wait IDLE_MS after more
+// than IDLE_RUNS_MAX idle runs. Fewer are normal: the library reads the end of a head that barely
+// fits at 128 bytes per run.
+static int run_library(struct http1 *http1)
+{
+    struct library *library = &http1->library;
+    int wait_ms = library->due ? 0 : library_wait_ms(http1);
+
+    if (wait_ms > 0)
+        return wait_ms;
+    library->idle_runs = library->due ? 0 : library->idle_runs + 1;
+    library->due = false;
+    MHD_run(http1->daemon);
+    wait_ms = library_wait_ms(http1);
+    return library->idle_runs > IDLE_RUNS_MAX && wait_ms < IDLE_MS ? IDLE_MS : wait_ms;
+}
+
+int http1_finish(struct http1 *http1)
+{
+    int library_ms = http1->daemon != NULL ? run_library(http1) : WORKER_FOR_EVER;
+    int relays_ms = relays_finish(http1->relays);
+
+    return library_ms < relays_ms ? library_ms : relays_ms;
+}
+
+struct http1 *http1_new(struct connections *connections, struct worker *worker,
+                        struct log_pace *pace)
+{
+    struct http1 *http1 = memory_zalloc(sizeof *http1);
+
+    http1->service = connections->service;
+    http1->connections = connections;
+    http1->pace = pace;
+    http1->daemon = start_daemon(http1);
+    if (http1->daemon == NULL) {
+        free(http1);
+        return NULL;
+    }
+    http1->library = (struct library){.worker = worker, .kept = kept_replies_new()};
+    http1->relays = relays_new(worker, http1->service->frontend->admission, &http1->library.due);
+    http1->epoll.fd = MHD_get_daemon_info(http1->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    http1->epoll.ready = note_event;
+    ASSERT(worker_watch(worker, &http1->epoll, EPOLLIN));
+    return http1;
+}
+
+void http1_stop(struct http1 *http1)
+{
+    MHD_stop_daemon(http1->daemon);
+    http1->daemon = NULL;
+}
+
+bool http1_is_done(const struct http1 *http1)
+{
+    return !relays_are_leaving(http1->relays);
+}
+
+void http1_free(struct http1 *http1)
+{
+    relays_free(http1->relays);
+    kept_replies_free(http1->library.kept);
+    free(http1);
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// libmicrohttpd cannot take over a finished TLS handshake. So each TLS connection of HTTP/1.1 has a
+// relay: a tunnel (tunnel.h) that its worker drives. Thread: that worker, for all functions.
+#pragma once
+
+#include "api/http/worker.h"
+#include "edge/clients/admission.h"
+#include "edge/clients/transport.h"
+
+struct relays; // those of one worker
+struct relay;
+
+// A relay sets *input when it has passed something on. All arguments are borrowed.
+struct relays *relays_new(struct worker *worker, struct admission *admission, bool *input);
+// Frees relays that have ended or timed out. Returns the ms until the next timeout, or
+// WORKER_FOR_EVER. Call it in the worker's `finish`.
+int relays_finish(struct relays *relays);
+// Returns whether a released relay still has data for its client.
+bool relays_are_leaving(const struct relays *relays);
+// Requires that every relay was released.
+void relays_free(struct relays *relays);
+
+// Takes over the transport and its count in the admission. Stores the socket for the library in
+// *fd, which the caller owns. Returns NULL, and closes the connection, if descriptors are short.
+struct relay *relay_open(struct relays *relays, struct transport transport, int *fd);
+// Reports that the library has closed its socket, or is about to. Until then, the transport stays
+// open. Afterwards the relay lasts while the client reads the rest.
+void relay_release(struct relay *relay);

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// A handshaker is a thread that does TLS handshakes, and then passes each connection to its
+// protocol. A handshake takes half a millisecond or more. On threads of their own, a crowd of new
+// clients delays no request, and can use all processors.
+#pragma once
+
+#include "edge/door/door.h"
+
+struct handshaker;
+
+// Starts the thread. Both arguments are borrowed.
+struct handshaker *handshaker_start(const struct door_settings *settings,
+                                    struct frontend *frontend);
+// Takes over a counted connection whose first bytes begin a handshake. Thread: any.
+void handshaker_add(struct handshaker *handshaker, struct transport transport);
+// Lets the thread end once its connections have reached their protocol, or at `until_ns`. No
+// connection may be added afterwards.
+void handshaker_hurry(struct handshaker *handshaker, uint64_t until_ns);
+// Waits for the thread, and frees the handshaker. Requires handshaker_hurry.
+void handshaker_stop(struct handshaker *handshaker);
