@@ -32,6 +32,11 @@ CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
 AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
 
+# nghttp2 limits resets since 1.57, and in older versions that distributions have patched.
+saved_libs=$LIBS LIBS="$NGHTTP2_LIBS $LIBS"
+AC_CHECK_FUNCS([nghttp2_option_set_stream_reset_rate_limit])
+LIBS=$saved_libs
+
 # openapi/embed.py converts the contract to JSON. The first python3 in PATH may lack the system's modules, so try all.
 AC_CACHE_CHECK([for python3 with the module yaml], [ac_cv_path_PYTHON_WITH_YAML],
   [AC_PATH_PROGS_FEATURE_CHECK([PYTHON_WITH_YAML], [python3],

@@ -32,6 +32,8 @@ api_libapi_a_SOURCES = \
 	api/http/first_line.c api/http/first_line.h \
 	api/http/http.c api/http/http.h \
 	api/http/http1.c api/http/http1.h \
+	api/http/h2.c api/http/h2.h api/http/h2_parts.h \
+	api/http/h2_deadlines.c api/http/h2_reply.c api/http/h2_request.c api/http/h2_stream.c \
 	api/http/http_download.c api/http/http_download.h \
 	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_reply.c api/http/http_reply.h \

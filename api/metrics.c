@@ -98,10 +98,14 @@ static void write_connections(struct buffer *text, const struct service *service
     const struct api_metrics *metrics = &service->metrics;
     uint64_t closed = counter_read(&metrics->closed);
     uint64_t opened = counter_read(&metrics->opened);
+    uint64_t streams_closed = counter_read(&metrics->streams_closed);
+    uint64_t streams = counter_read(&metrics->streams_opened);
 
     exposition_gauge(text, "curlew_connections", "Open client connections.",
                      (opened > closed ? opened - closed : 0) +
                          atomic_load(&service->frontend->undecided));
+    exposition_gauge(text, "curlew_http2_streams", "Open streams of HTTP/2 connections.",
+                     streams > streams_closed ? streams - streams_closed : 0);
     exposition_counter(text, "curlew_connections_total", "Client connections accepted.", opened);
     exposition_counter(text, "curlew_connections_refused_total",
                        "Connections refused by --max-connections or --max-connections-per-address.",

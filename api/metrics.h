@@ -24,7 +24,8 @@ struct api_metrics {
     struct counter resets;         // streams that restarted with a snapshot
     struct counter long_reads;     // reads that left their worker
     struct counter opened, closed; // client connections
-    struct counter refused;        // connections refused by a limit
+    struct counter streams_opened, streams_closed; // of HTTP/2
+    struct counter refused;                        // connections and streams refused by a limit
     atomic_uint_fast64_t backup_s; // Unix time when a backup was last read to its end
 };
 

@@ -47,6 +47,7 @@ struct api_options {
     // The same, for pages that get no rights from a cookie or a client certificate.
     const char *const *token_origins;
     bool needs_tls; // other machines must use TLS, except for /livez and /readyz
+    bool http2;     // clients may use HTTP/2
     enum console_mode console;
     struct api_limits limits;
 };

@@ -42,6 +42,7 @@ struct service {
     const struct access_mode *access_mode; // borrowed
     struct api_limits limits;
     enum console_mode console;
+    bool http2; // clients may use HTTP/2
     struct guard_rules rules;
     atomic_bool open; // the state is available
     struct {

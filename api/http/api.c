@@ -28,6 +28,7 @@ static void init_service(struct service *service, const struct api_options *opti
     service->frontend = frontend;
     service->access_mode = options->access_mode;
     service->limits = options->limits;
+    service->http2 = options->http2;
     service->console = options->console;
     service->rules = (struct guard_rules){
         .any_host = options->access_mode->closed,

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "api/http/exchange.h"
 #include "base/assert.h"
@@ -67,4 +68,20 @@ size_t canned_refusal(struct service *service, bool probes, enum error error, ch
 {
     return probes ? alive(service, into)
                   : canned_reply(service, error, exchange_detail(error), into);
+}
+
+size_t canned_goaway(enum error error, char into[CANNED_MAX])
+{
+    enum { HEAD = 9, SETTINGS = 4, GOAWAY = 7, FIELDS = 8, ENHANCE_YOUR_CALM = 11 };
+    const char *detail = exchange_detail(error);
+    size_t length = FIELDS + strlen(detail);
+    const uint8_t frames[2 * HEAD + FIELDS] = {[3] = SETTINGS,
+                                               [HEAD + 2] = (uint8_t)length,
+                                               [HEAD + 3] = GOAWAY,
+                                               [2 * HEAD + FIELDS - 1] = ENHANCE_YOUR_CALM};
+
+    ASSERT(length <= UINT8_MAX);
+    memcpy(into, frames, sizeof frames);
+    memcpy(into + sizeof frames, detail, length - FIELDS);
+    return 2 * HEAD + length;
 }

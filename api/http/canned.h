@@ -15,3 +15,5 @@ size_t canned_reply(struct service *service, enum error error, const char *detai
 // process.
 size_t canned_refusal(struct service *service, bool probes, enum error error,
                       char into[CANNED_MAX]);
+// The same for HTTP/2: SETTINGS, and a GOAWAY that accepts no stream and names the limit.
+size_t canned_goaway(enum error error, char into[CANNED_MAX]);

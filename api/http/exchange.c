@@ -19,7 +19,6 @@ static const uint64_t ns_per_s = 1000000000;
 void exchange_begin(struct request *request)
 {
     request->timing.begun_ns = clock_monotonic_ns();
-    request->headers.memory = request->target.length;
     atomic_fetch_add(&request->service->in_flight, 1);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a request and its reply that are the same for HTTP/1.1 and HTTP/2, with their limits.
-// Thread: the request's worker.
+// The steps of a request and its reply that are the same for HTTP/1.1 and HTTP/2, with their
+// limits. Thread: the request's worker.
 #pragma once
 
 #include "api/http/worker.h"

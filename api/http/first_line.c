@@ -60,3 +60,15 @@ int first_line_judge(const char *bytes, size_t length)
                  begins(bytes, line, "GET /v1/snapshot");
     return waits ? FIRST_LINE_WAITS : FIRST_LINE_USUAL;
 }
+
+// A client of HTTP/2 sends the preface first, also after it has chosen h2 in a TLS handshake.
+int first_line_judge_both(const char *bytes, size_t length)
+{
+    static const char preface[] = "PRI * HTTP/2.0";
+
+    if (begins(bytes, length, preface))
+        return FIRST_LINE_PREFACE;
+    if (length < strlen(preface) && memcmp(bytes, preface, length) == 0)
+        return FIRST_PARTIAL;
+    return first_line_judge(bytes, length);
+}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each worker is a lane, which serves its share of the connections.
+// Each worker is a lane, which serves its share of the connections in both versions of HTTP.
 #include "api/http/http.h"
 
 #include <errno.h>
@@ -10,6 +10,7 @@
 #include "api/http/canned.h"
 #include "api/http/first_line.h"
 #include "api/http/http1.h"
+#include "api/http/h2.h"
 #include "base/clock.h"
 #include "base/memory.h"
 
@@ -26,6 +27,7 @@ static const uint64_t ns_per_ms = 1000000;
 struct lane {
     struct worker *worker;
     struct http1 *http1;
+    struct h2 *h2;
     struct worker_task stop;
     uint64_t end_ns; // when the thread ends at the latest; 0: it is not stopping
 };
@@ -48,6 +50,7 @@ struct arrival {
     struct service *service;
     struct lane *lane;
     struct transport transport;
+    bool is_h2;
 };
 
 // ---- Lanes -------------------------------------------------------------------------------------
@@ -55,13 +58,15 @@ struct arrival {
 static int finish_iteration(void *context)
 {
     struct lane *lane = context;
-    int wait_ms = http1_finish(lane->http1);
+    int h2_ms = h2_finish(lane->h2), http1_ms = http1_finish(lane->http1);
 
     if (lane->end_ns == 0)
-        return wait_ms;
-    if (!http1_is_done(lane->http1) && clock_monotonic_ns() < lane->end_ns)
+        return http1_ms < h2_ms ? http1_ms : h2_ms;
+    bool done = http1_is_done(lane->http1) && h2_is_done(lane->h2);
+    if (!done && clock_monotonic_ns() < lane->end_ns)
         return STOP_POLL_MS;
     http1_free(lane->http1);
+    h2_free(lane->h2);
     return WORKER_DONE;
 }
 
@@ -71,6 +76,7 @@ static void stop_lane(struct worker_task *task)
 
     lane->end_ns = clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms;
     http1_stop(lane->http1);
+    h2_stop(lane->h2);
 }
 
 static bool start_lanes(struct http *http)
@@ -86,6 +92,7 @@ static bool start_lanes(struct http *http)
             worker_free(lane->worker);
             return false;
         }
+        lane->h2 = h2_new(http->service, lane->worker);
         lane->stop.run = stop_lane;
         worker_start(lane->worker, finish_iteration, lane);
         http->lane_count++;
@@ -128,7 +135,10 @@ static void arrive(struct worker_task *task)
 {
     struct arrival *arrival = CONTAINER_OF(task, struct arrival, task);
 
-    http1_adopt(arrival->lane->http1, arrival->transport);
+    if (arrival->is_h2)
+        h2_adopt(arrival->lane->h2, arrival->transport);
+    else
+        http1_adopt(arrival->lane->http1, arrival->transport);
     atomic_fetch_sub(&arrival->service->in_flight, 1);
     free(arrival);
 }
@@ -146,7 +156,8 @@ static void adopt(void *context, struct transport transport, int first_line)
     *arrival = (struct arrival){.task.run = arrive,
                                 .service = http->service,
                                 .lane = &http->lanes[lane],
-                                .transport = transport};
+                                .transport = transport,
+                                .is_h2 = first_line == FIRST_LINE_PREFACE};
     atomic_fetch_add(&http->service->in_flight, 1);
     worker_post(arrival->lane->worker, &arrival->task);
 }
@@ -161,7 +172,10 @@ static void refuse(void *context, int fd, int first_line, enum error error)
     counter_add(&http->service->metrics.refused, 1);
     if (first_line == FIRST_LINE_WATCHES || first_line == FIRST_TLS)
         return;
-    size_t length = canned_refusal(http->service, first_line == FIRST_LINE_PROBES, error, canned);
+    size_t length =
+        first_line == FIRST_LINE_PREFACE
+            ? canned_goaway(error, canned)
+            : canned_refusal(http->service, first_line == FIRST_LINE_PROBES, error, canned);
     (void)send(fd, canned, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
@@ -219,7 +233,8 @@ static int expire(void *context)
 struct protocol http_protocol(struct http *http)
 {
     return (struct protocol){.context = http,
-                             .judge = first_line_judge,
+                             .judge =
+                                 http->service->http2 ? first_line_judge_both : first_line_judge,
                              .adopt = adopt,
                              .refuse = refuse,
                              .tick = expire};

@@ -112,6 +112,7 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
     heads_end(connection);
     end_backup_timeout(http1, connection);
     exchange_begin(request);
+    request->headers.memory = request->target.length;
     MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header, request);
     keep_nul(connection, version);
     if (dispatch_head(request, method, version) && !exchange_skips_body(request))

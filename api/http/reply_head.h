@@ -29,8 +29,8 @@ struct reply_shape reply_shape_of(const struct request *request);
 void reply_head_all(struct reply_head head, const struct reply_shape *shape,
                     const struct request *request);
 
-// Returns whether a reply with a body in memory has only the headers of the next two functions. None
-// has until the node has its number, because X-Node is a common header.
+// Returns whether a reply with a body in memory has only the headers of the next two functions.
+// None has until the node has its number, because X-Node is a common header.
 bool reply_head_is_usual(const struct request *request);
 // Lists the headers that all usual replies of one shape have in common.
 void reply_head_common(struct reply_head head, const struct reply_shape *shape,

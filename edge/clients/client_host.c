@@ -73,7 +73,7 @@ static bool is_probed(int fd, const struct tcp_info *info, uint32_t milliseconds
     return info->tcpi_last_ack_recv <= (milliseconds > PROBED_MS ? milliseconds : PROBED_MS);
 }
 
-static bool has_taken_all(int fd)
+bool client_host_has_taken_all(int fd)
 {
     int left = 0;
 
@@ -86,7 +86,7 @@ bool client_host_answers(int fd, uint32_t milliseconds)
 
     if (!is_open(&info))
         return is_probed(fd, &info, milliseconds);
-    return has_taken_all(fd) || info.tcpi_last_ack_recv <= milliseconds;
+    return client_host_has_taken_all(fd) || info.tcpi_last_ack_recv <= milliseconds;
 }
 
 // ---- Readers that pause ------------------------------------------------------------------------
@@ -94,7 +94,7 @@ bool client_host_answers(int fd, uint32_t milliseconds)
 void pausing_reader_check(struct pausing_reader *reader, int fd, uint64_t now_ns,
                           uint32_t timeout_ms, bool spared)
 {
-    if (has_taken_all(fd)) {
+    if (client_host_has_taken_all(fd)) {
         reader->since_ns = 0;
         return;
     }
@@ -103,12 +103,12 @@ void pausing_reader_check(struct pausing_reader *reader, int fd, uint64_t now_ns
         reader->taken = info.tcpi_bytes_acked;
         reader->since_ns = now_ns;
     }
+    uint32_t probe_ms = reader->probe_ms != 0 ? reader->probe_ms : timeout_ms;
     // The window may have closed just after the previous check.
-    uint64_t paused_ms =
-        (now_ns - reader->since_ns) / ns_per_ms + timeout_ms / PAUSING_READER_CHECKS;
-    uint64_t ahead_ms = paused_ms + timeout_ms / 3;
+    uint64_t paused_ms = (now_ns - reader->since_ns) / ns_per_ms + probe_ms / PAUSING_READER_CHECKS;
+    uint64_t ahead_ms = paused_ms + probe_ms / 3;
     bool under_way = info.tcpi_unacked > 0 && is_open(&info);
-    if (!spared || under_way || ahead_ms <= timeout_ms)
+    if (!spared || under_way || ahead_ms <= probe_ms)
         client_host_set_timeout(fd, timeout_ms);
     else if (info.tcpi_last_ack_recv <= timeout_ms / 3 * 2)
         client_host_set_timeout(fd, (uint32_t)ahead_ms);

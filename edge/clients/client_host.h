@@ -14,6 +14,8 @@ bool client_host_has_room(int fd);
 // Returns whether the host has acknowledged all sent data, or anything within `milliseconds`. While
 // its window is closed, that period is at least 2 s, because only the kernel's probes get answers.
 bool client_host_answers(int fd, uint32_t milliseconds);
+// Returns whether the host has acknowledged all sent data.
+bool client_host_has_taken_all(int fd);
 
 struct client_traffic {
     bool closed; // the client has closed or reset the connection, or closed its sending half
@@ -28,6 +30,7 @@ struct client_traffic client_host_traffic(int fd);
 struct pausing_reader {
     uint64_t taken;    // bytes acknowledged at the last check
     uint64_t since_ns; // since when it has accepted nothing although data waits; 0: no data waits
+    uint32_t probe_ms; // probe the host as often as for this shorter timeout; 0: for the given one
 };
 
 enum { PAUSING_READER_CHECKS = 15 }; // checks to make per timeout

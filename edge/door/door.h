@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The door is the client port, in front of all protocols. One thread accepts connections, enforces
-// their limits and passes each one to a protocol, chosen by its first bytes. The same thread detects
-// hangups (hangup.h), and calls each protocol's periodic `tick`. Other threads do the handshakes of
-// TLS (handshaker.h), and the protocol's own thread encrypts from then on.
+// their limits and passes each one to a protocol, chosen by its first bytes. The same thread
+// detects hangups (hangup.h), and calls each protocol's periodic `tick`. Other threads do the
+// handshakes of TLS (handshaker.h), and the protocol's own thread encrypts from then on.
 #pragma once
 
 #include "base/failure.h"

@@ -134,6 +134,9 @@ static const struct option_row rows[] = {
         "certificate (CORS; repeatable)"),
     ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
         "web console at /console/: on, off, or read-only, which only shows data"),
+    ROW("http2", OPTION_TEXT, http2, "allow", 0, 0, "MODE",
+        "HTTP/2 for clients: off; allow, for clients that offer nothing else; or prefer, also for "
+        "browsers, curl and other clients that offer both versions over TLS"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
         "size of the database at which writes are refused; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
@@ -474,6 +477,21 @@ enum console_mode options_console(const struct options *options)
     return strcmp(options->console, "on") == 0 ? CONSOLE_ON : CONSOLE_OFF;
 }
 
+enum http2_mode options_http2(const struct options *options)
+{
+    if (strcmp(options->http2, "prefer") == 0)
+        return HTTP2_PREFER;
+    return strcmp(options->http2, "allow") == 0 ? HTTP2_ALLOW : HTTP2_OFF;
+}
+
+static enum error check_http2(const struct options *options, struct failure *failure)
+{
+    if (options_http2(options) != HTTP2_OFF || strcmp(options->http2, "off") == 0)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "--http2 is \"%.300s\"; it must be off, allow or prefer", options->http2);
+}
+
 static enum error check_console(const struct options *options, struct failure *failure)
 {
     if (options_console(options) != CONSOLE_OFF || strcmp(options->console, "off") == 0)
@@ -549,6 +567,8 @@ static enum error parse(int argc, char **argv, struct options *options, struct f
         error = client_url_check(options->client_url, failure);
     if (error == ERROR_OK)
         error = check_console(options, failure);
+    if (error == ERROR_OK)
+        error = check_http2(options, failure);
     if (error == ERROR_OK)
         error = check_create_cluster(options, failure);
     if (error == ERROR_OK)

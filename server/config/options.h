@@ -85,6 +85,7 @@ struct options {
     uint64_t zookeeper_timeout_max_ms;
     uint64_t port_taken_status;
     const char *console; // on, off, read-only
+    const char *http2;   // off, allow, prefer
     const char *log_format;
     const char *log_level;
     bool help;
@@ -121,6 +122,9 @@ enum error options_check_paths(const struct options *options, bool only_director
 void options_log(const struct options *options);
 // Returns false if --create-cluster is "never".
 bool options_may_create_cluster(const struct options *options);
+enum http2_mode { HTTP2_OFF, HTTP2_ALLOW, HTTP2_PREFER };
+// Returns the mode that --http2 selects.
+enum http2_mode options_http2(const struct options *options);
 // Returns the mode that --console selects.
 enum console_mode options_console(const struct options *options);
 // Returns the limits that the HTTP API enforces.

@@ -48,6 +48,10 @@ static void remind_of_all(void *context)
 enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
                              struct certificates **certificates, struct failure *failure)
 {
+    static const char *const protocols[][3] = {[HTTP2_OFF] = {"http/1.1", "http/1.0"},
+                                               [HTTP2_ALLOW] = {"http/1.1", "http/1.0", "h2"},
+                                               [HTTP2_PREFER] = {"h2", "http/1.1", "http/1.0"}};
+    const char *const *names = protocols[options_http2(options)];
     struct certificates *made = *certificates = memory_zalloc(sizeof *made);
     const struct tls_settings settings[CERTIFICATE_USES] = {
         [CERTIFICATE_FOR_PEERS] = {.certificate =
@@ -60,8 +64,8 @@ enum error certificates_open(const struct options *options, bool has_peers, stru
                                      .authority = given(options->tls_authority),
                                      .voluntary = true,
                                      .apart = given(options->peer_authority),
-                                     .protocol = "http/1.1",
-                                     .fallbacks = {"http/1.0"}}};
+                                     .protocol = names[0],
+                                     .fallbacks = {names[1], names[2]}}};
 
     for (size_t use = 0; use < CERTIFICATE_USES; use++) {
         if (settings[use].certificate == NULL)

@@ -368,6 +368,7 @@ static enum error start_api(struct node *node, struct failure *failure)
                                       .allowed_origins = options->allowed_origins.values,
                                       .token_origins = options->token_origins.values,
                                       .needs_tls = options->tls_certificate[0] != '\0',
+                                      .http2 = options_http2(options) != HTTP2_OFF,
                                       .console = options_console(options),
                                       .limits = options_api_limits(options)};
     struct zookeeper_settings zookeeper_settings = options_zookeeper_settings(options);
