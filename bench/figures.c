@@ -61,10 +61,10 @@ void figures_print(struct figures *figures, uint64_t started_ns)
     qsort(figures->samples_us10, figures->count, sizeof *figures->samples_us10, compare_samples);
     printf(
         "{\"rate\":%.0f,\"requests\":%zu,\"p50_us\":%.1f,\"p99_us\":%.1f,\"max_us\":%.1f,"
-        "\"errors\":%zu,\"open_ms\":%.1f,\"load_s\":%.2f,\"end_ms\":%.3f}\n",
+        "\"errors\":%zu,\"open_ms\":%.1f,\"load_s\":%.2f,\"servers_s\":%.6f,\"end_ms\":%.3f}\n",
         (double)figures->count / elapsed, figures->count, percentile(figures, 0.5),
         percentile(figures, 0.99), percentile(figures, 1.0), figures->errors, figures->open_ms,
-        load_s, (double)now_ns() / 1e6);
+        load_s, figures->servers_s, (double)now_ns() / 1e6);
 }
 
 size_t servers_parse(char *list, struct sockaddr_in *servers, size_t most)

@@ -11,7 +11,8 @@ struct figures {
     uint32_t *samples_us10; // latency in tenths of a microsecond
     size_t count;
     size_t errors;
-    double open_ms; // time taken to open all connections
+    double open_ms;   // time taken to open all connections
+    double servers_s; // the servers' processor time, if the load generator measures it
 };
 
 // Prints `what` and the error in errno, and exits.
