@@ -19,6 +19,7 @@ HANDSHAKES = int(os.environ.get("BENCH_HANDSHAKES", "10000"))
 HANDSHAKES_S = 600  # time limit
 ASIDE = ["chrt", "--idle", "0"]  # idle priority, to imitate clients on other machines
 ROOT_TOKEN = "the-root-token-of-the-bench-0123456789"
+ROOT = {"Authorization": f"Bearer {ROOT_TOKEN}"}
 TOKEN = "the-token-of-an-application-0123456789"
 
 
@@ -28,32 +29,41 @@ def costs(ours, theirs):
     return [statistics.median(column) for column in zip(*pairs)]
 
 
+def closed(directory):
+    """Returns the options of a node that requires tokens, and accepts ROOT_TOKEN."""
+    file = pathlib.Path(directory) / "root-token"
+    file.touch(0o600)
+    file.write_text(ROOT_TOKEN)
+    return "--access", "closed", "--root-token-file", file
+
+
+def add_user(port):
+    """Creates /w, and the user of TOKEN, which may write there and read /r."""
+    request(port, "PUT", "/v1/users/web", json.dumps({"grants": {"/w": "write", "/r": "read"}, "token": TOKEN}), ROOT)
+    request(port, "PUT", "/v1/znodes/w", b"", ROOT)
+
+
 def tokens(directory):
-    file, header = f"{directory}/root-token", f"{directory}/header"
-    for name, text in ((file, ROOT_TOKEN), (header, f"Authorization: Bearer {TOKEN}\n")):
-        with open(os.open(name, os.O_WRONLY | os.O_CREAT, 0o600), "w") as opened:
-            opened.write(text)
-    closed = curlewd(f"{directory}/closed", "--access", "closed", "--root-token-file", file)
-    opened = curlewd(f"{directory}/open")
-    user = json.dumps({"grants": {"/w": "write", "/r": "read"}, "token": TOKEN})
-    root = {"Authorization": f"Bearer {ROOT_TOKEN}"}
-    request(closed.port, "PUT", "/v1/users/web", user, root)
-    for server, headers in ((closed, root), (opened, {})):
+    header = pathlib.Path(directory) / "header"
+    header.write_text(f"Authorization: Bearer {TOKEN}\n")
+    guarded, opened = curlewd(f"{directory}/closed", *closed(directory)), curlewd(f"{directory}/open")
+    add_user(guarded.port)
+    request(opened.port, "PUT", "/v1/znodes/w", b"")
+    for server, headers in ((guarded, ROOT), (opened, {})):
         request(server.port, "PUT", "/v1/znodes/r", b"x" * 100, headers)
-        request(server.port, "PUT", "/v1/znodes/w", b"", headers)
 
     def asked(server, *arguments):
         return priced(server, lambda: load(server.port, 64, *arguments, seconds=SECONDS / 2, keys=10000))
 
     def with_token(*arguments):
         with setting(HEADERS=header):
-            return asked(closed, *arguments)
+            return asked(guarded, *arguments)
 
     for name, arguments in (("local read", ("GET", "/v1/znodes/r?consistency=local")),
                             ("write", ("PUT", "/v1/znodes/w/k%u?parents", 100))):
         our, their = costs(lambda: with_token(*arguments), lambda: asked(opened, *arguments))
         row(f"{name} with and without a token: processor", our, "s/100,000", their, our / their, "<= 1.02")
-    closed.stop()
+    guarded.stop()
     opened.stop()
 
 
@@ -65,9 +75,9 @@ def certificate(directory):
     return files / "node.pem", files / "node.key"
 
 
-def with_certificate(directory, files):
+def with_certificate(directory, files, *options):
     server = curlewd(f"{directory}/data", "--tls-certificate", files[0], "--tls-key", files[1],
-                     "--max-connections-per-address", "5000")
+                     "--max-connections-per-address", "5000", *options)
     request(server.port, "PUT", "/v1/znodes/r", b"x" * 100)
     return server
 

@@ -23,7 +23,7 @@ FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor", "us", 10), "p50
 PARTS = ["single", "reads", "writes", "large", "distant"]  # the last two run only if they are named
 
 
-def pair(name, both, load_once, keys=("rate", "cost_s")):
+def pair(name, both, load_once, keys=("rate", "cost_s"), remark=lambda ratio: ""):
     """`both` holds the servers of this build and of the other one. The order alternates."""
     results = [[priced(servers, lambda: load_once(servers)) for servers in both[::order]][::order]
                for order in ([1, -1] * PAIRS)[:PAIRS]]
@@ -31,7 +31,7 @@ def pair(name, both, load_once, keys=("rate", "cost_s")):
         what, unit, factor = FIGURES[key]
         ours, other = (statistics.median(result[key] for result in column) * factor for column in zip(*results))
         low, middle, high = statistics.quantiles(our[key] / max(their[key], 1e-9) for our, their in results)
-        row(f"{name}: {what}", ours, unit, other, middle, f"{low:.2f} to {high:.2f}")
+        row(f"{name}: {what}", ours, unit, other, middle, f"{low:.2f} to {high:.2f}{remark(middle)}")
 
 
 def ask(port, connections, what):

@@ -21,8 +21,10 @@ from harness.node import SOURCE
 import access
 import adopt
 import against
+import beside_etcd
 import beside_zookeeper
 import browser
+import edge_costs
 import growth
 import locks
 import nodes
@@ -294,8 +296,9 @@ def table(directory, memory, arguments, most_files):
 
 
 def parts_of(arguments):
-    tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
-              (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
+    tables = ((arguments.etcd is not None, beside_etcd.PARTS), (arguments.zookeeper, beside_zookeeper.PARTS),
+              (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
+              (arguments.watch, watch.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
     return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "live", "undo", "long", "checkpoints", "million"])
 
@@ -306,14 +309,17 @@ def main():
                         help="size of the cluster; 1 selects the table of a single node")
     parser.add_argument("--znodes", type=int, default=1000000, help="number of znodes in the large tree")
     parser.add_argument("--watch", action="store_true", help="the table of watches and sessions")
-    parser.add_argument("--access", action="store_true", help="the table of access control and TLS")
+    parser.add_argument("--access", action="store_true", help="the table of access control, TLS and HTTP/2")
+    parser.add_argument("--etcd", nargs="?", const="", metavar="PROGRAM",
+                        help="three nodes with TLS and tokens beside three of Debian's etcd, or of PROGRAM")
     parser.add_argument("--zookeeper", action="store_true",
                         help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
     parser.add_argument("--growth", action="store_true", help="the processor time of jobs at two sizes")
     parser.add_argument("--browser", action="store_true", help="the time from a write to the changed element of a web page")
-    parser.add_argument("--against", metavar="CURLEWD", help="compare reads, writes and connections with another daemon")
+    parser.add_argument("--against", metavar="CURLEWD",
+                        help="compare reads, writes and connections with another daemon; with --access, only the rows that have an aim")
     parser.add_argument("--only", metavar="PART", help="one part of the chosen table")
     arguments = parser.parse_args()
     parts = parts_of(arguments)
@@ -323,21 +329,26 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     directory = tempfile.mkdtemp(prefix="bench-", dir=SOURCE / "build")
     memory = tempfile.mkdtemp(prefix="curlew-bench-", dir="/dev/shm")
-    beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "baseline"
-    last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if arguments.against else "aim"
-    if not arguments.growth:
+    paired = arguments.against and not arguments.access
+    beside = "ZooKeeper" if arguments.zookeeper else "other" if paired else "baseline"
+    last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if paired else "aim"
+    if not arguments.growth and arguments.etcd is None:
         print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
     try:
-        if arguments.zookeeper:
+        if arguments.etcd is not None:
+            beside_etcd.table(directory, arguments.etcd, arguments.only)
+        elif arguments.zookeeper:
             beside_zookeeper.table(directory, arguments.only)
+        elif arguments.access:
+            access.table(directory, arguments.only)
+            if arguments.only in (None, *edge_costs.PARTS):
+                edge_costs.table(directory, arguments.against)
         elif arguments.against:
             against.table(directory, arguments.against, arguments.only)
         elif arguments.adopt:
             adopt.table(directory, arguments.znodes)
         elif arguments.watch:
             watch.table(directory, arguments.only)
-        elif arguments.access:
-            access.table(directory, arguments.only)
         elif arguments.locks:
             locks.table(directory, arguments.only)
         elif arguments.growth:

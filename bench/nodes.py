@@ -28,8 +28,8 @@ def leader_first(cluster):
 class Measured(Cluster):
     """A running cluster whose clients use 127.0.0.1. The leader is looked up each time it is needed."""
 
-    def __init__(self, directory, count, *options):
-        super().__init__(count, directory, options, listen="127.0.0.1:0")
+    def __init__(self, directory, count, *options, **more):
+        super().__init__(count, directory, options, listen="127.0.0.1:0", **more)
         self.environ, self.has_peers = settings(), True
         for node in self:
             node.expected_errors = True
