@@ -5,6 +5,8 @@
 #include "api/wire/accept.h"
 #include "api/reply.h"
 
+enum { USUAL_BYTES = 640 }; // enough for most events, so that a new piece needs one allocation
+
 // Some libraries take text without a charset for Latin-1. But a client that names a type may
 // compare the reply's type with it, and so may one that asks with HEAD. These get the bare type,
 // and its events are ASCII if it begins with text/.
@@ -31,8 +33,12 @@ const char *event_name(uint8_t kind)
 static void begin(struct event_writer *writer, const char *kind)
 {
     event_close(writer, false);
-    if (!writer->lines)
-        buffer_printf(writer->into, "event: %s\ndata: ", kind);
+    buffer_reserve(writer->into, USUAL_BYTES);
+    if (!writer->lines) {
+        buffer_text(writer->into, "event: ");
+        buffer_text(writer->into, kind);
+        buffer_text(writer->into, "\ndata: ");
+    }
     writer->json = (struct json_writer){
         .into = writer->into, .escapes = writer->ascii ? JSON_ESCAPE_ALL : JSON_ESCAPE_LINE_ENDS};
     json_open(&writer->json, '{');
@@ -92,8 +98,10 @@ void event_close(struct event_writer *writer, bool with_id)
     if (with_id && writer->lines)
         event_text(writer, "id", id);
     json_close(&writer->json, '}');
-    if (with_id && !writer->lines)
-        buffer_printf(writer->into, "\nid: %s", id);
+    if (with_id && !writer->lines) {
+        buffer_text(writer->into, "\nid: ");
+        buffer_text(writer->into, id);
+    }
     buffer_text(writer->into, writer->lines ? "\n" : "\n\n");
 }
 

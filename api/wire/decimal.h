@@ -9,17 +9,24 @@
 enum { DECIMAL_MAX = 20 }; // digits of UINT64_MAX
 
 // Writes the digits without a NUL and returns a pointer past them. Needs DECIMAL_MAX bytes.
+// Each division waits for the one before, so it takes two digits.
 static inline char *decimal_put(char *at, uint64_t number)
 {
     char digits[DECIMAL_MAX];
-    size_t first = sizeof digits;
+    size_t first = DECIMAL_MAX;
 
-    do {
-        digits[--first] = (char)('0' + number % 10);
-        number /= 10;
-    } while (number > 0);
-    memcpy(at, digits + first, sizeof digits - first);
-    return at + (sizeof digits - first);
+    if (number < 10) {
+        *at = (char)('0' + number);
+        return at + 1;
+    }
+    for (; number > 0; number /= 100) {
+        unsigned pair = (unsigned)(number % 100);
+        digits[--first] = (char)('0' + pair % 10);
+        digits[--first] = (char)('0' + pair / 10);
+    }
+    first += digits[first] == '0';
+    memcpy(at, digits + first, DECIMAL_MAX - first);
+    return at + (DECIMAL_MAX - first);
 }
 
 // Like decimal_put, for a signed number. Needs one more byte.

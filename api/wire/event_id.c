@@ -2,10 +2,10 @@
 // The tag is the first four bytes of the cluster's ID, in hexadecimal.
 #include "api/wire/event_id.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "api/wire/decimal.h"
 
 enum { TAG_DIGITS = 8, ZXID_DIGITS_MAX = 16 };
 
@@ -17,7 +17,10 @@ uint32_t event_id_tag(const uint8_t cluster[16])
 
 void event_id_write(char into[EVENT_ID_MAX], uint32_t tag, uint64_t zxid)
 {
-    snprintf(into, EVENT_ID_MAX, "%08" PRIx32 ".%" PRIu64, tag, zxid);
+    for (int i = 0; i < 8; i++)
+        into[i] = "0123456789abcdef"[tag >> (28 - 4 * i) & 15];
+    into[8] = '.';
+    *decimal_put(into + 9, zxid) = '\0';
 }
 
 bool event_id_parse(const char *text, struct event_id *id)

@@ -12,13 +12,22 @@ enum { GROUP_BYTES = 64, ESCAPE_BYTES = 6 };
 
 static const char hex_digits[] = "0123456789abcdef";
 
-static void put_byte(struct json_writer *json, char byte)
+// Like buffer_reserve, but without a call while there is room. A reply makes about a hundred.
+static inline uint8_t *reserve(struct json_writer *json, size_t extra)
 {
-    *buffer_reserve(json->into, 1) = (uint8_t)byte;
+    struct buffer *into = json->into;
+
+    return into->capacity - into->length > extra ? into->data + into->length
+                                                 : buffer_reserve(into, extra);
+}
+
+static inline void put_byte(struct json_writer *json, char byte)
+{
+    *reserve(json, 1) = (uint8_t)byte;
     json->into->length++;
 }
 
-static void separate(struct json_writer *json)
+static inline void separate(struct json_writer *json)
 {
     if (json->comma)
         put_byte(json, ',');
@@ -43,7 +52,7 @@ void json_key(struct json_writer *json, const char *name)
     size_t length = strlen(name);
 
     separate(json);
-    uint8_t *at = buffer_reserve(json->into, length + 3);
+    uint8_t *at = reserve(json, length + 3);
     at[0] = '"';
     memcpy(at + 1, name, length);
     memcpy(at + 1 + length, "\":", 2);
@@ -102,7 +111,7 @@ static uint8_t *escape(uint8_t *into, uint8_t byte)
 static const uint8_t *put_escaped(struct json_writer *json, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *stop = end - at > GROUP_BYTES ? at + GROUP_BYTES : end;
-    uint8_t *into = buffer_reserve(json->into, GROUP_BYTES * ESCAPE_BYTES);
+    uint8_t *into = reserve(json, GROUP_BYTES * ESCAPE_BYTES);
 
     for (; at < stop && *at < 0x80; at++) {
         if (is_plain(*at))
@@ -123,7 +132,7 @@ static bool is_escaped(const struct json_writer *json, uint32_t code_point)
 
 static void put_utf16_unit(struct json_writer *json, uint32_t unit)
 {
-    uint8_t *at = buffer_reserve(json->into, ESCAPE_BYTES);
+    uint8_t *at = reserve(json, ESCAPE_BYTES);
 
     at[0] = '\\';
     at[1] = 'u';
@@ -160,7 +169,7 @@ void json_text(struct json_writer *json, const void *text, size_t length)
     const uint8_t *end = length > 0 ? at + length : at;
 
     separate(json);
-    buffer_reserve(json->into, length + 2);
+    reserve(json, length + 2);
     put_byte(json, '"');
     while (at < end) {
         const uint8_t *run = at;
@@ -187,7 +196,7 @@ void json_string(struct json_writer *json, const char *text)
 void json_number(struct json_writer *json, uint64_t number)
 {
     separate(json);
-    char *at = (char *)buffer_reserve(json->into, DECIMAL_MAX);
+    char *at = (char *)reserve(json, DECIMAL_MAX);
     json->into->length += (size_t)(decimal_put(at, number) - at);
 }
 
@@ -206,7 +215,7 @@ void json_thousandths(struct json_writer *json, uint64_t thousandths)
 void json_integer(struct json_writer *json, int64_t number)
 {
     separate(json);
-    char *at = (char *)buffer_reserve(json->into, DECIMAL_MAX + 1);
+    char *at = (char *)reserve(json, DECIMAL_MAX + 1);
     json->into->length += (size_t)(decimal_put_signed(at, number) - at);
 }
 

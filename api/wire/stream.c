@@ -21,6 +21,7 @@ struct stream {
     void *resume_context;
     struct buffer piece; // being sent
     size_t sent;         // bytes of `piece` already sent
+    bool idle;           // the source has nothing after `piece`, unless the stream was woken
     bool ended;          // `piece` is the last one
     bool broken;         // the stream ended with a failure
 };
@@ -96,10 +97,13 @@ static void next_piece(struct stream *stream)
     stream->sent = 0;
     enum stream_step step;
 
+    if (stream->idle && atomic_load(&stream->state) == AWAKE)
+        return;
     atomic_store(&stream->state, AWAKE);
     do {
         step = stream->source->fill(stream->context, &stream->piece);
     } while (step == STREAM_MORE && stream->piece.length == 0);
+    stream->idle = step == STREAM_IDLE;
     stream->broken = step == STREAM_BROKEN;
     stream->ended = step == STREAM_END || stream->broken;
 }
@@ -119,8 +123,10 @@ ssize_t stream_read(struct stream *stream, void *into, size_t room)
     size_t length = left < room ? left : room;
     if (length == 0 && stream->broken)
         return STREAM_BROKEN_OFF;
-    if (length == 0)
+    if (length == 0) {
+        stream->idle = false;
         return stream->ended ? STREAM_AT_END : 0;
+    }
     memcpy(into, stream->piece.data + stream->sent, length);
     stream->sent += length;
     return (ssize_t)length;
