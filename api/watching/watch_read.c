@@ -28,7 +28,7 @@ static bool is_full(const struct watch *watch)
 
 // Returns whether the budget has room for `more` bytes. A piece stays in memory until its client
 // has read it, and there may be thousands of clients. It is charged once it is complete
-// (http_stream.c).
+// (exchange_hold_stream).
 static bool has_room(const struct watch *watch, size_t more)
 {
     return budget_has_for_readers(&watch->service->frontend->budget,

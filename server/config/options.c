@@ -153,10 +153,11 @@ static const struct option_row rows[] = {
     ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
         "number of threads that serve streams and long polls"),
     ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
-        "maximum number of client connections; more get 503; default: 10000, or as many as fit "
+        "maximum number of client connections and further HTTP/2 streams; more get 503; default: "
+        "10000, or as many as fit "
         "into a quarter of the memory if that is fewer"),
     ROW("max-connections-per-address", OPTION_COUNT, max_connections_per_address, "10000", 1,
-        1000000, "N", "maximum number of connections from one IP address; more get 429"),
+        1000000, "N", "the same maximum for one IP address; more get 429"),
     ROW("max-url-bytes", OPTION_BYTES, max_url_bytes, "8KiB", 256, 64 << 10, "BYTES",
         "maximum length of a URL's path and query; longer ones get 414"),
     ROW("max-header-bytes", OPTION_BYTES, max_header_bytes, "12KiB", 1024, 64 << 10, "BYTES",
