@@ -104,7 +104,7 @@ static void write_connections(struct buffer *text, const struct service *service
     exposition_gauge(text, "curlew_connections", "Open client connections.",
                      (opened > closed ? opened - closed : 0) +
                          atomic_load(&service->frontend->undecided));
-    exposition_gauge(text, "curlew_http2_streams", "Open streams of HTTP/2 connections.",
+    exposition_gauge(text, "curlew_shared_streams", "Open streams of HTTP/2 connections.",
                      streams > streams_closed ? streams - streams_closed : 0);
     exposition_counter(text, "curlew_connections_total", "Client connections accepted.", opened);
     exposition_counter(text, "curlew_connections_refused_total",

@@ -26,10 +26,12 @@ static bool has_passed(const struct check *check, uint64_t since_ns, uint64_t li
 
 // ---- Streams -----------------------------------------------------------------------------------
 
-// Returns whether the token is still valid. A stream checks that itself only when it is read.
+// Returns whether the user's token and rights are unchanged. A stream checks that itself only when
+// it is read, and would not notice a change that this function has seen.
 static bool keeps_access(struct request *request)
 {
     struct problem problem = {0};
+    uint32_t changes = request->auth.changes;
     struct live_view view;
 
     if (!atomic_load(&request->service->open))
@@ -39,7 +41,7 @@ static bool keeps_access(struct request *request)
         return true;
     enum error error = access_renew(request, view.view, &problem);
     live_release(live, &view);
-    return error == ERROR_OK;
+    return error == ERROR_OK && changes == request->auth.changes;
 }
 
 // Returns how long the client may leave a reply unread.

@@ -251,6 +251,6 @@ void h2_reply(struct h2_stream *stream)
         stream_hang_up(reply->stream, stream->left);
     if (stream->closed || !submit(stream))
         h2_stream_cut(stream, NGHTTP2_INTERNAL_ERROR);
-    else if (reply->stream != NULL)
+    else if (reply->stream != NULL && stream->request.method != METHOD_HEAD)
         h2_pump(stream);
 }

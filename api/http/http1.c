@@ -66,7 +66,7 @@ static enum MHD_Result queue_reply(struct connection *connection)
     struct request *request = &connection->request;
 
     exchange_prepare_reply(request, 0);
-    if (request->reply.stream != NULL)
+    if (request->reply.stream != NULL && request->method != METHOD_HEAD)
         return http_stream_queue(connection);
     atomic_store(&connection->output, OUTPUT_SENDING);
     if (request->reply.download != NULL)

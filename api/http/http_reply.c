@@ -110,7 +110,7 @@ enum MHD_Result http_reply_queue(struct MHD_Connection *connection, const struct
     struct reply_shape shape = reply_shape_of(request);
 
     *used = NULL;
-    if (request->reply.endless)
+    if (request->reply.endless || request->reply.stream != NULL)
         return queue_endless(connection, request);
     if (can_be_kept(&shape, request))
         return queue_kept(connection, request, &shape, kept, used);
