@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -27,6 +28,7 @@ struct worker {
     pthread_t thread;
     int epoll;
     int wake;             // eventfd
+    atomic_uint waking;   // posts that still use `wake`, although their task may have run
     pthread_mutex_t lock; // guards the inbox: all fields below
     struct fifo tasks;
     struct fifo later;
@@ -38,10 +40,14 @@ static void post(struct worker *worker, struct fifo *queue, struct worker_task *
     pthread_mutex_lock(&worker->lock);
     bool asleep = worker->asleep;
     worker->asleep = false;
+    if (asleep)
+        atomic_fetch_add(&worker->waking, 1);
     fifo_push(queue, &task->link);
     pthread_mutex_unlock(&worker->lock);
-    if (asleep)
-        eventfd_write(worker->wake, 1);
+    if (!asleep)
+        return;
+    eventfd_write(worker->wake, 1);
+    atomic_fetch_sub(&worker->waking, 1);
 }
 
 void worker_post(struct worker *worker, struct worker_task *task)
@@ -144,6 +150,8 @@ void worker_free(struct worker *worker)
 {
     if (worker->finish != NULL)
         pthread_join(worker->thread, NULL);
+    while (atomic_load(&worker->waking) > 0)
+        sched_yield();
     pthread_mutex_destroy(&worker->lock);
     close(worker->wake);
     close(worker->epoll);

@@ -15,7 +15,7 @@
 //
 // - 2 for the reply to the first request, which the client may wait for;
 // - 2 for the second request: the one in progress when it arrives, and the one that reads it;
-// - 4 more with TLS, because both also pass through the door thread;
+// - 4 more with TLS, because with HTTP/1.1 both also pass through a tunnel;
 // - 8 more as a margin, because a busy HTTP worker leaves some requests for later iterations.
 //
 // All other time counts as the client's own silence. Other nodes report only whether they are busy,
