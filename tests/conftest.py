@@ -8,6 +8,7 @@ import zlib
 
 import pytest
 
+import harness.client
 from harness import pace
 from harness.client import Client
 from harness.needs import need
@@ -35,6 +36,11 @@ def pytest_addoption(parser):
                      help='run slice N of the long tests and the tests with a seed; consecutive values of N cover all of them')
     parser.addoption('--turn', type=turn, default=(1, 1), metavar='K/N', help='of the tests with the mark takes_turns, run only part K of N')
     parser.addoption('--all-take-turns', action='store_true', help='apply --turn to the tests without that mark too')
+    parser.addoption('--over-http2', action='store_true', help="the harness's clients use HTTP/2; leaves out the tests with the mark http1")
+
+
+def pytest_configure(config):
+    harness.client.over_http2 = config.getoption('over_http2')
 
 
 def slices(items):
@@ -69,6 +75,7 @@ def outside_turn(items, options):
 def pytest_collection_modifyitems(config, items):
     number = config.getoption('slice')
     left_out = outside_turn(items, config.option) if number is None else outside_slice(items, number)
+    left_out |= {item for item in items if config.getoption('over_http2') and item.get_closest_marker('http1')}
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
 

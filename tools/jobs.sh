@@ -3,14 +3,15 @@
 # What `./dev test`, `./dev check`, `./dev coverage` and the jobs of `./dev ci` run.
 source tools/stages.sh
 
-usual_jobs=(build sim sanitize cluster system clients upgrades timed containers rotate)
+usual_jobs=(build sim sanitize http2 cluster system clients upgrades timed containers rotate)
 # Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
-declare -A budgets=([build]=2 [sim]=2 [sanitize]=10 [cluster]=3 [system]=2 [clients]=3 [upgrades]=2 [timed]=1 [containers]=1 [rotate]=2 [release]=45)
+declare -A budgets=([build]=2 [sim]=2 [sanitize]=10 [http2]=1 [cluster]=3 [system]=2 [clients]=3 [upgrades]=2 [timed]=1 [containers]=1 [rotate]=2 [release]=45)
 
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
+http2_parts=16 # a run with turns repeats one of so many parts of the API's tests over HTTP/2
 turn= # K/N: run only this part of the tests that take turns
-slice= # the job rotate runs this slice of the long tests
+slice= # the job rotate runs this slice of the long tests; it also chooses the part of the job http2
 seed= # the first seed of the simulator, and the seed of the long tests
 api_suites=(tests/rest tests/cli tests/zookeeper)
 # The long tests of these files build packages or machines, which takes longer than a whole slice.
@@ -170,6 +171,16 @@ job_sanitize() {
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' --all-take-turns "${threaded[@]}"
 }
 
+job_http2() {
+    local files=(tests/rest/test_{access,acl,history,multi,undo,watch}*.py
+        tests/rest/test_{audit,backup,bound_sessions,browsers,children_tree_paging,client_script,console,deep_paths,delete_recursive}.py
+        tests/rest/test_{durations,encoded_paths,erase,errors,export,groups,idempotency,limits,lock_znodes,locks,long_poll,metrics,openapi}.py
+        tests/rest/test_{origins,passive,patch,preconditions,quotas,search,secrets,security,service,sessions,users,znodes,zookeeper_rules}.py)
+    build_stage 'ASan: build' build_asan
+    turn=${turn:+$((slice % http2_parts + 1))/$http2_parts} stage 'ASan: the API over HTTP/2' \
+        sanitized pytest_with build-asan 'not optimised' --over-http2 --all-take-turns "${files[@]}"
+}
+
 job_cluster() { stage 'clusters with faults' cluster_tests -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }
 
 job_system() {
@@ -227,7 +238,7 @@ finish_beside() {
 # The simulator does not depend on time, so it gets what the jobs with real processes leave of the processors.
 run_usual_jobs() {
     local job beside
-    for job in build sanitize; do run_job $job; done
+    for job in build sanitize http2; do run_job $job; done
     env --default-signal=INT chrt --idle 0 ./dev ci "--turn=$turn" sim >"$results/beside.log" 2>&1 &
     beside=$!
     for job in cluster system clients upgrades; do run_job $job; done
@@ -264,7 +275,7 @@ run_ci() {
         elif [[ $word == -h || $word == --help ]]; then
             usage
             exit
-        elif [[ $word =~ ^[a-z]+$ && -v budgets[$word] ]]; then
+        elif [[ $word =~ ^[a-z0-9]+$ && -v budgets[$word] ]]; then
             chosen+=("$word")
         else
             echo "./dev ci: there is no job \"$word\"; the jobs are: ${usual_jobs[*]} release" >&2

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Creates certificates for tests with certtool."""
+import ssl
 import subprocess
 
 AUTHORITY = 'cn = "authority"\nca\ncert_signing_key\nexpiration_days = 2\n'
@@ -36,3 +37,18 @@ def make_certificate(directory, address, name='node', days=2):
     """Creates the node certificate NAME.pem for `address`, signed by the authority, and its key NAME.key."""
     (directory / f'{name}.cfg').write_text(NODE.format(address, days))
     sign(directory, name)
+
+
+def make_node_options(directory, address='127.0.0.1'):
+    """Creates an authority and a node certificate in a new directory. Returns the options of a node that uses them."""
+    make_authority(directory)
+    make_certificate(directory, address)
+    return '--tls-certificate', directory / 'node.pem', '--tls-key', directory / 'node.key'
+
+
+def offering(directory, *protocols):
+    """Returns the SSL context of a client that trusts the authority in `directory`, and offers these names by ALPN."""
+    context = ssl.create_default_context(cafile=directory / 'authority.pem')
+    if protocols:
+        context.set_alpn_protocols(protocols)
+    return context

@@ -9,6 +9,7 @@ from harness import contract
 from harness.pace import patience
 
 TIMEOUT_S = 20  # for an idle machine; patience() scales it, like the timeouts that callers pass
+over_http2 = False  # set by the option --over-http2 of pytest
 
 
 class Headers:
@@ -76,6 +77,9 @@ def query_string(query):
 
 def connection_to(host, port, timeout_s, tls=None, source=''):
     """Returns an HTTP connection, or an HTTPS connection if `tls` is an SSL context."""
+    if over_http2:
+        from harness.http2 import LibraryConnection  # only here, because the quick tests do without python3-hpack
+        return LibraryConnection(host, port, timeout_s, tls, source)
     if tls is None:
         return http.client.HTTPConnection(host, port, timeout=timeout_s, source_address=(source, 0))
     return http.client.HTTPSConnection(host, port, timeout=timeout_s, context=tls)

@@ -4,7 +4,7 @@ import http.client
 import select
 import time
 
-from harness.client import Headers
+from harness.client import Headers, connection_to
 from harness.pace import patience
 
 DEADLINE_S = patience(20)
@@ -14,7 +14,7 @@ class LockEntry:
     """A client that takes a lock or joins a group. It reads the reply line by line, like a shell's `read`."""
 
     def __init__(self, port, url, value='me', query='', headers=None, connection=None):
-        self.connection = connection or http.client.HTTPConnection('127.0.0.1', port, timeout=DEADLINE_S)
+        self.connection = connection or connection_to('127.0.0.1', port, DEADLINE_S)
         self.connection.request('POST', url + ('?' + query if query else ''), value.encode(), headers or {})
         self.socket = self.connection.sock
         self.reply = self.connection.getresponse()
