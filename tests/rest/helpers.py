@@ -1,12 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Requests and readers that several test files use."""
+import ctypes
 import json
+import socket
+import struct
 import subprocess
+
+import pytest
 
 from harness.client import expect
 from harness.node import binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
+
+SO_ATTACH_FILTER = 26  # its value on Linux, for most architectures
 
 
 def protect(asker, path, *acl, version=None):
@@ -38,6 +45,17 @@ def run(*arguments, **environ):
     """Runs curlewd and waits for it to exit."""
     return subprocess.run([binary(), *map(str, arguments)], capture_output=True, text=True,
                           timeout=patience(30), env=environment(**environ), stdin=subprocess.DEVNULL)
+
+
+def silence(sock):
+    """Makes the client's host drop all incoming packets of the connection, so that it acknowledges none. Uses a BPF
+    filter that returns 0."""
+    nothing = ctypes.create_string_buffer(struct.pack('HBBI', 6, 0, 0, 0))
+    program = struct.pack('HP', 1, ctypes.addressof(nothing))
+    try:
+        sock.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, program)
+    except PermissionError as error:
+        pytest.skip(f'NO FILTERS ON SOCKETS: a silent network was not tested ({error})')
 
 
 class Audit:

@@ -2,11 +2,9 @@
 """Sessions that are tied to a connection. To show that a session ends immediately, the tests give it a much longer
 timeout. To show that it does not end too early, they use the client's clock."""
 import contextlib
-import ctypes
 import os
 import signal
 import socket
-import struct
 import subprocess
 import time
 
@@ -18,10 +16,10 @@ from harness.pace import leisure, patience
 from harness.sessions import Session, session_in_time, wait_gone
 from harness.streams import Ended, Stream
 from harness.wait import wait_until
+from .helpers import silence
 
 AT_ONCE_S = 5  # enough for a loaded machine, and far below LONG_MS
 LONG_MS = 3600000  # a timeout that never expires, however busy the machine is
-SO_ATTACH_FILTER = 26  # its value on Linux, for most architectures
 
 
 @pytest.fixture
@@ -187,17 +185,6 @@ def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, to
         assert api.stat(top + '/e') is not None
         silence(connection)
         wait_gone(api, top + '/e', AT_ONCE_S)
-
-
-def silence(sock):
-    """Makes the client's host drop all incoming packets of the connection, so that it acknowledges none. Uses a BPF
-    filter that returns 0."""
-    nothing = ctypes.create_string_buffer(struct.pack('HBBI', 6, 0, 0, 0))
-    program = struct.pack('HP', 1, ctypes.addressof(nothing))
-    try:
-        sock.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, program)
-    except PermissionError as error:
-        pytest.skip(f'NO FILTERS ON SOCKETS: a silent network was not tested ({error})')
 
 
 @pytest.mark.real_time

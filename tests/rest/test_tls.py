@@ -142,7 +142,7 @@ def test_older_versions_and_other_protocols_are_refused(daemon, files):
     old.set_ciphers('ALL:@SECLEVEL=0')
     old.minimum_version = old.maximum_version = ssl.TLSVersion.TLSv1_1
     other = ssl.create_default_context(cafile=files / 'authority.pem')
-    other.set_alpn_protocols(['h2'])
+    other.set_alpn_protocols(['imap'])
     for context, why in (old, '(?i)version'), (other, '(?i)no.application.protocol'):
         with pytest.raises(ssl.SSLError, match=why):
             connect(daemon.port, context)
