@@ -99,6 +99,7 @@ def test_docker_image_allows_the_service_name_as_host(start):
             assert Client(node.port).request('GET', url, headers={'Host': host}).status == status
 
 
+@pytest.mark.http1
 @pytest.mark.parametrize('host', ['', ':80', '[::1', 'a b', 'localhost:x', 'user@localhost',
                                   'localhost/', 'evil.example, localhost'])
 def test_a_malformed_host_is_refused(api, top, host):

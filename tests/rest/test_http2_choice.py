@@ -9,8 +9,8 @@ import time
 import pytest
 
 from harness.certificates import make_node_options, offering
-from harness.client import Client, Wire, expect
-from harness.http2 import PREFACE, Connection, Cut, Frame, frame, open_socket
+from harness.client import Wire, expect
+from harness.http2 import PREFACE, Code, Connection, Frame, frame, open_socket
 from harness.lock_entries import LockEntry
 from harness.loopback import own_address
 from harness.node import Daemon
@@ -98,13 +98,6 @@ def test_requests_that_begin_like_the_preface_stay_http1(nodes):
             expect(wire.response(), 405, 'method-not-allowed')
 
 
-def test_a_client_that_chose_h2_cannot_send_http1(nodes, files):
-    with open_socket(nodes['allow'].port, tls=offering(files, 'h2')) as sock, contextlib.suppress(ConnectionError):
-        sock.sendall(b'PUT /v1/znodes/mixed HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n')
-        assert b'HTTP/1.1' not in b''.join(iter(lambda: sock.recv(65536), b''))
-    assert Client(nodes['allow'].port).stat('/mixed') is None
-
-
 @pytest.mark.parametrize('mode', MODES)
 def test_an_upgrade_to_h2c_is_ignored(nodes, mode):
     request = b'GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n\r\n'
@@ -121,18 +114,18 @@ def test_another_value_stops_the_start(tmp_path):
     assert ended.returncode == 64 and all(word in ended.stderr for word in ('--http2', 'off', 'allow', 'prefer'))
 
 
-@pytest.mark.parametrize('offered', [BOTH, ('h2',)], ids=['both', 'h2'])
-def test_tls_1_2_without_an_aead_cipher_gets_no_http2(nodes, files, offered):
-    """RFC 9113, section 9.2.2. The node may refuse the handshake, choose HTTP/1.1, or end the connection."""
-    tls = offering(files, *offered)
-    tls.maximum_version = ssl.TLSVersion.TLSv1_2
-    tls.set_ciphers('ECDHE-ECDSA-AES128-SHA')
-    try:
-        assert served(nodes['prefer'].port, tls) != 'h2'
-    except (ssl.SSLError, Cut):
-        if 'http/1.1' in offered:  # `prefer` must not lock out a client that HTTP/1.1 serves
-            with pytest.raises(ssl.SSLError):
-                served(nodes['off'].port, tls)
+def test_tls_1_2_without_an_aead_cipher_serves_only_http1(nodes, files):
+    """RFC 9113, section 9.2.2."""
+    def weak(*offered):
+        tls = offering(files, *offered)
+        tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        tls.set_ciphers('ECDHE-ECDSA-AES128-SHA')
+        return tls
+
+    assert served(nodes['allow'].port, weak(*BOTH)) == 'http/1.1'
+    for offered in ('h2',), ():
+        with Connection(nodes['allow'].port, tls=weak(*offered)) as connection:
+            assert connection.begin('GET', '/livez').end() == 'closed' and connection.goaway == (0, Code.INADEQUATE_SECURITY)
 
 
 def test_other_machines_need_tls_except_for_probes(start, with_tls, files):

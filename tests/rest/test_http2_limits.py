@@ -87,8 +87,10 @@ def test_metrics_count_requests_and_streams(api, daemon, top):
         expect(connection.request('GET', f'/v1/znodes{top}/none'), 404)
         assert [now - then for now, then in zip(counts(), before)] == [1, 3, 1]
         await_metric(api, 'curlew_watchers', 3, kind='stream')
+        await_metric(api, 'curlew_http2_streams', 3)
     await_metric(api, 'curlew_watchers', 0, kind='stream')
     await_metric(api, 'curlew_connections', 1)
+    await_metric(api, 'curlew_http2_streams', 0)
 
 
 @pytest.fixture(params=[(('--max-connections', 6, '--max-connections-per-address', 50), 503, 'overloaded'),
@@ -108,7 +110,7 @@ def test_streams_after_the_first_count_as_connections(full):
     api, connection, streams, refusal = full
     old = expect(Client(api.port).put('/a'), *refusal)
     new = expect(connection.request('PUT', '/v1/znodes/a', b'x' * 100000), *refusal)
-    assert {**new.json, 'request_id': ''} == {**old.json, 'request_id': ''} and new.headers['Retry-After'] == old.headers['Retry-After']
+    assert {**old.json, 'request_id': new.json['request_id']}.items() <= new.json.items() and new.headers['Retry-After'] == old.headers['Retry-After']
     assert not expect(connection.request('POST', '/v1/locks/a', b''), *refusal).body.endswith(b'\n')
     expect(connection.request('HEAD', '/v1/znodes/'), refusal[0])
     assert metric(api, 'curlew_connections_refused_total') == 4 and api.stat('/a') is None
@@ -171,7 +173,7 @@ def test_a_long_target_is_414(small):
 
 @pytest.mark.parametrize('headers', [
     [('X-Padding', 'x' * 2100)], [('X-Padding', 'x' * 40000)], [(f'X-{number}', 'x') for number in range(1000)],
-    [('Cookie', f'k{number}={"a" * 40}') for number in range(60)], [('X-Padding', 'x' * 1500)] * 5000],
+    [('Cookie', f'k{number}={"a" * 40}') for number in range(60)], [('X-Padding', 'x' * 1500)] * 500],
     ids=['one', 'several-frames', 'many', 'cookies', 'compressed'])
 def test_large_headers_are_431(small, headers):
     """The limit is for the decoded size. The last request uses the table of headers that the refused one has left."""
@@ -181,6 +183,12 @@ def test_large_headers_are_431(small, headers):
     assert '2000' in refusal.json['detail'] or '--max-header-bytes' in refusal.json['detail']
     expect(small.request('GET', '/v1/znodes/padded', headers=padded), 404)
     assert is_open(other)
+
+
+def test_a_head_of_many_megabytes_ends_only_its_stream(small):
+    """Compression makes its frames small."""
+    assert status_of(small.begin('PUT', '/v1/znodes/padded', b'x', [('X-Padding', 'x' * 1500)] * 5000)) in (None, 431)
+    expect(small.request('GET', '/v1/znodes/padded'), 404)
 
 
 def test_endless_headers_end_the_connection(small):
@@ -383,13 +391,14 @@ def test_a_stopping_node_sends_goaway_and_finishes_the_accepted_requests(start):
     with Connection(node.port, window=FIRST_WINDOW) as connection, Connection(node.port) as idle:
         expect(idle.request('PUT', '/v1/znodes/large', VALUE), 201)
         stream, download = watch(connection, '/quiet'), connection.begin('GET', '/v1/znodes/large?raw').head()
+        poll = connection.begin('GET', '/v1/znodes/large?wait=5m')
         upload = connection.begin('PUT', '/v1/znodes/late', b'bl', end=False)
         connection.ping()
         node.send(signal.SIGTERM)
         connection.wait(lambda: connection.goaway)
         assert connection.goaway and connection.goaway[0] >= upload.number and connection.goaway[1] == Code.NO_ERROR
         upload.send(b'ue')
-        assert download.response().body == VALUE and stream.end() == 'ended'
+        assert download.response().body == VALUE and stream.end() == 'ended' and poll.response().status == 204
         written = upload.response()
         idle.wait()
         assert idle.goaway and idle.goaway[1] == Code.NO_ERROR

@@ -111,8 +111,9 @@ def either(request, daemon, files):
 
 # ---- The client leaves ---------------------------------------------------------------------------
 
-@pytest.mark.parametrize('code', [Code.CANCEL, Code.NO_ERROR], ids=['cancel', 'no-error'])
+@pytest.mark.parametrize('code', [Code.CANCEL, Code.NO_ERROR, Code.STREAM_CLOSED], ids=lambda code: code.name)
 def test_a_reset_frees_only_the_entry_of_its_stream(api, connection, code):
+    """libcurl 7.88 cancels with STREAM_CLOSED."""
     entries = hold_all(api, connection) + hold_all(api, connection)
     while entries:
         leaving = entries.pop()
@@ -290,21 +291,51 @@ def close_shared_window(connection, token):
     connection.wait(lambda: connection.may_receive == 0)
 
 
-WINDOWS = {'open': lambda *_: None, 'streams-closed': close_stream_windows, 'connection-closed': close_shared_window}
+def fill_socket(connection, token):
+    """The replies are larger than the buffers of the kernel."""
+    for _ in range(40):
+        connection.begin('GET', '/openapi.yaml', headers={'Authorization': token and f'Bearer {token}'})
+    connection.send(window_update(0, 1 << 30))
+    connection.may_receive += 1 << 30
+
+
+WINDOWS = {'open': lambda *_: None, 'streams-closed': close_stream_windows, 'connection-closed': close_shared_window, 'socket-full': fill_socket}
+
+
+@pytest.fixture
+def hanging(daemon):
+    """For each of WINDOWS, a connection and the function that makes it so."""
+    with contextlib.ExitStack() as stack:
+        yield [(stack.enter_context(Connection(daemon.port, shared_window=FIRST_WINDOW)), close) for close in WINDOWS.values()]
 
 
 @pytest.mark.takes_turns
-def test_entries_stay_while_their_client_neither_reads_nor_opens_a_window(api, daemon):
-    """A process that hangs answers no PING either. Its kernel still acknowledges."""
-    timeout_s = leisure(1)
-    with contextlib.ExitStack() as stack:
-        entries = []
-        for close in WINDOWS.values():
-            connection = stack.enter_context(Connection(daemon.port, shared_window=FIRST_WINDOW))
-            entries += hold_all(api, connection, timeout_s=timeout_s)
-            close(connection, None)
-        time.sleep(3 * timeout_s)
-        assert [entry.is_served() for entry in entries] == [True] * 9
+def test_a_hanging_client_keeps_its_entries_until_its_machine_fails(api, hanging, top):
+    """It reads nothing, opens no window and answers no PING, but its kernel acknowledges. It also has a busy watch."""
+    timeout_s, entries = leisure(1), []
+    for connection, close in hanging:
+        entries += hold_all(api, connection, timeout_s=timeout_s)
+        connection.begin('GET', f'/v1/watch{top}?data').head()
+        close(connection, None)
+    until = time.monotonic() + 4 * timeout_s
+    while time.monotonic() < until:
+        expect(api.put(top, 'x' * 100000), 200)
+        time.sleep(0.05)
+    assert [entry.exists() for entry in entries] == [True] * 12
+    for connection, _ in hanging:
+        silence(connection.socket)
+    wait_until(lambda: not any(entry.exists() for entry in entries), timeout_s + AT_ONCE_S, details=lambda: [entry.exists() for entry in entries])
+
+
+def test_a_hanging_client_that_is_killed_frees_its_entries(api, hanging):
+    entries = []
+    for connection, close in hanging:
+        entries += hold_all(api, connection)
+        close(connection, None)
+    for connection, _ in hanging:
+        connection.close()
+    for entry in entries:
+        entry.await_end()
 
 
 @pytest.fixture(scope='module')
@@ -317,16 +348,17 @@ def closed(module_path):
 @pytest.mark.parametrize('window', WINDOWS)
 def test_a_revoked_token_cuts_its_streams_and_leaves_their_entries(closed, window):
     """The stream of a session ends properly after the event `problem`, if that can be sent."""
-    root, key = closed.root, closed.token(closed.root)
-    with Connection(root.port, shared_window=FIRST_WINDOW) as connection:
-        entries, other = hold_all(root, connection, key['token']), Entry(root, 'locks').hold(connection, root.token)
-        WINDOWS[window](connection, root.token)
-        expect(root.request('DELETE', f'/v1/tokens/{key["id"]}'), 204)
+    user = closed.who_may({'/': 'admin'})
+    key = closed.token(user)
+    with Connection(user.port, shared_window=FIRST_WINDOW) as connection:
+        entries, other = hold_all(user, connection, key['token']), Entry(user, 'locks').hold(connection, user.token)
+        WINDOWS[window](connection, user.token)
+        expect(user.request('DELETE', f'/v1/tokens/{key["id"]}'), 204)
         assert [entry.stream.end() for entry in entries[:2]] == [Code.INTERNAL_ERROR] * 2
         assert entries[2].stream.end() in (('ended',) if window == 'open' else ('ended', Code.INTERNAL_ERROR))
         assert other.is_served()
     other.await_end()
-    assert_left_to_their_timeout(root, *entries)
+    assert_left_to_their_timeout(user, *entries)
 
 
 @pytest.fixture(scope='module')
@@ -347,7 +379,7 @@ def test_a_node_without_a_majority_cuts_a_lock_before_its_timeout_whatever_the_w
             close(connection, None)
         with trio.alone(node.number):
             began = time.monotonic()
-            assert [entry.stream.end() for entry in entries] == [Code.INTERNAL_ERROR] * 6
+            assert [entry.stream.end() for entry in entries] == [Code.INTERNAL_ERROR] * 8
             assert time.monotonic() - began < timeout_s
         assert all(entry.is_served() for entry in lasting)
 

@@ -70,7 +70,7 @@ READS = [
     (200, '/v1/znodes/same?view=tree&detail=data', LINES), (200, '/v1/znodes/same', {'Origin': ALLOWED_ORIGIN, 'Prefer': 'route'}),
     (200, '/v1/znodes/same', {'Host': ALLOWED_HOST}), (304, '/v1/znodes/same/text', {'If-None-Match': '*'}),
     *((200, url, {}) for url in ('/', '/livez', '/v1/sessions', '/v1/locks/same?raw', '/openapi.yaml', '/curlew.js', '/console/')),
-    (200, '/console/', {'Accept-Encoding': 'gzip'}), (200, '/', {'Accept': 'text/html'}),
+    (200, '/console/', {'Accept-Encoding': 'gzip'}), (302, '/', {'Accept': 'text/html'}),
     (404, '/v1/znodes/none', {}), (404, '/nowhere', {}), (400, '/v1/znodes/same?what', {}), (400, '/v1/znodes/a%00b', {})]
 
 
@@ -203,8 +203,9 @@ def test_a_watcher_with_a_closed_window_misses_no_event(api, daemon, top, closed
 
 @pytest.mark.parametrize('headers, body', [
     ({'Content-Length': 5}, b'four'), ({'Content-Length': 3}, b'four'), ({'Transfer-Encoding': 'chunked'}, b'0\r\n\r\n'),
-    ({'X-A': 'b\r\nX-C: d'}, b''), ({':path': None}, b''), ({':authority': None}, b''), ({'Host': 'other.example'}, b'')],
-    ids=['short', 'long', 'chunked', 'line-end', 'no-path', 'no-authority', 'two-hosts'])
+    ({'X-A': 'b\r\nX-C: d'}, b''), ({':path': None}, b''), ({':authority': None}, b''), ({'Host': 'other.example'}, b''),
+    ({':authority': 'a b'}, b''), ({':authority': 'localhost/'}, b'')],
+    ids=['short', 'long', 'chunked', 'line-end', 'no-path', 'no-authority', 'two-hosts', 'space', 'slash'])
 def test_a_malformed_request_changes_nothing_and_spares_the_others(api, connection, top, headers, body):
     try:
         assert 400 <= connection.request('PUT', f'/v1/znodes{top}/a', body, headers, check=False).status < 500
@@ -288,12 +289,13 @@ def test_a_client_certificate_names_the_user_of_streams_without_a_token(closed, 
 
 
 def test_a_revoked_token_ends_only_its_own_streams(closed):
-    key, root = closed.token(closed.root), bearer(closed.root.token)
+    user = closed.who_may({'/': 'admin'})
+    key, root = closed.token(user), bearer(closed.root.token)
     with Connection(closed.server.port) as connection:
         revoked, other = (connection.begin('GET', '/v1/watch/news', headers={**LINES, **who}) for who in (bearer(key['token']), root))
         assert revoked.line() and other.line()
         expect(connection.request('GET', '/v1/znodes/', headers=bearer(key['token'])), 200)
-        expect(closed.root.request('DELETE', f'/v1/tokens/{key["id"]}'), 204)
+        expect(user.request('DELETE', f'/v1/tokens/{key["id"]}'), 204)
         expect(connection.request('GET', '/v1/znodes/', headers=bearer(key['token'])), 401)
         expect(connection.request('PUT', '/v1/znodes/news', b'', root), 201)
         assert change(other)['event'] == 'created'

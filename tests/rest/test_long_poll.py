@@ -221,6 +221,7 @@ def test_the_connection_of_a_poll_can_be_used_again(api, top, wire):
 
 
 @pytest.mark.real_time
+@pytest.mark.http1
 def test_draining_ends_polls_immediately(start):
     daemon = start()
     Client(daemon.port).put('/a')

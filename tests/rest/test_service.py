@@ -50,6 +50,7 @@ def test_a_browser_gets_a_static_page_with_a_strict_policy(start):
         assert reply.headers['Content-Type'].partition(';')[0] in ('application/json', 'text/plain', 'text/html'), f'{link} is not shown'
 
 
+@pytest.mark.http1
 @pytest.mark.parametrize('host', ['<script>alert(1)</script>', 'a"b', "a'b", 'a$(id)', 'a;id', 'a`id`', 'a&b'])
 def test_a_malicious_host_header_is_not_echoed_in_the_root(start, host):
     node = start('--console', 'off', '--access', 'closed')  # a closed node accepts any host name
