@@ -157,7 +157,7 @@ resting_fuzzers() {
 job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
     # Threads interact during startup, in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
-    local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections,hanging_files,crowds,long_reads,starting}.py tests/zookeeper/test_zk_order.py)
+    local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections,hanging_files,crowds,long_reads,starting,http2_locks}.py tests/zookeeper/test_zk_order.py)
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS "TESTS=\$(filter-out $(resting_fuzzers),\$(UNIT_TESTS))"

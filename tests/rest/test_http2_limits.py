@@ -87,10 +87,10 @@ def test_metrics_count_requests_and_streams(api, daemon, top):
         expect(connection.request('GET', f'/v1/znodes{top}/none'), 404)
         assert [now - then for now, then in zip(counts(), before)] == [1, 3, 1]
         await_metric(api, 'curlew_watchers', 3, kind='stream')
-        await_metric(api, 'curlew_http2_streams', 3)
+        await_metric(api, 'curlew_shared_streams', 3)
     await_metric(api, 'curlew_watchers', 0, kind='stream')
     await_metric(api, 'curlew_connections', 1)
-    await_metric(api, 'curlew_http2_streams', 0)
+    await_metric(api, 'curlew_shared_streams', 0)
 
 
 @pytest.fixture(params=[(('--max-connections', 6, '--max-connections-per-address', 50), 503, 'overloaded'),

@@ -7,9 +7,11 @@ import pytest
 from harness.certificates import make_authority, make_client, make_node_options, offering
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.http2 import FIRST_WINDOW, Code, Connection, Cut
+from harness.http2 import FIRST_WINDOW, Code, Connection, Cut, window_update
 from harness.node import ALLOWED_HOST, ALLOWED_ORIGIN, Daemon
+from harness.sessions import Session
 from harness.streams import Stream
+from harness.wait import wait_until
 from .helpers import Audit
 
 LARGE = bytes(range(256)) * 3900  # nearly a megabyte
@@ -51,7 +53,10 @@ def header_list(headers):
 
 def essence(reply):
     """Returns all of a reply that does not change from one request to the next."""
-    return reply.status, header_list(reply.headers), reply.body.replace(reply.headers['X-Request-Id'].encode(), b'')
+    request_id, headers = reply.headers['X-Request-Id'].encode(), header_list(reply.headers)
+    if reply.status >= 400:  # a problem contains the id, whose length varies
+        headers = [(name, int(value) - len(request_id) if name == 'content-length' else value) for name, value in headers]
+    return reply.status, headers, reply.body.replace(request_id, b'')
 
 
 def ask_both(api, connection, method, url, body=None, headers=None):
@@ -187,6 +192,23 @@ def test_a_closed_window_delays_no_other_stream(daemon):
         assert unread.response().body == LARGE
 
 
+@pytest.mark.parametrize('url', ['/v1/znodes/same/large', '/v1/snapshot', '/v1/znodes/same?view=tree&detail=data'], ids=['value', 'backup', 'export'])
+def test_a_long_reply_holds_up_neither_a_later_one_nor_a_session(api, daemon, url):
+    """All three wait for the window of the connection, which then opens only once."""
+    session = Session(api, 3600000)
+    with Connection(daemon.port, shared_window=FIRST_WINDOW) as connection:
+        connection.refills = False
+        download = connection.begin('GET', url, headers=LINES if 'tree' in url else {})
+        connection.wait(lambda: download.received == FIRST_WINDOW or download.is_over())
+        small = connection.begin('GET', '/v1/znodes/same/text?raw').head()
+        stream = connection.begin('GET', f'{session.url}/stream', headers={**LINES, **session.headers}).head()
+        connection.ping()
+        connection.send(window_update(0, FIRST_WINDOW))
+        connection.may_receive += FIRST_WINDOW
+        assert small.read().decode() == 'blü' and 'bound' in stream.line() and not download.is_over()
+    wait_until(lambda: session.show().status == 410)
+
+
 @pytest.mark.parametrize('closed', ['window', 'shared_window'])
 def test_a_watcher_with_a_closed_window_misses_no_event(api, daemon, top, closed):
     with Connection(daemon.port, **{closed: FIRST_WINDOW}) as connection:
@@ -300,6 +322,22 @@ def test_a_revoked_token_ends_only_its_own_streams(closed):
         expect(connection.request('PUT', '/v1/znodes/news', b'', root), 201)
         assert change(other)['event'] == 'created'
         assert change(revoked)['event'] == 'problem' and revoked.end() == 'ended'
+
+
+@pytest.mark.parametrize('loss', ['token', 'grant'])
+def test_a_watch_with_a_closed_window_is_cut_when_its_user_loses_access(closed, loss):
+    user = closed.user(loss, {f'/{loss}': 'read'})
+    expect(closed.root.put(f'/{loss}', LARGE), 201)
+    with Connection(closed.server.port, window=100) as connection:
+        watch, other = (connection.begin('GET', f'/v1/watch/{loss}?initial&data', headers={**LINES, **bearer(who.token)}) for who in (user, closed.root))
+        connection.wait(lambda: watch.received == other.received == 100)
+        if loss == 'token':
+            expect(closed.root.request('DELETE', f'/v1/users/{loss}'), 204)
+        else:
+            closed.user(loss, {'/elsewhere': 'read'})
+        assert watch.end() == Code.INTERNAL_ERROR
+        connection.set_window(len(LARGE))
+        assert change(other)['event'] == 'snapshot'
 
 
 def test_the_audit_log_has_the_same_lines(closed, audit):

@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """ZooKeeper's protocol over TLS, on the same port."""
+import time
+
 import pytest
 
-from harness.certificates import make_authority, make_certificate
+from harness.certificates import make_authority, make_certificate, offering
+from harness.client import Client, expect
 from harness.loopback import own_address
 from harness.node import Daemon
+from harness.pace import leisure
 from harness.wait import wait_until
-from harness.zookeeper.raw import Raw, ask
+from harness.zookeeper.raw import CREATE, GET, PING, Raw, ask, create, watch
 
 
 @pytest.fixture(scope='module')
@@ -40,3 +44,21 @@ def test_remote_clients_without_tls_get_only_four_letter_commands(daemon, tmp_pa
         stranger.hello()
     assert Raw(node.port).hello() == 10000
     node.stop()
+
+
+@pytest.mark.takes_turns
+def test_a_client_that_pings_but_reads_nothing_keeps_its_session(daemon, start):
+    """The node must read the pings while its replies fill the socket."""
+    files, timeout_ms = daemon.authority.parent, round(leisure(1000))
+    node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key', '--zookeeper-timeout-min', '1s')
+    api, client = Client(node.port), Raw(node.port)
+    expect(api.put('/big', bytes(900000)), 201)
+    client.socket = offering(files).wrap_socket(client.socket, server_hostname='127.0.0.1')
+    assert client.hello(timeout_ms=timeout_ms) == timeout_ms
+    assert client.ask(CREATE, create('/alive', mode=1)).error == 0
+    client.send(*[(number, GET, watch('/big', False)) for number in range(10, 30)])
+    for _ in range(15):
+        time.sleep(timeout_ms / 5000)
+        client.send((-2, PING, b''))
+    assert api.stat('/alive') is not None
+    client.close()
