@@ -9,7 +9,6 @@ declare -A budgets=([build]=2 [sim]=2 [sanitize]=10 [http2]=1 [cluster]=3 [syste
 
 long=no # yes: run the long tests too, and many tests for longer
 turns=4
-http2_parts=16 # a run with turns repeats one of so many parts of the API's tests over HTTP/2
 turn= # K/N: run only this part of the tests that take turns
 slice= # the job rotate runs this slice of the long tests; it also chooses the part of the job http2
 seed= # the first seed of the simulator, and the seed of the long tests
@@ -171,13 +170,15 @@ job_sanitize() {
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' --all-take-turns "${threaded[@]}"
 }
 
+# A turn has a quarter of the files, and the slice chooses an eighth of their tests.
 job_http2() {
     local files=(tests/rest/test_{access,acl,history,multi,undo,watch}*.py
         tests/rest/test_{audit,backup,bound_sessions,browsers,children_tree_paging,client_script,console,deep_paths,delete_recursive}.py
         tests/rest/test_{durations,encoded_paths,erase,errors,export,groups,idempotency,limits,lock_znodes,locks,long_poll,metrics,openapi}.py
         tests/rest/test_{origins,passive,patch,preconditions,quotas,search,secrets,security,service,sessions,users,znodes,zookeeper_rules}.py)
     build_stage 'ASan: build' build_asan
-    turn=${turn:+$((slice % http2_parts + 1))/$http2_parts} stage 'ASan: the API over HTTP/2' \
+    mapfile -t files < <(printf '%s\n' "${files[@]}" | split -n "r/${turn:-1/1}")
+    turn=${turn:+$((slice / turns % 8 + 1))/8} stage 'ASan: the API over HTTP/2' \
         sanitized pytest_with build-asan 'not optimised' --over-http2 --all-take-turns "${files[@]}"
 }
 

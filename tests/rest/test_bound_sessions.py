@@ -167,6 +167,7 @@ def test_stopped_process_keeps_its_session_and_a_killed_one_loses_it(daemon, api
 
 
 @pytest.mark.real_time
+@pytest.mark.http1
 def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, top):
     """The client's receive buffer holds about a kilobyte, which a few replies and continued heartbeats would fill."""
     filling = 2 * 'OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\n'
