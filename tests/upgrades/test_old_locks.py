@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlew lock` at a node with --http2 prefer. The released programs offer both versions of HTTP, so they get HTTP/2."""
+"""`curlew lock` at a node with --http2 prefer. The released programs offer both versions of HTTP, so they get HTTP/2.
+Today's offers only HTTP/1.1."""
 import contextlib
 
 import pytest
@@ -7,7 +8,8 @@ import pytest
 from harness import released
 from harness.certificates import make_node_options
 from harness.client import Client, expect
-from harness.command import Curlew
+from harness.command import Curlew, command
+from harness.exposition import families, value
 from harness.loopback import loopback_address
 from harness.node import Daemon
 from harness.pace import leisure
@@ -49,6 +51,7 @@ def holding(curlew, timeout_s):
 
 def test_the_lock_passes_from_job_to_job_and_a_deleted_entry_ends_its_job(curlew, node):
     first = holding(curlew, 3600)
+    assert (value(families(ask(node, 'GET', '/metrics').body.decode()), 'curlew_shared_streams') > 0) == (curlew.program != command())
     assert curlew.run('lock', '-n', '/job', 'true').returncode == 1
     second = curlew.start('lock', '/job', *JOB)
     waiting = wait_until(lambda: tokens(node, 'waiting'))
