@@ -28,26 +28,32 @@ void reply_set_zxid(struct request *request, uint64_t zxid)
     request->reply.zxid = zxid;
 }
 
+// Almost every reply and event has a stat, so it is written in one piece.
 void reply_write_stat(struct json_writer *json, const struct stat_fields *stat)
 {
-    char owner[SESSION_ID_MAX] = "";
+    enum { STAT_MAX = 384 }; // enough for the largest numbers
+    char text[STAT_MAX], owner[SESSION_ID_MAX], *at = text;
 
-    json_key(json, "stat");
-    json_open(json, '{');
-    json_member_number(json, "czxid", stat->czxid);
-    json_member_number(json, "mzxid", stat->mzxid);
-    json_member_number(json, "pzxid", stat->pzxid);
-    json_member_number(json, "ctime", stat->ctime);
-    json_member_number(json, "mtime", stat->mtime);
-    json_member_integer(json, "version", stat->version);
-    json_member_integer(json, "cversion", stat->cversion);
-    json_member_integer(json, "aversion", stat->aversion);
-    if (stat->owner != 0)
+    at = decimal_put(stpcpy(at, "{\"czxid\":"), stat->czxid);
+    at = decimal_put(stpcpy(at, ",\"mzxid\":"), stat->mzxid);
+    at = decimal_put(stpcpy(at, ",\"pzxid\":"), stat->pzxid);
+    at = decimal_put(stpcpy(at, ",\"ctime\":"), stat->ctime);
+    at = decimal_put(stpcpy(at, ",\"mtime\":"), stat->mtime);
+    at = decimal_put_signed(stpcpy(at, ",\"version\":"), stat->version);
+    at = decimal_put_signed(stpcpy(at, ",\"cversion\":"), stat->cversion);
+    at = decimal_put_signed(stpcpy(at, ",\"aversion\":"), stat->aversion);
+    at = stpcpy(at, ",\"ephemeralOwner\":");
+    if (stat->owner != 0) {
         session_id_write(owner, stat->owner);
-    json_known_string(json, "ephemeralOwner", owner);
-    json_member_number(json, "dataLength", stat->data_length);
-    json_member_number(json, "numChildren", stat->num_children);
-    json_close(json, '}');
+        at = stpcpy(stpcpy(stpcpy(at, "\""), owner), "\"");
+    } else {
+        at = stpcpy(at, "null");
+    }
+    at = decimal_put(stpcpy(at, ",\"dataLength\":"), stat->data_length);
+    at = decimal_put(stpcpy(at, ",\"numChildren\":"), stat->num_children);
+    stpcpy(at, "}");
+    json_key(json, "stat");
+    json_literal(json, text);
 }
 
 static void write_base64(struct json_writer *json, const uint8_t *data, size_t length)

@@ -325,7 +325,7 @@ static bool visit(void *context, const struct change *change)
         watch->position = change->zxid;
         watch->written = reading->index = 0;
     }
-    return true;
+    return !change->last || change->zxid < watch->last;
 }
 
 // Writes the changes up to the view's zxid, but not beyond `watch->last`. Sets *full if it stopped

@@ -8,25 +8,29 @@
 
 enum { DECIMAL_MAX = 20 }; // digits of UINT64_MAX
 
-// Writes the digits without a NUL and returns a pointer past them. Needs DECIMAL_MAX bytes.
-// Each division waits for the one before, so it takes two digits.
+static inline size_t decimal_length(uint64_t number)
+{
+    size_t length = 1;
+
+    for (uint64_t next = 10; length < DECIMAL_MAX && number >= next; next *= 10)
+        length++;
+    return length;
+}
+
+// Writes the digits without a NUL and returns a pointer past them. Needs DECIMAL_MAX bytes. Each
+// division waits for the one before, so it takes two digits.
 static inline char *decimal_put(char *at, uint64_t number)
 {
-    char digits[DECIMAL_MAX];
-    size_t first = DECIMAL_MAX;
+    char *end = at + decimal_length(number), *digit = end;
 
-    if (number < 10) {
-        *at = (char)('0' + number);
-        return at + 1;
-    }
-    for (; number > 0; number /= 100) {
+    for (; number >= 10; number /= 100) {
         unsigned pair = (unsigned)(number % 100);
-        digits[--first] = (char)('0' + pair % 10);
-        digits[--first] = (char)('0' + pair / 10);
+        *--digit = (char)('0' + pair % 10);
+        *--digit = (char)('0' + pair / 10);
     }
-    first += digits[first] == '0';
-    memcpy(at, digits + first, DECIMAL_MAX - first);
-    return at + (DECIMAL_MAX - first);
+    if (digit > at)
+        *at = (char)('0' + number);
+    return end;
 }
 
 // Like decimal_put, for a signed number. Needs one more byte.
