@@ -286,8 +286,6 @@ static enum error renew_root(struct auth *auth, const struct access_mode *access
     uint64_t generation = root_token_generation(access_mode->root);
     struct shown shown;
 
-    if (auth->root_generation == generation)
-        return ERROR_OK;
     bool root = parse((const char *)auth->shown.data, &shown) &&
                 root_token_is(access_mode->root, shown.token, shown.token_length);
     explicit_bzero(shown.decoded, sizeof shown.decoded);
@@ -300,6 +298,18 @@ static bool same_bytes(const struct buffer *a, const struct buffer *b)
     return a->length == b->length && (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
 }
 
+bool auth_is_current(const struct auth *auth, const struct access_mode *access_mode,
+                     uint64_t access_zxid)
+{
+    uint8_t kind = auth->principal.requester.kind;
+
+    if (kind == REQUESTER_ROOT)
+        return auth->made && auth->root_generation == root_token_generation(access_mode->root);
+    if (kind == REQUESTER_USER || auth->subject != NULL)
+        return auth->made && auth->as_of == access_zxid;
+    return true;
+}
+
 enum error auth_renew(struct auth *auth, const struct access_mode *access_mode, struct view *view,
                       struct problem *problem)
 {
@@ -308,16 +318,12 @@ enum error auth_renew(struct auth *auth, const struct access_mode *access_mode, 
     struct buffer grants = principal->grants;
     bool found = auth->found;
 
-    bool depends = requester.kind == REQUESTER_USER || requester.kind == REQUESTER_ROOT ||
-                   auth->subject != NULL;
-    if (!depends)
+    if (auth_is_current(auth, access_mode, view_position(view)->access_zxid))
         return ERROR_OK;
     if (!auth->made)
         return ended(auth, problem); // an earlier check has already failed
     if (requester.kind == REQUESTER_ROOT)
         return renew_root(auth, access_mode, problem);
-    if (auth->as_of == view_position(view)->access_zxid)
-        return ERROR_OK;
     principal->grants = (struct buffer){0};
     enum error error =
         auth->silent ? find_without_token(auth, view, problem) : look_up(auth, &requester, view);

@@ -41,6 +41,9 @@ bool auth_matches(const struct auth *auth, const struct access_mode *access_mode
 enum error auth_find(struct auth *auth, const struct access_mode *access_mode,
                      const char *authorization, const struct client_address *client,
                      struct view *view, struct problem *problem);
+// Returns whether auth_renew would change nothing in a view with this `access_zxid`.
+bool auth_is_current(const struct auth *auth, const struct access_mode *access_mode,
+                     uint64_t access_zxid);
 // Looks the user up again if users or tokens have changed. Errors: UNAUTHENTICATED, CORRUPT.
 enum error auth_renew(struct auth *auth, const struct access_mode *access_mode, struct view *view,
                       struct problem *problem);

@@ -102,9 +102,11 @@ api_libapi_a_SOURCES = \
 	api/watching/event.c api/watching/event.h \
 	api/watching/filter.c api/watching/filter.h \
 	api/watching/poll.c api/watching/poll.h \
+	api/watching/shared_reading.h \
 	api/watching/watch.c api/watching/watch.h \
 	api/watching/watch_lists.c \
 	api/watching/watch_read.c \
+	api/watching/watch_shared.c \
 	api/wire/accept.c api/wire/accept.h \
 	api/wire/acl_json.c api/wire/acl_json.h \
 	api/wire/decimal.h \

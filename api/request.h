@@ -29,6 +29,7 @@ enum { REQUEST_FREE_BYTES = 4 << 10 }; // output up to this size is not charged 
 enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
 
 struct request;
+struct shared_reading;
 
 // The steps of a handler after a wait (read.h).
 typedef void (*request_step)(struct request *request);
@@ -126,9 +127,10 @@ struct reply {
 };
 
 struct request {
-    struct service *service;             // borrowed
-    const struct carrier *carrier;       // static
-    const struct client_address *client; // borrowed
+    struct service *service;               // borrowed
+    const struct carrier *carrier;         // static
+    const struct client_address *client;   // borrowed
+    struct shared_reading *shared_reading; // its worker's; may be NULL
     struct auth auth;        // belongs to the previous request until this one's head is checked
     uint32_t access_changes; // `auth.changes` when the route's `needs` were last found to be met
     bool postponed;          // the head was not enough to decide access; not admitted yet

@@ -13,6 +13,7 @@
 #include "api/http/kept_replies.h"
 #include "api/http/relay.h"
 #include "api/request.h"
+#include "api/watching/shared_reading.h"
 #include "api/http/worker.h"
 
 enum connection_phase {
@@ -33,7 +34,8 @@ enum connection_output {
 struct library {
     struct worker *worker;
     struct kept_replies *kept;
-    bool due;           // the library must run in this iteration
+    bool due; // the library must run in this iteration
+    struct shared_reading shared_reading;
     unsigned idle_runs; // consecutive runs without an event or a callback
 };
 

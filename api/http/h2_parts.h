@@ -6,6 +6,7 @@
 #include <sys/queue.h>
 
 #include "api/http/h2.h"
+#include "api/watching/shared_reading.h"
 #include "edge/clients/client_host.h"
 
 enum {
@@ -109,6 +110,7 @@ struct h2 {
     uint64_t resumed_ns; // and ended
     uint64_t date_s;
     char date[H2_DATE_MAX];
+    struct shared_reading shared_reading;
     struct buffer scratch; // the values of one reply's headers, or the frames of one write
     uint8_t input[TRANSPORT_READ_LEAST + TLS_RECORD_MAX];
 };

@@ -124,6 +124,7 @@ static struct h2_stream *take_spare(struct h2_connection *connection)
     stream = memory_zalloc(sizeof *stream);
     stream->connection = connection;
     stream->request.service = connection->h2->service;
+    stream->request.shared_reading = &connection->h2->shared_reading;
     stream->request.carrier = &carrier;
     stream->request.client = &connection->transport.address;
     return stream;

@@ -257,6 +257,7 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         http1->announced++;
         connection->handle = handle_;
         connection->library = &http1->library;
+        connection->request.shared_reading = &http1->library.shared_reading;
         *socket_context = connection;
     } else if (connection != NULL) {
         heads_end(connection);
@@ -395,7 +396,8 @@ struct http1 *http1_new(struct connections *connections, struct worker *worker,
         free(http1);
         return NULL;
     }
-    http1->library = (struct library){.worker = worker, .kept = kept_replies_new()};
+    http1->library.worker = worker;
+    http1->library.kept = kept_replies_new();
     http1->relays = relays_new(worker, http1->service->frontend->admission, &http1->library.due);
     http1->epoll.fd = MHD_get_daemon_info(http1->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     http1->epoll.ready = note_event;

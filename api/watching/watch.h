@@ -33,6 +33,13 @@ enum watch_phase {
 
 enum barrier_state { BARRIER_NONE, BARRIER_PENDING, BARRIER_PASSED };
 
+// The state of a stream before a reading, for watch_share.
+struct watch_mark {
+    bool is_simple;
+    uint64_t position, checked, events;
+    size_t length; // of the piece
+};
+
 struct watch {
     struct service *service; // not to be used once `stream` is NULL
     struct request *request; // the request that the stream answers; outlives the stream
@@ -67,6 +74,8 @@ struct watch {
     uint64_t last_write_ns; // when something was last written
     bool keep_alive_due;    // a bookmark or heartbeat is due
     size_t piece_bytes;     // the piece ends once it reaches this size
+    uint64_t events;        // counts the events of changes that it has written itself
+    struct watch_mark mark;
     // The barrier. A stream passes it before its first read, or once it has resumed and caught up.
     bool confirmed;           // it has passed: the node's state is not older than the request
     bool confirmation_due;    // the stream has resumed, and has not read on after the barrier
@@ -97,6 +106,11 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
 // Sets *changed if a list has hidden or revealed a watched znode since the stream's position, or
 // may have done so. Errors: CORRUPT.
 enum error watch_check_lists(struct watch *watch, struct view *view, bool *changed);
+// Copies the next range from the worker's shared reading (shared_reading.h), if that is possible.
+// Otherwise call watch_mark before reading the range, and watch_share in the view that has read it.
+bool watch_copy_shared(struct watch *watch);
+void watch_mark(struct watch *watch);
+void watch_share(const struct watch *watch, struct view *view);
 // Returns whether a change below a watched path is hidden, although the client's copy may need it.
 struct change;
 bool watch_misses(const struct watch *watch, const struct change *change, size_t top_length);

@@ -239,6 +239,12 @@ static void write_left_out(struct reading *reading, const struct change *change)
         event_boolean(&reading->watch->writer, "data_omitted", true);
 }
 
+static void count_event(struct watch *watch)
+{
+    watch->events++;
+    counter_add(&watch->service->metrics.events, 1);
+}
+
 static void write_node(struct reading *reading, const struct change *change)
 {
     struct watch *watch = reading->watch;
@@ -247,7 +253,7 @@ static void write_node(struct reading *reading, const struct change *change)
                change->zxid);
     event_origin(&watch->writer.json, change->time_ms, change->user, change->user_length);
     reply_write_stat(&watch->writer.json, &change->stat);
-    counter_add(&watch->service->metrics.events, 1);
+    count_event(watch);
     if (!watch->with_data || change->kind == CHANGE_DELETED)
         return;
     if (change->data_left_out)
@@ -261,7 +267,7 @@ static void write_children(struct watch *watch, const struct change *change, siz
     event_open(&watch->writer, "children", change->path, parent_length, change->zxid);
     event_origin(&watch->writer.json, change->time_ms, change->user, change->user_length);
     reply_write_stat(&watch->writer.json, &change->parent);
-    counter_add(&watch->service->metrics.events, 1);
+    count_event(watch);
 }
 
 // Writes the znode's event, then the `children` event of its parent, which a recursive watch omits.
@@ -443,13 +449,26 @@ static bool take_range(struct watch *watch)
     return true;
 }
 
+static enum stream_step read_and_share(struct watch *watch, struct view *view)
+{
+    enum stream_step step = read_on(watch, view);
+
+    if (step == STREAM_IDLE)
+        watch_share(watch, view);
+    return step;
+}
+
 // The view is opened after the range is taken, so it contains the whole range.
 enum stream_step watch_follow(struct watch *watch)
 {
     enum stream_step step = STREAM_IDLE;
 
-    while (step == STREAM_IDLE && (watch->behind || take_range(watch)))
-        step = watch_with_view(watch, read_on);
+    while (step == STREAM_IDLE && (watch->behind || take_range(watch))) {
+        if (watch_copy_shared(watch))
+            continue;
+        watch_mark(watch);
+        step = watch_with_view(watch, read_and_share);
+    }
     return step;
 }
 

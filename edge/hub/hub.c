@@ -460,6 +460,11 @@ static void *run(void *argument)
     return NULL;
 }
 
+uint64_t hub_newest(struct hub *hub)
+{
+    return atomic_load(&hub->newest);
+}
+
 void hub_changed(struct hub *hub, uint64_t zxid)
 {
     uint_fast64_t before = atomic_load(&hub->newest);

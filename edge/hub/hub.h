@@ -101,6 +101,8 @@ void hub_stop(struct hub *hub);
 // something. Cheap while there are no waits. Calls before hub_open are ignored, so call it once
 // afterwards. Thread: any.
 void hub_changed(struct hub *hub, uint64_t zxid);
+// Returns the highest zxid that was reported. Thread: any.
+uint64_t hub_newest(struct hub *hub);
 // Reports that a session was bound or closed (0: any session may have been). Call it once the
 // database shows the change. Cheap while nothing waits for a session. Thread: any.
 void hub_session_changed(struct hub *hub, uint64_t session);

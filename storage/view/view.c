@@ -107,7 +107,7 @@ enum error view_open(struct state *state, struct view **view)
     }
     view_read_for(opened, NULL);
     opened->meter = NULL;
-    opened->lists_known = false;
+    opened->lists_known = opened->met_list = false;
     buffer_clear(&opened->near_path);
     buffer_clear(&opened->near_steps);
     *view = opened;
@@ -170,9 +170,15 @@ void view_read_all(struct view *view)
     view_read_for(view, &node_itself);
 }
 
-bool view_permits(const struct view *view, struct acl acl, const char *path, size_t length,
+bool view_has_met_list(const struct view *view)
+{
+    return view->met_list;
+}
+
+bool view_permits(struct view *view, struct acl acl, const char *path, size_t length,
                   uint32_t permissions)
 {
+    view->met_list |= acl.length > 0;
     return acl_permits(acl, view->reader != NULL ? view->reader : &unauthenticated, path, length,
                        permissions);
 }

@@ -21,6 +21,9 @@ struct principal;
 void view_read_for(struct view *view, const struct principal *reader);
 // Makes the view ignore access lists, for the node's own reads.
 void view_read_all(struct view *view);
+// Returns whether the view has applied an access list other than the open one. If not, it has shown
+// its reader what it shows to every reader.
+bool view_has_met_list(const struct view *view);
 
 // Lets the owner of a view interrupt reads of znodes and of the histories. The view calls
 // `may_continue` after about every hundred rows. Once `stopped` is set, these reads fail with

@@ -14,6 +14,7 @@ struct view {
     struct view_meter *meter;       // usually NULL
     bool lists_known; // `has_lists` is valid: whether there are any lists, or former ones
     bool has_lists;
+    bool met_list;             // view_has_met_list
     struct buffer data;        // the data of a znode that is stored in chunks
     struct buffer path;        // the current path of a listing
     struct buffer levels;      // a tree listing's stack of ancestors
@@ -32,7 +33,7 @@ enum error view_describe(struct view *view, const struct spot *spot, const char 
                          size_t length, bool with_data, struct znode *node);
 // Returns whether this access list, or `admin`, gives the view's reader at least one of these
 // permissions.
-bool view_permits(const struct view *view, struct acl acl, const char *path, size_t length,
+bool view_permits(struct view *view, struct acl acl, const char *path, size_t length,
                   uint32_t permissions);
 // Returns whether the view's reader has `admin` at the path.
 bool view_bypasses_lists(const struct view *view, const char *path, size_t length);

@@ -303,6 +303,7 @@ static void attach(struct watcher *watcher)
     const struct requester requester = choose_requester(world);
     prepare(watcher, request);
     request->service = notifier_service(node);
+    request->shared_reading = notifier_shared_reading(node);
     if (!authorize(request, &requester)) {
         buffer_deinit(&request->query.paths);
         auth_deinit(&request->auth);

@@ -8,6 +8,7 @@
 
 #include "api/wire/event_id.h"
 #include "api/request.h"
+#include "api/watching/shared_reading.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "tests/sim/node/node_sessions.h"
@@ -21,6 +22,7 @@ enum { BARRIER_MIN_MS = 2000 };
 struct notifier {
     struct service service;
     struct frontend frontend;
+    struct shared_reading shared_reading;
     struct busy_timer timer;
     uint64_t round;  // number of the valid event
     uint64_t due_ns; // time of that event
@@ -234,6 +236,11 @@ void notifier_stop(struct node *node)
     hub_stop(node->notifier->frontend.hub);
     free(node->notifier);
     node->notifier = NULL;
+}
+
+struct shared_reading *notifier_shared_reading(struct node *node)
+{
+    return &node->notifier->shared_reading;
 }
 
 struct service *notifier_service(struct node *node)

@@ -19,6 +19,7 @@ void notifier_wake(struct node *node);
 bool notifier_busy(const struct node *node);
 void notifier_on_run(struct world *world, struct event *event);
 struct service *notifier_service(struct node *node);
+struct shared_reading *notifier_shared_reading(struct node *node);
 // The callbacks of the connection of a simulated request.
 extern const struct carrier notifier_carrier;
 // Submits a command for a client or for the API itself, with a deadline of 2 seconds.
