@@ -152,13 +152,7 @@ enum error request_deadline(const struct request *request, uint64_t *deadline_ns
 
 void request_hold(struct request *request, uint64_t bytes)
 {
-    struct budget *budget = &request->service->frontend->budget;
-
-    if (bytes > request->held)
-        budget_add(budget, bytes - request->held);
-    else if (bytes < request->held)
-        budget_give(budget, request->held - bytes);
-    request->held = bytes;
+    budget_hold(&request->service->frontend->budget, &request->held, bytes);
 }
 
 static enum error take(struct request *request, uint64_t more, uint64_t whole,

@@ -71,13 +71,7 @@ static void end_session(struct h2_connection *connection, bool left)
 
 static void hold(struct h2_connection *connection, uint64_t bytes)
 {
-    struct budget *budget = &connection->h2->service->frontend->budget;
-
-    if (bytes > connection->held)
-        budget_add(budget, bytes - connection->held);
-    else if (bytes < connection->held)
-        budget_give(budget, connection->held - bytes);
-    connection->held = bytes;
+    budget_hold(&connection->h2->service->frontend->budget, &connection->held, bytes);
 }
 
 // `left`: the client has closed or reset the connection, or its process has died.

@@ -38,3 +38,12 @@ void budget_give(struct budget *budget, uint64_t bytes)
 {
     atomic_fetch_sub_explicit(&budget->held, bytes, memory_order_relaxed);
 }
+
+void budget_hold(struct budget *budget, uint64_t *held, uint64_t bytes)
+{
+    if (bytes > *held)
+        budget_add(budget, bytes - *held);
+    else if (bytes < *held)
+        budget_give(budget, *held - bytes);
+    *held = bytes;
+}

@@ -25,3 +25,5 @@ bool budget_has_for_readers(const struct budget *budget, uint64_t bytes);
 // Counts memory that is already in use and cannot be refused.
 void budget_add(struct budget *budget, uint64_t more);
 void budget_give(struct budget *budget, uint64_t bytes);
+// Changes an owner's share, *held, to `bytes`, without checking the limit.
+void budget_hold(struct budget *budget, uint64_t *held, uint64_t bytes);
