@@ -163,7 +163,7 @@ static enum error check_connection(struct request *request, const char *http_ver
                                    struct problem *problem)
 {
     const struct service *service = request->service;
-    size_t length = request->target.length - 1;
+    size_t length = request->target.length - 1 + request->headers.target_dropped;
 
     if (length > service->limits.url_bytes)
         return problem_set(problem, ERROR_URI_TOO_LONG,
@@ -209,14 +209,21 @@ void dispatch_touch_session(struct request *request)
                              backend->touch(backend->context, session->id, session->proof);
 }
 
+bool dispatch_is_renewal(const struct request *request)
+{
+    const char *pattern = request->route != NULL ? request->route->pattern : "";
+
+    return request->method == METHOD_PUT &&
+           (strncmp(pattern, "/v1/locks/", 10) == 0 || strncmp(pattern, "/v1/groups/", 11) == 0 ||
+            strncmp(pattern, "/v1/sessions/", 13) == 0);
+}
+
 bool dispatch_is_urgent(const struct request *request)
 {
     const char *pattern = request->route != NULL ? request->route->pattern : "";
 
-    bool renews = request->method == METHOD_PUT && (strncmp(pattern, "/v1/locks/", 10) == 0 ||
-                                                    strncmp(pattern, "/v1/groups/", 11) == 0);
-
-    return renews || strncmp(pattern, "/v1/", 4) != 0 || strncmp(pattern, "/v1/sessions", 12) == 0;
+    return dispatch_is_renewal(request) || strncmp(pattern, "/v1/", 4) != 0 ||
+           strncmp(pattern, "/v1/sessions", 12) == 0;
 }
 
 static void run_handler(struct request *request)

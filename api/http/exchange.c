@@ -2,15 +2,10 @@
 // See the header.
 #include "api/http/exchange.h"
 
-#include <stdlib.h>
-
 #include "api/auditing.h"
 #include "api/http/dispatch.h"
 #include "api/reply.h"
 #include "base/clock.h"
-
-// Bytes of a refused body to read, so that the client sees the reply.
-enum { DISCARDED_MAX = 64 << 20 };
 
 static const uint64_t ns_per_s = 1000000000;
 
@@ -34,29 +29,16 @@ void exchange_add_header(struct request *request, const char *name, size_t name_
         headers_join(headers, known, value, &request->cookie_lines);
 }
 
-bool exchange_skips_body(const struct request *request)
-{
-    const char *length = request->headers.value[HEADER_CONTENT_LENGTH];
-
-    return request->reply.status != STATUS_NONE && request->has_body &&
-           (request->headers.count[HEADER_EXPECT] > 0 ||
-            (length != NULL && strtoull(length, NULL, 10) > DISCARDED_MAX));
-}
-
-bool exchange_take_body(struct request *request, const void *data, size_t length,
-                        uint64_t *discarded)
+bool exchange_take_body(struct request *request, const void *data, size_t length)
 {
     struct problem problem = {0};
 
-    if (request->reply.status == STATUS_NONE) {
-        if (request_append_body(request, data, length, &problem) == ERROR_OK)
-            return true;
-        buffer_deinit(&request->body);
-        request_hold(request, 0);
-        reply_problem(request, &problem);
-    }
-    *discarded += length;
-    return *discarded <= DISCARDED_MAX;
+    if (request_append_body(request, data, length, &problem) == ERROR_OK)
+        return true;
+    buffer_deinit(&request->body);
+    request_hold(request, 0);
+    reply_problem(request, &problem);
+    return false;
 }
 
 uint64_t exchange_credit(uint64_t since_ns, size_t bytes)

@@ -18,12 +18,8 @@ void exchange_begin(struct request *request);
 // Records a header. The texts must be NUL-terminated, and valid until the request ends.
 void exchange_add_header(struct request *request, const char *name, size_t name_length,
                          const char *value, size_t value_length);
-// Returns whether the request was refused, and its body is not worth reading and discarding.
-bool exchange_skips_body(const struct request *request);
-// Takes a part of the body, or discards it if the request is refused. Returns false if *discarded
-// has become too much.
-bool exchange_take_body(struct request *request, const void *data, size_t length,
-                        uint64_t *discarded);
+// Takes a part of the body. Returns false if that has made the reply a problem.
+bool exchange_take_body(struct request *request, const void *data, size_t length);
 // Returns the time from which --request-timeout counts, after `bytes` more of body.
 uint64_t exchange_credit(uint64_t since_ns, size_t bytes);
 // Returns the detail of the problem for REQUEST_TIMEOUT, or for a refusal by admission_enter.

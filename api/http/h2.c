@@ -53,7 +53,8 @@ static bool produce(struct h2_connection *connection, struct buffer *into, size_
 }
 
 // Collects the last frames first. They include the protocol errors that nghttp2 has found, and
-// after those a close does not mean that the client's jobs have ended.
+// after those a close does not mean that the client's jobs have ended. Nor does it after a silence,
+// because libraries give up such a connection by themselves.
 static void end_session(struct h2_connection *connection, bool left)
 {
     struct h2_stream *next;
@@ -63,7 +64,7 @@ static void end_session(struct h2_connection *connection, bool left)
     for (struct h2_stream *stream = LIST_FIRST(&connection->streams); stream != NULL;
          stream = next) {
         next = LIST_NEXT(stream, link);
-        h2_stream_close(stream, left && !connection->failed);
+        h2_stream_close(stream, left && !connection->failed && !connection->silent);
     }
     nghttp2_session_del(connection->session);
     connection->session = NULL;

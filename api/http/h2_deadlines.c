@@ -6,6 +6,8 @@
 #include "api/http/h2_parts.h"
 #include "edge/protocol.h"
 
+enum { SILENT_MS = 2000 }; // without an acknowledgement of data that was sent
+
 static const uint64_t ns_per_ms = 1000000;
 
 // One check of a connection.
@@ -154,6 +156,8 @@ static void check_host(struct h2_connection *connection, struct check *check)
     if (reader->since_ns == 0 && (paused || connection->timeout_ms != check->longest_ms))
         client_host_set_timeout(fd, check->longest_ms);
     connection->timeout_ms = check->longest_ms;
+    connection->silent = reader->since_ns != 0 && has_passed(check, reader->since_ns, SILENT_MS) &&
+                         client_host_has_room(fd) && !client_host_answers(fd, SILENT_MS);
     if (reader->since_ns == 0 && check->needs_ping && client_host_has_room(fd)) {
         nghttp2_submit_ping(connection->session, NGHTTP2_FLAG_NONE, NULL);
         h2_touch(connection);

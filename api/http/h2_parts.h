@@ -42,10 +42,10 @@ struct h2_stream {
     bool closed;             // nothing more is received or sent
     bool left;               // the client has closed it, not the node or the network
     bool ending;             // the reply's stream has ended with `pending`
+    bool last_wake;          // counted in `ending_count`
     bool moved;              // the reply has made progress since the last check
     uint32_t ack_timeout_ms; // 0: the request has set none
     size_t dropped;          // bytes of headers that were not stored
-    uint64_t discarded;      // bytes of a refused body
     uint64_t since_ns;       // from when the request's deadline, or the reply's pause, counts
     uint64_t arrived_ns;     // when the head arrived, or earlier
     uint64_t earliest_ns;    // when the client's previous data arrived
@@ -71,11 +71,13 @@ struct h2_connection {
     enum h2_state state;
     uint64_t state_ns; // when that state began
     bool failed;       // a side has reported a protocol error
+    bool silent;       // the client's host has stopped acknowledging
     bool ends;         // the session is about to end, so no more DATA is produced
 
     LIST_HEAD(, h2_stream) streams;
     size_t stream_count;
     size_t admitted_count;
+    size_t ending_count;           // closed streams that only wait for their last wake-up
     LIST_HEAD(, h2_stream) spares; // these keep the user of their last request
     struct fifo ready;             // complete requests of the current read
 

@@ -123,11 +123,14 @@ static int take_header(nghttp2_session *session, const nghttp2_frame *frame, con
     if (stream == NULL)
         return 0;
     struct request *request = &stream->request;
-    size_t most = 2 * (size_t)request->service->limits.header_bytes;
+    const struct api_limits *limits = &request->service->limits;
     if (stream->phase == H2_HEAD && is_named(name, name_length, ":path")) {
-        buffer_append(&request->target, value, length + 1);
+        request->headers.target_dropped =
+            length > limits->url_bytes ? length - limits->url_bytes : 0;
+        buffer_append(&request->target, value, length - request->headers.target_dropped);
+        buffer_u8(&request->target, '\0');
     } else if (stream->phase != H2_HEAD ||
-               (name[0] != ':' && stream->head.length + name_length + length > most)) {
+               stream->head.length + name_length + length > 2 * (size_t)limits->header_bytes) {
         stream->dropped += name_length + length + LINE_BYTES;
     } else {
         store(&stream->head, name, name_length);
@@ -186,19 +189,23 @@ static const char *add_headers(struct h2_stream *stream)
     return method;
 }
 
-// A supervisor that is refused would kill the process, so /livez is exempt, as in canned.h.
+// With HTTP/1.1, a client at the limit still has the connection on which it renews its locks. So
+// renewals are exempt here. So is /livez, because a supervisor that is refused kills the process.
 static void refuse_above_limit(struct h2_stream *stream)
 {
     struct request *request = &stream->request;
     struct problem problem = {0};
 
-    if (request->route != NULL && strcmp(request->route->pattern, "/livez") == 0 &&
-        request->method == METHOD_GET)
+    request_hold(request, stream->head.length + request->target.length);
+    if (dispatch_is_renewal(request) || (request->method == METHOD_GET && request->route != NULL &&
+                                         strcmp(request->route->pattern, "/livez") == 0))
         return;
+    counter_add(&request->service->metrics.refused, 1);
     problem_set(&problem, stream->refusal, "%s", exchange_detail(stream->refusal));
     reply_problem(request, &problem);
 }
 
+// A refusal need not wait for the body, because the connection stays usable without it.
 static void dispatch(struct h2_stream *stream)
 {
     static const nghttp2_nv go_on = {(uint8_t *)(uintptr_t) ":status", (uint8_t *)(uintptr_t) "100",
@@ -208,10 +215,10 @@ static void dispatch(struct h2_stream *stream)
 
     stream->phase = H2_BODY;
     exchange_begin(request);
-    bool usable = dispatch_head(request, stream->method, "HTTP/2");
+    dispatch_head(request, stream->method, "HTTP/2");
     if (stream->refusal != ERROR_OK)
         refuse_above_limit(stream);
-    if (!usable || stream->refusal != ERROR_OK || exchange_skips_body(request))
+    if (request->reply.status != STATUS_NONE)
         queue(stream);
     else if (!stream->complete && expected != NULL && strcasecmp(expected, "100-continue") == 0)
         nghttp2_submit_headers(stream->connection->session, NGHTTP2_FLAG_NONE, stream->id, NULL,
@@ -239,7 +246,7 @@ static void end_head(struct h2_stream *stream)
     stream->method = add_headers(stream);
     if (stream->complete || request->headers.count[HEADER_CONTENT_LENGTH] > 0)
         dispatch(stream);
-    else if (request->headers.count[HEADER_EXPECT] > 0 || stream->refusal != ERROR_OK)
+    else if (request->headers.count[HEADER_EXPECT] > 0)
         dispatch_unframed(stream, strcmp(stream->method, "GET") != 0);
     else
         stream->phase = H2_UNFRAMED;
@@ -260,9 +267,8 @@ static int take_data(nghttp2_session *session, uint8_t flags, int32_t id, const 
         dispatch_unframed(stream, true);
     if (stream->phase != H2_BODY)
         return 0;
-    if (stream->request.reply.status == STATUS_NONE)
-        stream->since_ns = exchange_credit(stream->since_ns, length);
-    if (!exchange_take_body(&stream->request, data, length, &stream->discarded))
+    stream->since_ns = exchange_credit(stream->since_ns, length);
+    if (!exchange_take_body(&stream->request, data, length))
         queue(stream);
     return 0;
 }
@@ -281,10 +287,12 @@ void h2_refuse_late(struct h2_stream *stream)
 }
 
 // Returns whether the code of a reset means that the client no longer wants the stream. libcurl
-// before 8.1 says so with STREAM_CLOSED.
+// says so with STREAM_CLOSED. When the reader of its output has left, which is how a shell releases
+// a lock, version 8 sends an error number of nghttp2 instead.
 static bool is_cancellation(uint32_t code)
 {
-    return code == NGHTTP2_NO_ERROR || code == NGHTTP2_CANCEL || code == NGHTTP2_STREAM_CLOSED;
+    return code == NGHTTP2_NO_ERROR || code == NGHTTP2_CANCEL || code == NGHTTP2_STREAM_CLOSED ||
+           code == (uint32_t)NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
 static int note_failure(nghttp2_session *session, const nghttp2_frame *frame, void *context)

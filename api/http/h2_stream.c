@@ -162,20 +162,30 @@ void h2_trim_spares(struct h2_connection *connection, size_t kept)
 
 // ---- Opening and closing -----------------------------------------------------------------------
 
+// A connection may always have one such stream, because it could be a renewal.
+static bool hold_refused(const struct h2_connection *connection)
+{
+    struct budget *budget = &connection->h2->service->frontend->budget;
+
+    if (connection->stream_count > connection->admitted_count)
+        return budget_take(budget, REFUSED_BYTES, UINT64_MAX);
+    budget_add(budget, REFUSED_BYTES);
+    return true;
+}
+
 struct h2_stream *h2_stream_open(struct h2_connection *connection, int32_t id)
 {
     struct service *service = connection->h2->service;
     struct frontend *frontend = service->frontend;
     enum error refusal = ERROR_OK;
 
-    if (connection->stream_count >= H2_STREAMS_MAX)
+    if (connection->stream_count - connection->ending_count >= H2_STREAMS_MAX)
         return NULL;
     if (connection->admitted_count > 0)
         refusal = admission_enter(frontend->admission, &connection->transport.address.any);
-    if (refusal != ERROR_OK) {
+    if (refusal != ERROR_OK && !hold_refused(connection)) {
         counter_add(&service->metrics.refused, 1);
-        if (!budget_take(&frontend->budget, REFUSED_BYTES, UINT64_MAX))
-            return NULL;
+        return NULL;
     }
     struct h2_stream *stream = take_spare(connection);
     stream->id = id;
@@ -203,6 +213,7 @@ static void retire(struct h2_stream *stream)
     exchange_end(&stream->request, stream->phase >= H2_BODY);
     buffer_deinit(&stream->pending);
     connection->unread -= stream->unread;
+    connection->ending_count -= stream->last_wake;
     LIST_REMOVE(stream, link);
     if (--connection->stream_count == 0)
         connection->idle_ns = clock_monotonic_ns();
@@ -218,7 +229,9 @@ void h2_stream_close(struct h2_stream *stream, bool left)
         stream->closed = true;
         stream->left = left;
         nghttp2_session_set_stream_user_data(connection->session, stream->id, NULL);
-        if (stream->phase == H2_REPLYING && request->reply.stream != NULL)
+        stream->last_wake = stream->phase == H2_REPLYING && request->reply.stream != NULL;
+        connection->ending_count += stream->last_wake;
+        if (stream->last_wake)
             stream_hang_up(request->reply.stream, left);
         else if (stream->parked && request->gone != NULL)
             request->gone(request);

@@ -24,6 +24,7 @@ enum {
     POOL_SPARE_BYTES = 8 << 10,  // in addition to the request head, whose cookies are stored twice
     REPLY_HEAD_BYTES = 3 << 10,  // enough for all headers and the longest Location
     LIMIT_SPARE = 64,            // keeps the library's connection limit above Curlew's
+    DISCARDED_MAX = 64 << 20, // bytes of a refused body to read, so that the client sees the reply
     IDLE_RUNS_MAX = 64,
     IDLE_MS = 10,
 };
@@ -59,6 +60,16 @@ static enum MHD_Result take_header(void *context, enum MHD_ValueKind kind, const
     request->headers.folded |= is_folded(name, name_length, value);
     exchange_add_header(request, name, name_length, value, value_length);
     return MHD_YES;
+}
+
+// Returns whether to close the connection instead of reading and discarding a refused body.
+static bool must_close(const struct request *request)
+{
+    const char *length = request->headers.value[HEADER_CONTENT_LENGTH];
+
+    return request->reply.status != STATUS_NONE && request->has_body &&
+           (request->headers.count[HEADER_EXPECT] > 0 ||
+            (length != NULL && strtoull(length, NULL, 10) > DISCARDED_MAX));
 }
 
 static enum MHD_Result queue_reply(struct connection *connection)
@@ -115,7 +126,7 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
     request->headers.memory = request->target.length;
     MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header, request);
     keep_nul(connection, version);
-    if (dispatch_head(request, method, version) && !exchange_skips_body(request))
+    if (dispatch_head(request, method, version) && !must_close(request))
         return MHD_YES;
     if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
         return MHD_NO;
@@ -126,9 +137,13 @@ static enum MHD_Result take_body(struct connection *connection, const char *data
 {
     struct request *request = &connection->request;
 
-    if (request->reply.status == STATUS_NONE)
+    if (request->reply.status == STATUS_NONE) {
         connection_progress(connection, length);
-    return exchange_take_body(request, data, length, &connection->discarded) ? MHD_YES : MHD_NO;
+        if (exchange_take_body(request, data, length))
+            return MHD_YES;
+    }
+    connection->discarded += length;
+    return connection->discarded <= DISCARDED_MAX ? MHD_YES : MHD_NO;
 }
 
 static enum MHD_Result answer(struct connection *connection)

@@ -44,6 +44,7 @@ struct headers {
     uint8_t count[HEADER_COUNT];     // occurrences, stops at 255
     size_t bytes;                    // of all names, values and their separators
     size_t memory;                   // bytes that the headers take in the library's memory pool
+    size_t target_dropped;           // bytes of too long a target that were not stored
     bool bad_name;                   // some name is not a token (RFC 9110 section 5.6.2)
     bool folded; // some header continues on the next line (RFC 9112 section 5.2)
     // Name of the first header with a control character in its value; borrowed.

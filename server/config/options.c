@@ -135,7 +135,8 @@ static const struct option_row rows[] = {
     ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
         "web console at /console/: on, off, or read-only, which only shows data"),
     ROW("http2", OPTION_TEXT, http2, "allow", 0, 0, "MODE",
-        "HTTP/2 for clients: off; allow, for clients that offer nothing else; or prefer, also for "
+        "HTTP/2 for clients: off; allow, for clients that offer nothing else or use prior "
+        "knowledge; or prefer, also for "
         "browsers, curl and other clients that offer both versions over TLS"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
         "size of the database at which writes are refused; reserves address space, not memory"),
@@ -148,10 +149,11 @@ static const struct option_row rows[] = {
         "write a checkpoint when the journal has grown by this much. After a larger checkpoint, "
         "wait for its size, or for a million transactions or new znodes (more above 1 GB)"),
     ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
-        "number of threads for HTTP requests. ZooKeeper's clients get as many again; without this "
-        "option they get one if the node may run on at most two processors"),
+        "number of threads for HTTP requests and their TLS. Handshakes and ZooKeeper's clients "
+        "each get as many again; without this "
+        "option ZooKeeper's get one if the node may run on at most two processors"),
     ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
-        "number of threads that serve streams and long polls"),
+        "number of threads that serve the streams and long polls of HTTP/1.1"),
     ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
         "maximum number of client connections and further HTTP/2 streams; more get 503; default: "
         "10000, or as many as fit "

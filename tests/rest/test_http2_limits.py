@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Limits, deadlines and the memory budget over HTTP/2. They refuse or end one stream, and the others continue."""
 import contextlib
+import pathlib
+import re
 import signal
 import time
 
@@ -11,6 +13,7 @@ from harness.exposition import families, value
 from harness.http2 import FIRST_WINDOW, MAX_CONCURRENT_STREAMS, PREFACE, Code, Connection, Cut, Frame, frame
 from harness.node import Daemon
 from harness.pace import leisure
+from harness.sessions import open_raw
 from harness.wait import wait_until
 
 MIB = 1 << 20
@@ -24,6 +27,10 @@ def metric(api, name, **labels):
 
 def await_metric(api, name, wanted, **labels):
     wait_until(lambda: metric(api, name, **labels) == wanted, what=f'{name} == {wanted}', details=lambda: metric(api, name, **labels))
+
+
+def resident_kib(server):
+    return int(re.search(r'RssAnon:\s+(\d+)', pathlib.Path(f'/proc/{server.process.pid}/status').read_text())[1])
 
 
 def watch(connection, path='/'):
@@ -63,8 +70,9 @@ def test_a_connection_has_at_most_a_thousand_streams(api, connection, top):
     streams = [connection.begin('GET', f'/v1/watch{top}', headers=LINES) for _ in range(1000)]
     assert all('bookmark' in stream.line() for stream in streams)
     assert connection.settings[MAX_CONCURRENT_STREAMS] == 1000
-    streams.pop().cancel()
-    wait_until(lambda: status_of(connection.begin('GET', '/v1/cluster')) == 200)
+    replacement, frames = connection.prepare('GET', '/v1/cluster', (), True)
+    connection.send(frame(Frame.RST_STREAM, 0, streams.pop().number, Code.CANCEL.to_bytes(4, 'big')) + frames)
+    assert replacement.response().status == 200
     streams.append(watch(connection, top))
     expect(api.put(top, 'blue'), 200)
     for stream in streams:
@@ -117,6 +125,17 @@ def test_streams_after_the_first_count_as_connections(full):
     assert all(map(is_open, streams))
     streams.pop().cancel()
     wait_until(lambda: connection.request('PUT', '/v1/znodes/a', b'').status == 201)
+
+
+def test_at_the_limit_renewals_are_served(full):
+    api, connection, streams, refusal = full
+    tokens = {kind: int(expect(api.request('POST', f'/v1/{kind}/{kind}?ttl=1h', b''), 200).body) for kind in ('locks', 'groups')}
+    session = expect(open_raw(api, 60000), 201).json
+    expect(connection.request('GET', '/v1/znodes/'), *refusal)
+    for kind, token in tokens.items():
+        assert connection.request('PUT', f'/v1/{kind}/{kind}?token={token}', b'').status in (200, 204)
+    expect(connection.request('PUT', f'/v1/sessions/{session["id"]}', headers={'Curlew-Session': session['credential']}), 200)
+    assert metric(api, 'curlew_connections_refused_total') == 1
 
 
 def test_at_the_limit_a_probe_succeeds_and_a_watch_gets_no_status(full):
@@ -183,6 +202,23 @@ def test_large_headers_are_431(small, headers):
     assert '2000' in refusal.json['detail'] or '--max-header-bytes' in refusal.json['detail']
     expect(small.request('GET', '/v1/znodes/padded', headers=padded), 404)
     assert is_open(other)
+
+
+def test_a_refusal_does_not_wait_for_the_body(small):
+    """A slow upload would otherwise end with a retryable 408."""
+    upload = small.begin('PUT', '/v1/nothing', None, {'Content-Length': '100'}, end=False)
+    assert upload.head().status == 404
+
+
+@pytest.mark.optimised
+def test_refused_heads_are_not_stored(start):
+    """The replies wait for their window. With their heads, the streams would take 70 MB."""
+    server = start()
+    with Connection(server.port, window=0) as connection:
+        before = resident_kib(server)
+        streams = [connection.begin('GET', '/' + 'a' * 60000, headers={'Host': 'b' * 60000}) for _ in range(600)]
+        assert {stream.head().status for stream in streams} == {414}
+        assert resident_kib(server) - before < 25000
 
 
 def test_a_head_of_many_megabytes_ends_only_its_stream(small):

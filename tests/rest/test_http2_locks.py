@@ -111,9 +111,9 @@ def either(request, daemon, files):
 
 # ---- The client leaves ---------------------------------------------------------------------------
 
-@pytest.mark.parametrize('code', [Code.CANCEL, Code.NO_ERROR, Code.STREAM_CLOSED], ids=lambda code: code.name)
+@pytest.mark.parametrize('code', [Code.CANCEL, Code.NO_ERROR, Code.STREAM_CLOSED, 0xfffffc7a], ids=lambda code: getattr(code, 'name', 'curl'))
 def test_a_reset_frees_only_the_entry_of_its_stream(api, connection, code):
-    """libcurl 7.88 cancels with STREAM_CLOSED."""
+    """libcurl cancels with STREAM_CLOSED. Version 8 uses the last code if it cannot write its output."""
     entries = hold_all(api, connection) + hold_all(api, connection)
     while entries:
         leaving = entries.pop()
@@ -276,6 +276,29 @@ def test_a_session_that_met_a_silent_network_stays_when_the_client_closes(api, c
     connection.close()
     wait_until(lambda: renew() and not other.exists(), AT_ONCE_S)
     assert renew() and session.exists()
+
+
+@pytest.mark.takes_turns
+@pytest.mark.parametrize('recovers', [False, True], ids=['given-up', 'recovered'])
+def test_a_close_frees_nothing_if_it_ends_a_silence(api, connection, recovers):
+    """A library closes such a connection by itself, while the jobs still run. No figure shows when the node has noticed
+    the silence or its end, so the test waits for several checks."""
+    entries = hold_all(api, connection)
+    silence(connection.socket)
+    time.sleep(leisure(7))
+    if recovers:
+        connection.socket.setsockopt(socket.SOL_SOCKET, SO_DETACH_FILTER, 0)
+        connection.ping()
+        time.sleep(leisure(3))
+    connection.close()
+    await_streams(api, 0)
+    if recovers:
+        wait_until(lambda: not any(entry.exists() for entry in entries), AT_ONCE_S)
+    else:
+        with Connection(api.port) as other:
+            later = Entry(api, 'locks').hold(other)
+        later.await_end()
+        assert all(entry.exists() for entry in entries)
 
 
 # ---- Closed windows, and cuts --------------------------------------------------------------------
