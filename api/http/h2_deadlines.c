@@ -88,16 +88,17 @@ static bool keeps_acknowledging(const struct h2_stream *stream, struct check *ch
            client_host_answers(connection->transport.fd, timeout_ms);
 }
 
-// A reply may end before its request. The reset that stops the upload comes a moment later, because
-// libcurl 7.88 would otherwise report an error instead of the reply.
+// A refusal may end before its request. The client gets --request-timeout to stop its upload by
+// itself, because libcurl 7.88 reports a reset instead of a reply that it has not read yet.
 static void check_reply(struct h2_stream *stream, struct check *check)
 {
     if (nghttp2_session_get_stream_local_close(stream->connection->session, stream->id) == 1) {
         check->again = true;
-        if (check->thorough && !stream->moved)
+        if (stream->moved)
+            stream->since_ns = check->now_ns;
+        stream->moved = false;
+        if (has_passed(check, stream->since_ns, stream->request.service->limits.request_timeout_ms))
             h2_stream_cut(stream, NGHTTP2_NO_ERROR);
-        else if (check->thorough)
-            stream->moved = false;
     } else if (!keeps_reading(stream, check) || !keeps_acknowledging(stream, check)) {
         h2_stream_cut(stream, NGHTTP2_INTERNAL_ERROR);
     }

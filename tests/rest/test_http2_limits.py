@@ -210,6 +210,14 @@ def test_a_refusal_does_not_wait_for_the_body(small):
     assert upload.head().status == 404
 
 
+def test_a_refused_upload_that_never_ends_is_reset_after_the_request_timeout(start):
+    with Connection(start('--request-timeout', '300ms').port) as connection:
+        upload = connection.begin('PUT', '/v1/nothing', None, {'Content-Length': '100'}, end=False)
+        assert upload.response(check=False).status == 404
+        connection.wait(lambda: upload.reset is not None)
+        assert upload.reset == Code.NO_ERROR
+
+
 @pytest.mark.optimised
 def test_refused_heads_are_not_stored(start):
     """The replies wait for their window. With their heads, the streams would take 70 MB."""
