@@ -91,9 +91,9 @@ def test_swapped_volumes_are_refused(cluster, single):
 
 def test_a_foreign_volume_is_refused(single):
     volume = ('-v', f'{single.volume()}:/data')
-    container = single.run(*volume)
+    container, address = single.publish(*volume)
     single.healthy(container)
-    engine.docker('exec', container, 'curlew', 'put', '/used', 'yes')  # an unused cluster would be discarded
+    assert Client(2181, host=address).put('/used', 'yes').status == 201  # an unused cluster would be discarded
     engine.docker('rm', '-f', container)
     status, log = single.ended(single.run('--hostname', 'n2', *PEERS, *volume))  # as n1 it would start, and wait for two others to join
     assert status == 78
