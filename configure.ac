@@ -32,6 +32,16 @@ CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
 AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
 
+# CURLEW_OPTIONAL(PREFIX, NAME, MODULE, PACKAGE, PURPOSE) uses a library if it is there. --with-NAME requires it.
+AC_DEFUN([CURLEW_OPTIONAL], [
+  AC_ARG_WITH([$2], [AS_HELP_STRING([--without-$2], [build without $5])], [], [with_$2=check])
+  AS_IF([test "x$with_$2" != xno], [PKG_CHECK_MODULES([$1], [$3], [AC_DEFINE([HAVE_$1], [1], [Define for $5.])],
+    [AS_IF([test "x$with_$2" = xcheck], [AC_MSG_WARN([building without $5, which needs $3 ($4)])],
+      [AC_MSG_ERROR([$3 is missing
+On Debian and Ubuntu: sudo apt install $4])])])])])
+CURLEW_OPTIONAL([GSSAPI], [gssapi], [krb5-gssapi >= 1.18], [libkrb5-dev], [Kerberos logins])
+CURLEW_OPTIONAL([GSASL], [gsasl], [libgsasl >= 2.2.0], [libgsasl-dev], [DIGEST-MD5 logins])
+
 # nghttp2 limits resets since 1.57, and in older versions that distributions have patched.
 saved_libs=$LIBS LIBS="$NGHTTP2_LIBS $LIBS"
 AC_CHECK_FUNCS([nghttp2_option_set_stream_reset_rate_limit])

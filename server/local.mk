@@ -43,6 +43,7 @@ server_libserver_a_SOURCES = \
 	server/catchup/space.c server/catchup/space.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
+	server/config/checks.c server/config/checks.h \
 	server/config/client_url.c server/config/client_url.h \
 	server/config/debris.c server/config/debris.h \
 	server/config/guesses.c server/config/guesses.h \
@@ -140,7 +141,7 @@ server_libserver_a_SOURCES = \
 
 bin_PROGRAMS += curlewd
 curlewd_SOURCES = server/main.c
-curlewd_LDADD = server/libserver.a api/libapi.a zookeeper/libzookeeper.a edge/libedge.a storage/libstorage.a paxos/net/libpeers.a \
+curlewd_LDADD = server/libserver.a api/libapi.a zookeeper/libzookeeper.a $(SASL_LIBS) edge/libedge.a storage/libstorage.a paxos/net/libpeers.a \
 	paxos/libpaxos.a base/libbase.a $(UV_LIBS) $(NGHTTP2_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS) $(LMDB_LIBS) $(ZLIB_LIBS)
 
 # Install curlewd in bin, because cron and ordinary users have no sbin in their PATH. Add a link in sbin for units and

@@ -5,8 +5,8 @@ PEERS_LIBS = paxos/net/libpeers.a $(PAXOS_LIBS) $(NGHTTP2_LIBS) $(GNUTLS_LIBS) $
 STORAGE_LIBS = storage/libstorage.a $(PAXOS_LIBS) $(LMDB_LIBS)
 EDGE_LIBS = edge/libedge.a $(STORAGE_LIBS)
 API_LIBS = api/libapi.a $(EDGE_LIBS) $(MHD_LIBS) $(NGHTTP2_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
-ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(EDGE_LIBS) $(GNUTLS_LIBS)
-SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
+ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(SASL_LIBS) $(EDGE_LIBS) $(GNUTLS_LIBS)
+SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(SASL_LIBS) $(API_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
 
 # `make check` runs the test programs, and these files of tests with real nodes. They need no root, git, network, browser
 # or Java. Their tests with the mark `real_time` are left out. The slowest file comes first.

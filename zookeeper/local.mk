@@ -1,4 +1,6 @@
 # zookeeper/: ZooKeeper's protocol, serving the same znodes as api/.
+# GSSAPI comes first: GNU SASL brings libgssglue, which has the same function names.
+SASL_LIBS = $(GSSAPI_LIBS) $(GSASL_LIBS)
 noinst_LIBRARIES += zookeeper/libzookeeper.a
 zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/auditing.c zookeeper/auditing.h \
@@ -13,6 +15,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/quota_text.c zookeeper/quota_text.h \
 	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
+	zookeeper/sasl/sasl.h \
 	zookeeper/service.h zookeeper/settings.h \
 	zookeeper/watching.c zookeeper/watching.h \
 	zookeeper/watches.c zookeeper/watches.h \

@@ -15,6 +15,8 @@ struct client_address {
     bool encrypted; // the client uses TLS
     // Subject of the client's TLS certificate, in RFC 4514 form; borrowed; NULL: none.
     const char *subject;
+    // The same as Java spells it, and so as ZooKeeper's access lists have it; borrowed; NULL: none.
+    const char *java_subject;
 };
 
 // Returns whether the address is a loopback address, so that the traffic stays on this machine.

@@ -12,14 +12,11 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "edge/door/listen_address.h"
-#include "server/config/client_url.h"
+#include "server/config/checks.h"
 #include "server/config/debris.h"
 #include "server/config/guesses.h"
-#include "server/config/names.h"
 #include "server/config/paths.h"
 #include "server/config/usage.h"
-#include "server/config/peer_list.h"
 #include "storage/state/session.h"
 
 enum option_type {
@@ -69,6 +66,20 @@ static const struct option_row rows[] = {
     ROW("tls-authority", OPTION_INPUT, tls_authority, "", 0, 0, "FILE",
         "PEM certificates of the CA whose client certificates identify users; must not be the CA "
         "of the nodes"),
+    ROW("tls-listen", OPTION_TEXT, tls_listen, "", 0, 0, "ADDR:PORT",
+        "second address for clients, which accepts only TLS (secureClientPort); --listen still "
+        "accepts TLS too"),
+    ROW("tls-client-auth", OPTION_TEXT, tls_client_auth, "", 0, 0, "want|need",
+        "certificates of --tls-authority also identify ZooKeeper clients (ssl.clientAuth). With "
+        "need, every TLS handshake without a certificate fails, also for HTTP"),
+    ROW("sasl-passwords", OPTION_INPUT, sasl_passwords, "", 0, 0, "FILE",
+        "file with lines of NAME:PASSWORD, with which ZooKeeper clients log in by DIGEST-MD5; "
+        "reloaded when it changes"),
+    ROW("sasl-keytab", OPTION_INPUT, sasl_keytab, "", 0, 0, "FILE",
+        "keytab of the services to which ZooKeeper clients log in with Kerberos; read at each "
+        "login"),
+    ROW("sasl-remove", OPTION_LIST, sasl_remove, NULL, 0, 0, "host|realm",
+        "part to remove from the Kerberos names of this node's own realm (repeatable)"),
     ROW("access", OPTION_TEXT, access, "", 0, 0, "open|closed",
         "open: clients need no token to read and write everything; closed: they need one; default: "
         "open if only this machine can reach the node, judged by --published, or else by --listen, "
@@ -136,8 +147,8 @@ static const struct option_row rows[] = {
         "web console at /console/: on, off, or read-only, which only shows data"),
     ROW("http2", OPTION_TEXT, http2, "allow", 0, 0, "MODE",
         "HTTP/2 for clients: off; allow, for clients that offer nothing else or use prior "
-        "knowledge; or prefer, also for "
-        "browsers, curl and other clients that offer both versions over TLS"),
+        "knowledge; or prefer, also for browsers, curl and other clients that offer both versions "
+        "over TLS"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
         "size of the database at which writes are refused; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
@@ -150,14 +161,13 @@ static const struct option_row rows[] = {
         "wait for its size, or for a million transactions or new znodes (more above 1 GB)"),
     ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
         "number of threads for HTTP requests and their TLS. Handshakes and ZooKeeper's clients "
-        "each get as many again; without this "
-        "option ZooKeeper's get one if the node may run on at most two processors"),
+        "each get as many again; without this option ZooKeeper's get one if the node may run on at "
+        "most two processors"),
     ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
         "number of threads that serve the streams and long polls of HTTP/1.1"),
     ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
         "maximum number of client connections and further HTTP/2 streams; more get 503; default: "
-        "10000, or as many as fit "
-        "into a quarter of the memory if that is fewer"),
+        "10000, or as many as fit into a quarter of the memory if that is fewer"),
     ROW("max-connections-per-address", OPTION_COUNT, max_connections_per_address, "10000", 1,
         1000000, "N", "the same maximum for one IP address; more get 429"),
     ROW("max-url-bytes", OPTION_BYTES, max_url_bytes, "8KiB", 256, 64 << 10, "BYTES",
@@ -165,7 +175,8 @@ static const struct option_row rows[] = {
     ROW("max-header-bytes", OPTION_BYTES, max_header_bytes, "12KiB", 1024, 64 << 10, "BYTES",
         "maximum size of request line and headers; larger ones get 431"),
     ROW("max-body-bytes", OPTION_BYTES, max_body_bytes, "1000000", 1024, 2 * MIB, "BYTES",
-        "maximum size of a value; larger ones get 413. The body of a multi has room for one such "
+        "maximum size of a value sent by HTTP; larger ones get 413. The body of a multi has room "
+        "for one such "
         "value in base64"),
     ROW("max-bodies-bytes", OPTION_BYTES, max_bodies_bytes, NULL, MIB, 1024 * GIB, "BYTES",
         "memory for request bodies, unread replies and long reads; when it is full, requests get "
@@ -205,6 +216,16 @@ static const struct option_row rows[] = {
         SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS, "TIME",
         "maximum session timeout for ZooKeeper clients (maxSessionTimeout); HBase, for example, "
         "asks for 90s"),
+    ROW("zookeeper-login-user", OPTION_TEXT, zookeeper_login_user, "", 0, 0, "NAME",
+        "user whose grants a ZooKeeper client gets after a SASL login or with a certificate, if it "
+        "has no user of its own. With it, the node is closed by default"),
+    ROW("zookeeper-plain", OPTION_TEXT, zookeeper_plain, "local", 0, 0, "local|all",
+        "ZooKeeper clients that get a session without TLS although the node has a certificate: "
+        "those on this machine, or all"),
+    ROW("zookeeper-request-bytes", OPTION_BYTES, zookeeper_request_bytes, "1048575", 1024, 2 * MIB,
+        "BYTES",
+        "maximum size of a ZooKeeper client's request (jute.maxbuffer); a larger one closes the "
+        "connection"),
     ROW("slow-request", OPTION_DURATION, slow_request_ms, "500ms", 0, 3600000, "TIME",
         "log requests that take longer than this, with the time of each phase; 0ms: never"),
     ROW("port-taken-status", OPTION_COUNT, port_taken_status, "78", 1, 125, "N",
@@ -432,121 +453,9 @@ static enum error set_from_argument(struct options *options, char **arguments, i
     return set_value(options, row, OPTION_COMMAND_LINE, source, text, failure);
 }
 
-static enum error check_client_address(const char *name, const char *text, struct failure *failure)
-{
-    struct listen_address ignored;
-
-    if (listen_address_parse(text, &ignored))
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE,
-                       "%s is \"%.300s\"; it must be ADDR:PORT, such as 127.0.0.1:2181, or *:2181 "
-                       "for all addresses",
-                       name, text);
-}
-
-static enum error check_peer_address(const struct options *options, struct failure *failure)
-{
-    const char *address = options->peer_address;
-    struct host_port ignored;
-
-    if (address[0] == '\0')
-        return ERROR_OK;
-    if (!host_port_parse(address, strlen(address), PEER_PORT_DEFAULT, &ignored))
-        return failure_set(
-            failure, ERROR_USAGE,
-            "--peer-address: \"%.300s\" is not an address; give HOST, HOST:PORT or [V6]:PORT",
-            address);
-    return ERROR_OK;
-}
-
-bool options_may_create_cluster(const struct options *options)
-{
-    return strcmp(options->create_cluster, "never") != 0;
-}
-
-static enum error check_create_cluster(const struct options *options, struct failure *failure)
-{
-    if (!options_may_create_cluster(options) || strcmp(options->create_cluster, "auto") == 0)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE,
-                       "--create-cluster is \"%.300s\"; it must be auto or never",
-                       options->create_cluster);
-}
-
-enum console_mode options_console(const struct options *options)
-{
-    if (strcmp(options->console, "read-only") == 0)
-        return CONSOLE_READ_ONLY;
-    return strcmp(options->console, "on") == 0 ? CONSOLE_ON : CONSOLE_OFF;
-}
-
-enum http2_mode options_http2(const struct options *options)
-{
-    if (strcmp(options->http2, "prefer") == 0)
-        return HTTP2_PREFER;
-    return strcmp(options->http2, "allow") == 0 ? HTTP2_ALLOW : HTTP2_OFF;
-}
-
-static enum error check_http2(const struct options *options, struct failure *failure)
-{
-    if (options_http2(options) != HTTP2_OFF || strcmp(options->http2, "off") == 0)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE,
-                       "--http2 is \"%.300s\"; it must be off, allow or prefer", options->http2);
-}
-
-static enum error check_console(const struct options *options, struct failure *failure)
-{
-    if (options_console(options) != CONSOLE_OFF || strcmp(options->console, "off") == 0)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE, "--console is \"%s\"; it must be on, off or read-only",
-                       options->console);
-}
-
-static enum error check_timeouts(const struct options *options, struct failure *failure)
-{
-    if (options->zookeeper_timeout_min_ms <= options->zookeeper_timeout_max_ms)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE,
-                       "--zookeeper-timeout-min is longer than --zookeeper-timeout-max");
-}
-
-// An incomplete set of TLS options is an error, so that it cannot silently disable TLS.
-static enum error check_tls(const struct options *options, struct failure *failure)
-{
-    bool certificate = options->peer_certificate[0] != '\0';
-    bool key = options->peer_key[0] != '\0';
-    bool authority = options->peer_authority[0] != '\0';
-
-    if ((options->tls_certificate[0] != '\0') != (options->tls_key[0] != '\0'))
-        return failure_set(failure, ERROR_USAGE,
-                           "TLS for clients needs both --tls-certificate and --tls-key");
-    if (options->tls_authority[0] != '\0' && options->tls_certificate[0] == '\0')
-        return failure_set(failure, ERROR_USAGE, "--tls-authority needs --tls-certificate");
-    if (certificate == key && key == authority)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_USAGE,
-                       "TLS between nodes needs all of --peer-certificate, --peer-key and "
-                       "--peer-authority");
-}
-
-static enum error check_access(const struct options *options, struct failure *failure)
-{
-    const char *access = options->access;
-
-    if (access[0] != '\0' && strcmp(access, "open") != 0 && strcmp(access, "closed") != 0)
-        return failure_set(failure, ERROR_USAGE,
-                           "--access is \"%.300s\"; it must be open or closed", access);
-    return options->published[0] != '\0'
-               ? check_client_address("--published", options->published, failure)
-               : ERROR_OK;
-}
-
 static enum error parse(int argc, char **argv, struct options *options, struct failure *failure)
 {
     const struct option_row *last = NULL;
-    enum log_level level;
-    struct peer_list list;
     enum error error = ERROR_OK;
     int taken;
 
@@ -555,39 +464,7 @@ static enum error parse(int argc, char **argv, struct options *options, struct f
         error = set_from_environment(options, &rows[i], failure);
     for (int i = 1; i < argc && error == ERROR_OK; i += taken)
         error = set_from_argument(options, &argv[i], &taken, &last, failure);
-    if (error == ERROR_OK && !log_parse_level(options->log_level, &level))
-        error = failure_set(failure, ERROR_USAGE,
-                            "--log-level is \"%s\"; it must be debug, info, warning or error",
-                            options->log_level);
-    if (error == ERROR_OK && strcmp(options->log_format, "logfmt") != 0 &&
-        strcmp(options->log_format, "json") != 0)
-        error =
-            failure_set(failure, ERROR_USAGE, "--log-format is \"%s\"; it must be logfmt or json",
-                        options->log_format);
-    if (error == ERROR_OK)
-        error = check_client_address("--listen", options->listen, failure);
-    if (error == ERROR_OK)
-        error = client_url_check(options->client_url, failure);
-    if (error == ERROR_OK)
-        error = check_console(options, failure);
-    if (error == ERROR_OK)
-        error = check_http2(options, failure);
-    if (error == ERROR_OK)
-        error = check_create_cluster(options, failure);
-    if (error == ERROR_OK)
-        error = check_tls(options, failure);
-    if (error == ERROR_OK)
-        error = check_timeouts(options, failure);
-    if (error == ERROR_OK)
-        error = check_access(options, failure);
-    if (error == ERROR_OK)
-        error = names_check(options->allowed_hosts.values, options->allowed_origins.values,
-                            options->token_origins.values, failure);
-    if (error == ERROR_OK)
-        error = check_peer_address(options, failure);
-    if (error == ERROR_OK)
-        error = cluster_name_parse(options->cluster_name, &options->name, failure);
-    return error == ERROR_OK ? peer_list_parse(options->peers, &list, failure) : error;
+    return error == ERROR_OK ? options_check_values(options, failure) : error;
 }
 
 enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure)

@@ -12,9 +12,10 @@
 #include "base/failure.h"
 #include "base/log.h"
 #include "edge/cluster_name.h"
+#include "zookeeper/sasl/sasl.h"
 #include "zookeeper/zookeeper.h"
 
-enum { OPTIONS_MAX = 64, OPTION_VALUES_MAX = 16, OPTION_TEXT_MAX = 2048 };
+enum { OPTIONS_MAX = 80, OPTION_VALUES_MAX = 16, OPTION_TEXT_MAX = 2048 };
 
 // Where an option's value came from. A later source overrides an earlier one.
 enum option_source { OPTION_PRESET, OPTION_ENVIRONMENT, OPTION_COMMAND_LINE };
@@ -46,11 +47,18 @@ struct options {
     const char *tls_certificate; // empty: no TLS for clients
     const char *tls_key;
     const char *tls_authority;   // empty: clients are not asked for certificates
-    const char *access;          // "open", "closed"; empty: see access_setup.h
-    const char *client_url;      // empty: derived from `listen` or `published`
-    const char *published;       // address that clients use; empty: `listen`
-    const char *root_token_file; // empty: only the token generated at each start
-    const char *audit;           // empty: no file; "-": standard output
+    const char *tls_listen;      // empty: no second port
+    const char *tls_client_auth; // "want", "need"; empty: certificates identify only HTTP clients
+    const char *sasl_passwords;  // empty: no DIGEST-MD5
+    const char *sasl_keytab;     // empty: no Kerberos
+    struct option_list sasl_remove;
+    const char *zookeeper_login_user; // empty: none
+    const char *zookeeper_plain;      // "local" or "all"
+    const char *access;               // "open", "closed"; empty: see access_setup.h
+    const char *client_url;           // empty: derived from `listen` or `published`
+    const char *published;            // address that clients use; empty: `listen`
+    const char *root_token_file;      // empty: only the token generated at each start
+    const char *audit;                // empty: no file; "-": standard output
     uint64_t heartbeat_ms;
     uint64_t replace_after_ms;
     uint64_t way_back_ms;
@@ -83,6 +91,7 @@ struct options {
     uint64_t slow_request_ms;
     uint64_t zookeeper_timeout_min_ms;
     uint64_t zookeeper_timeout_max_ms;
+    uint64_t zookeeper_request_bytes;
     uint64_t port_taken_status;
     const char *console; // on, off, read-only
     const char *http2;   // off, allow, prefer
@@ -122,6 +131,9 @@ enum error options_check_paths(const struct options *options, bool only_director
 void options_log(const struct options *options);
 // Returns false if --create-cluster is "never".
 bool options_may_create_cluster(const struct options *options);
+// Returns whether ZooKeeper's clients can prove a name, by SASL or with a certificate. That needs
+// format 20.
+bool options_prove_names(const struct options *options);
 enum http2_mode { HTTP2_OFF, HTTP2_ALLOW, HTTP2_PREFER };
 // Returns the mode that --http2 selects.
 enum http2_mode options_http2(const struct options *options);
@@ -129,6 +141,7 @@ enum http2_mode options_http2(const struct options *options);
 enum console_mode options_console(const struct options *options);
 // Returns the limits that the HTTP API enforces.
 struct api_limits options_api_limits(const struct options *options);
+struct sasl_settings options_sasl_settings(const struct options *options);
 struct zookeeper_settings options_zookeeper_settings(const struct options *options);
 // Returns the limits that all client protocols share.
 struct frontend_limits options_frontend_limits(const struct options *options);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns the options into the settings of the client protocols. options.h declares the functions.
 #include <sched.h>
+#include <string.h>
 
 #include "server/config/options.h"
 
@@ -22,6 +23,24 @@ static uint32_t zookeeper_workers(const struct options *options)
         sched_getaffinity(0, sizeof processors, &processors) == 0 && CPU_COUNT(&processors) <= 2;
 
     return few && !options_is_given(options, "http-workers") ? 1 : (uint32_t)options->http_workers;
+}
+
+static const char *or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+struct sasl_settings options_sasl_settings(const struct options *options)
+{
+    struct sasl_settings settings = {.passwords = or_null(options->sasl_passwords),
+                                     .keytab = or_null(options->sasl_keytab),
+                                     .directory = options->data_dir};
+
+    for (const char *const *part = options->sasl_remove.values; *part != NULL; part++) {
+        settings.removes_host |= strcmp(*part, "host") == 0;
+        settings.removes_realm |= strcmp(*part, "realm") == 0;
+    }
+    return settings;
 }
 
 struct zookeeper_settings options_zookeeper_settings(const struct options *options)

@@ -210,6 +210,10 @@ struct requester {
     const uint8_t
         *digests; // the client's ids of the scheme `digest`, each a u16 length and bytes; borrowed
     size_t digests_length;
+    // Format 20: what a ZooKeeper client's connection has proven, as ids of the schemes `sasl` and
+    // `x509`. Borrowed and not NUL-terminated; length 0: nothing.
+    const char *sasl, *subject;
+    size_t sasl_length, subject_length;
 };
 
 // A command: one operation, or a multi of several, executed atomically at one zxid.
