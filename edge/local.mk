@@ -25,6 +25,7 @@ edge_libedge_a_SOURCES = \
 	edge/clients/client_host.c edge/clients/client_host.h \
 	edge/clients/hangup.c edge/clients/hangup.h \
 	edge/clients/rebind.c edge/clients/rebind.h \
+	edge/clients/refusal_log.c edge/clients/refusal_log.h \
 	edge/clients/transport.c edge/clients/transport.h \
 	edge/door/door.c edge/door/door.h \
 	edge/door/door_connections.c edge/door/door_connections.h \
