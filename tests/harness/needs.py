@@ -58,9 +58,9 @@ INSTALLED = {
     **{name: (name, functools.partial(program, name)) for name in ('caddy', 'clickhouse-server', 'curl', 'fish', 'haproxy', 'jq', 'nginx', 'zsh')},
     **{name: (package, functools.partial(program, name)) for name, package in {
         'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'java': 'default-jre-headless', 'mkfs.btrfs': 'btrfs-progs', 'node': 'nodejs',
-        'promtool': 'prometheus', 'pybuild': 'dh-python'}.items()},
+        'kadmin.local': 'krb5-admin-server', 'kdb5_util': 'krb5-kdc', 'krb5kdc': 'krb5-kdc', 'promtool': 'prometheus', 'pybuild': 'dh-python'}.items()},
     **{name: (package, functools.partial(importlib.util.find_spec, name)) for name, package in {
-        'kazoo.tests': 'python3-kazoo', 'patroni': 'patroni', 'tooz': 'python3-tooz'}.items()},
+        'kazoo.tests': 'python3-kazoo', 'patroni': 'patroni', 'puresasl': 'python3-pure-sasl', 'tooz': 'python3-tooz'}.items()},
     **{name: (package, functools.partial(glob.glob, file)) for name, package, file in (
         ('cli_mt', 'zookeeper-bin', '/usr/lib/zookeeper/bin/cli_mt'),
         ('curator-discovery', 'libcurator-discovery-java', '/usr/share/java/curator-x-discovery.jar'),

@@ -30,6 +30,7 @@ JARS_39 = {
     'libnetty-java': [f'netty-{part}' for part in ('common', 'buffer', 'resolver', 'transport', 'codec', 'handler')],
     'libzookeeper-java': ['zookeeper-jute', 'zookeeper'],
 }
+TLS_JARS = ('netty-resolver', 'netty-codec', 'netty-transport-native-unix-common')  # the installed zookeeper.jar does not refer to them
 DOWNLOAD_DEADLINE_S = 300  # for each of the two apt-get calls
 START_DEADLINE_S = 60
 QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options that make Java start fast
@@ -111,7 +112,7 @@ def class_path(version=None):
     if missing(version):
         raise RuntimeError(missing(version))
     if version in (None, installed()):
-        return str(JAR)
+        return ':'.join(map(str, [JAR, *(JAR.with_name(f'{name}.jar') for name in TLS_JARS)]))
     return ':'.join(f'{UNPACKED}/{name}.jar' for name in sum(JARS_39.values(), []))
 
 
@@ -132,10 +133,10 @@ def free_ports(count):
             return list(range(first, first + count))
 
 
-def state(port):
+def state(port, host='127.0.0.1'):
     """Returns `standalone`, `leader` or `follower`, or None if the server is not serving."""
     try:
-        with socket.create_connection(('127.0.0.1', port), timeout=5) as connection:
+        with socket.create_connection((host, port), timeout=5) as connection:
             connection.sendall(b'srvr')
             answer = connection.makefile().read()
     except OSError:
@@ -157,6 +158,7 @@ class ZooKeeper:
         data.mkdir(parents=True, exist_ok=True)
         (data / 'myid').write_text(str(number))
         lines = {**SETTINGS, 'dataDir': data, 'clientPort': self.port, 'clientPortAddress': '127.0.0.1', **settings}
+        self.host = lines['clientPortAddress']
         (self.directory / 'zoo.cfg').write_text(''.join(f'{name}={value}\n' for name, value in lines.items()))
 
     def spawn(self):
@@ -168,7 +170,7 @@ class ZooKeeper:
     def wait(self):
         """Waits until the server is serving."""
         try:
-            wait_until(lambda: self.process.poll() is not None or state(self.port), START_DEADLINE_S, every_s=0.05)
+            wait_until(lambda: self.process.poll() is not None or state(self.port, self.host), START_DEADLINE_S, every_s=0.05)
             assert self.process.poll() is None
         except AssertionError:
             self.stop()
