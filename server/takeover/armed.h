@@ -19,6 +19,7 @@ struct armed_settings {
 struct armed_result {
     bool adopted;           // this node has made the cluster
     struct listener client; // the client port, if this node holds it; the caller owns it
+    struct listener secure; // the same for --tls-listen
 };
 
 // Reads the order. Errors: MISSING if there is none, or if the directory has got a cluster since,
