@@ -7,9 +7,11 @@ storage_libstorage_a_SOURCES = \
 	storage/command/container.h \
 	storage/command/format.c storage/command/format.h \
 	storage/command/grants.c storage/command/grants.h \
+	storage/command/logins.c storage/command/logins.h \
 	storage/command/op_table.h \
 	storage/command/path.c storage/command/path.h \
 	storage/command/principal.c storage/command/principal.h \
+	storage/command/result.c \
 	storage/command/sum.c storage/command/sum.h \
 	storage/db/room.h \
 	storage/db/tables.c storage/db/tables.h \

@@ -91,6 +91,8 @@ static void put_client(struct buffer *line, const struct audit_entry *entry,
     put_member(line, "user", principal->name, same ? strlen(principal->name) : 0);
     put_id(line, "token", requester->token);
     put_member(line, "label", principal->label, same ? strlen(principal->label) : 0);
+    put_member(line, "sasl", requester->sasl, requester->sasl_length);
+    put_member(line, "x509", requester->subject, requester->subject_length);
     put_member(line, "address", address, strlen(address));
     if (entry->forwarded != NULL)
         put_member(line, "forwarded", entry->forwarded, strnlen(entry->forwarded, FORWARDED_MAX));

@@ -409,11 +409,15 @@ static void explain_awaited_link(const struct node_facts *facts,
 }
 
 // A new cluster of one is about to switch its format. A client that waits until it is ready must
-// not meet the old rules. A larger cluster does not wait, because the switch needs every member.
+// not meet the old rules. A larger cluster waits only if logins depend on it, because the
+// switch needs every member.
 static void explain_first_switch(const struct node_facts *facts, char *reason)
 {
-    if (facts->zxid == 0 && facts->members.count <= 1 && facts->format < facts->release.frozen &&
-        facts->release.way_back_ms != UINT64_MAX)
+    if (facts->awaits_first_switch)
+        snprintf(reason, NODE_REASON_MAX,
+                 "the cluster is new: logins wait for its first format switch");
+    else if (facts->zxid == 0 && facts->members.count <= 1 &&
+             facts->format < facts->release.frozen && facts->release.way_back_ms != UINT64_MAX)
         snprintf(reason, NODE_REASON_MAX, "the node is starting: it switches to format %u",
                  facts->release.frozen);
 }

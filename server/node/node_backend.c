@@ -132,6 +132,7 @@ struct node_facts node_facts(struct node *node)
                                .replace_after_ms = node->options->replace_after_ms,
                                .format = replica_format(node->replica),
                                .release = release_of(node),
+                               .awaits_first_switch = node_awaits_first_switch(node),
                                .name = node->options->name,
                                .guessable_line = secret_guessable_line(node->peer_secret),
                                .now_ns = clock_monotonic_ns()};
@@ -229,5 +230,6 @@ struct backend node_backend(struct node *node)
                             .open_scratch = open_scratch,
                             .has_room = has_room,
                             .explain_full = node_room_explain,
+                            .awaits_first_switch = node_awaits_first_switch,
                             .in_contact = in_contact};
 }

@@ -2,9 +2,13 @@
 // The leader's part in an upgrade: it switches the format when edge/upgrade.h allows it.
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "edge/upgrade.h"
 #include "server/node/node_parts.h"
+
+// How long logins wait for the first switch once there is a leader. A member may be missing.
+static const uint64_t first_switch_ns = UINT64_C(5000000000);
 
 static bool is_granted(const struct node_status *status, const struct format_request *wish)
 {
@@ -30,6 +34,24 @@ static bool is_new_cluster(const struct node *node)
     return replica_status(node->replica)->began_log && !node->switch_opposed;
 }
 
+// Returns the format for an automatic switch to `next`. The options for logins count as a request
+// for format 20, but only in a new cluster. Its first leader may have been replaced already.
+static uint32_t with_logins(struct node *node, const struct node_status *status, uint32_t next)
+{
+    bool is_new = is_new_cluster(node) || (status->zxid == 0 && node->identity.boot_count == 1);
+
+    if (next >= FORMAT_20 || !is_new || !options_prove_names(node->options) ||
+        !is_granted(status, &(struct format_request){.format = FORMAT_20}))
+        return next;
+    if (!node->preview_announced)
+        log_write(LOG_WARNING,
+                  "the new cluster uses a preview, whose data later releases may not open, "
+                  "because SASL and --tls-client-auth need it",
+                  "format=%d", FORMAT_20);
+    node->preview_announced = true;
+    return FORMAT_20;
+}
+
 // Returns the format to switch to immediately, or 0 if no switch is due.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
@@ -45,15 +67,39 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
     }
     upgrade_describe(status, format_frozen(), &upgrade);
     if (upgrade.state == UPGRADE_SCHEDULED && (upgrade.switch_in_ms == 0 || is_new_cluster(node)))
-        return upgrade.next;
+        return with_logins(node, status, upgrade.next);
     announce(node, &upgrade);
     return 0;
+}
+
+bool node_awaits_first_switch(void *context)
+{
+    struct node *node = context;
+    uint32_t format = replica_format(node->replica);
+
+    return format < FORMAT_20 && format < format_frozen() && options_prove_names(node->options) &&
+           !atomic_load(&node->first_switch_unlikely);
+}
+
+// Only the leader knows for certain that the cluster is new, so each node judges by its own data.
+static void check_first_switch(struct node *node)
+{
+    bool is_new = node->identity.boot_count == 1 || atomic_load(&node->zxid) == 0;
+    uint64_t now_ns = clock_monotonic_ns();
+
+    if (node->first_led_ns == 0 && replica_status(node->replica)->leader != 0)
+        node->first_led_ns = now_ns;
+    if (!is_new || node->switch_opposed || node->options->way_back_ms == 0 ||
+        (node->first_led_ns != 0 && now_ns - node->first_led_ns > first_switch_ns))
+        atomic_store(&node->first_switch_unlikely, true);
 }
 
 void node_check_upgrade(struct node *node)
 {
     struct node_status status;
 
+    if (node_awaits_first_switch(node))
+        check_first_switch(node);
     if (!node_is_alone(node))
         peers_note_format(node->peers, replica_format(node->replica));
     if (replica_format(node->replica) >= FORMAT_NEWEST || !replica_status(node->replica)->serving ||

@@ -51,10 +51,10 @@ static void append(struct buffer *list, const struct acl_entry *entry)
     buffer_append(list, entry->id, entry->id_length);
 }
 
-static bool same_entry(const struct acl_entry *a, const struct acl_entry *b)
+static bool same_id(const struct acl_entry *a, const struct acl_entry *b)
 {
-    return a->permissions == b->permissions && a->scheme == b->scheme &&
-           a->id_length == b->id_length && memcmp(a->id, b->id, a->id_length) == 0;
+    return a->scheme == b->scheme && a->id_length == b->id_length &&
+           memcmp(a->id, b->id, a->id_length) == 0;
 }
 
 static void append_once(struct buffer *list, const struct acl_entry *entry)
@@ -63,7 +63,7 @@ static void append_once(struct buffer *list, const struct acl_entry *entry)
     struct acl_entry other;
 
     while (acl_next(&rest, &other)) {
-        if (same_entry(&other, entry))
+        if (other.permissions == entry->permissions && same_id(&other, entry))
             return;
     }
     append(list, entry);
@@ -151,7 +151,7 @@ static bool is_subject(const char *id, size_t length)
     return named;
 }
 
-static bool is_id(uint8_t scheme, const char *id, size_t length)
+bool acl_is_id(uint8_t scheme, const char *id, size_t length)
 {
     struct network network;
 
@@ -180,7 +180,7 @@ bool acl_plausible(struct acl acl)
     if (acl.length > ACL_BYTES_MAX)
         return false;
     while (acl_next(&acl, &entry)) {
-        if (!is_id(entry.scheme, entry.id, entry.id_length))
+        if (!acl_is_id(entry.scheme, entry.id, entry.id_length))
             return false;
     }
     return acl.length == 0;
@@ -188,13 +188,38 @@ bool acl_plausible(struct acl acl)
 
 // ---- The requester's identities ----------------------------------------------------------------
 
-// A client without a credential has no user name in access lists, even if it has the grants of
-// `anonymous`.
-static bool has_name(const struct principal *principal)
+// Whether the requester has the name and the subject of its user, and not only the grants.
+static bool is_its_user(const struct principal *principal)
 {
-    return principal->requester.kind == REQUESTER_ROOT ||
-           (principal->requester.kind == REQUESTER_USER &&
-            strcmp(principal->name, USER_ANONYMOUS) != 0);
+    const struct requester *requester = &principal->requester;
+
+    if (requester->kind != REQUESTER_USER)
+        return requester->kind == REQUESTER_ROOT;
+    return requester->token != 0 ||
+           (!requester_has_proven(requester) && strcmp(principal->name, USER_ANONYMOUS) != 0);
+}
+
+enum { NAMES_MAX = 4 };
+
+// Lists the requester's ids of the schemes `sasl` and `x509`, and returns their number.
+static size_t list_names(const struct principal *principal, struct acl_entry ids[NAMES_MAX])
+{
+    const struct requester *requester = &principal->requester;
+    const struct buffer *subject = &principal->subject;
+    size_t count = 0;
+
+    if (requester->sasl_length > 0)
+        ids[count++] = (struct acl_entry){0, SCHEME_SASL, requester->sasl, requester->sasl_length};
+    if (requester->subject_length > 0)
+        ids[count++] =
+            (struct acl_entry){0, SCHEME_X509, requester->subject, requester->subject_length};
+    if (!is_its_user(principal))
+        return count;
+    ids[count++] = (struct acl_entry){0, SCHEME_SASL, principal->name, strlen(principal->name)};
+    if (subject->length > 0)
+        ids[count++] =
+            (struct acl_entry){0, SCHEME_X509, (const char *)subject->data, subject->length};
+    return count;
 }
 
 // Takes the next digest that a ZooKeeper client has presented. Each is a u16 length and its bytes.
@@ -226,19 +251,17 @@ static enum error refuse(const char **reason, const char *text)
 
 void acl_add_principal(struct buffer *list, uint32_t permissions, const struct principal *principal)
 {
-    const struct buffer *subject = &principal->subject;
     struct acl digests = digests_of(principal);
+    struct acl_entry ids[NAMES_MAX];
     const char *id;
     size_t length;
 
     while (next_digest(&digests, &id, &length))
         append_once(list, &(struct acl_entry){permissions, SCHEME_DIGEST, id, length});
-    if (has_name(principal))
-        append_once(list, &(struct acl_entry){permissions, SCHEME_SASL, principal->name,
-                                              strlen(principal->name)});
-    if (subject->length > 0)
-        append_once(list, &(struct acl_entry){permissions, SCHEME_X509, (const char *)subject->data,
-                                              subject->length});
+    for (size_t i = 0, count = list_names(principal, ids); i < count; i++) {
+        ids[i].permissions = permissions;
+        append_once(list, &ids[i]);
+    }
 }
 
 static enum error explain_id(uint8_t scheme, const char **reason)
@@ -247,7 +270,8 @@ static enum error explain_id(uint8_t scheme, const char **reason)
         [SCHEME_WORLD] = "the only id of \"world\" is \"anyone\"",
         [SCHEME_IP] = "an id of \"ip\" is an address, or a network such as 10.0.0.0/8",
         [SCHEME_DIGEST] = "an id of \"digest\" is name:hash",
-        [SCHEME_SASL] = "an id of \"sasl\" is the name of a user",
+        [SCHEME_SASL] =
+            "an id of \"sasl\" is the name of a user, or a principal such as web/host@REALM",
         [SCHEME_X509] = "an id of \"x509\" is the subject of a certificate, as in CN=web,O=Example",
     };
 
@@ -263,7 +287,8 @@ enum error acl_add(struct buffer *list, const struct acl_words *words,
     if (list->length > ACL_BYTES_MAX)
         return ERROR_OK; // acl_take refuses it
     if (is_text(words->scheme, words->scheme_length, "auth")) {
-        if (!has_name(principal) && principal->requester.digests_length == 0)
+        if (!is_its_user(principal) && !requester_has_proven(&principal->requester) &&
+            principal->requester.digests_length == 0)
             return refuse(reason,
                           "the scheme \"auth\" needs an authenticated client: authenticate first");
         acl_add_principal(list, words->permissions, principal);
@@ -274,7 +299,7 @@ enum error acl_add(struct buffer *list, const struct acl_words *words,
         entry.scheme++;
     if (entry.scheme == SCHEME_COUNT)
         return refuse(reason, "the schemes are world, auth, sasl, digest, ip and x509");
-    if (!is_id(entry.scheme, entry.id, entry.id_length))
+    if (!acl_is_id(entry.scheme, entry.id, entry.id_length))
         return explain_id(entry.scheme, reason);
     append_once(list, &entry);
     return ERROR_OK;
@@ -367,10 +392,19 @@ static bool has_digest(const struct principal *principal, const struct acl_entry
     return false;
 }
 
+static bool has_name(const struct principal *principal, const struct acl_entry *entry)
+{
+    struct acl_entry ids[NAMES_MAX];
+
+    for (size_t i = 0, count = list_names(principal, ids); i < count; i++) {
+        if (same_id(&ids[i], entry))
+            return true;
+    }
+    return false;
+}
+
 static bool entry_matches(const struct principal *principal, const struct acl_entry *entry)
 {
-    const struct buffer *subject = &principal->subject;
-
     switch (entry->scheme) {
     case SCHEME_WORLD:
         return true;
@@ -379,10 +413,8 @@ static bool entry_matches(const struct principal *principal, const struct acl_en
     case SCHEME_DIGEST:
         return has_digest(principal, entry);
     case SCHEME_SASL:
-        return has_name(principal) && is_text(entry->id, entry->id_length, principal->name);
     case SCHEME_X509:
-        return subject->length > 0 && subject->length == entry->id_length &&
-               memcmp(subject->data, entry->id, subject->length) == 0;
+        return has_name(principal, entry);
     default:
         return false;
     }

@@ -23,7 +23,7 @@ enum acl_scheme {
     SCHEME_WORLD,  // the id is "anyone"
     SCHEME_IP,     // address, or address/bits
     SCHEME_DIGEST, // name:hash, as in ZooKeeper
-    SCHEME_SASL,   // a user name
+    SCHEME_SASL,   // a user name, or a name that was proven with SASL
     SCHEME_X509,   // the subject of a certificate
     SCHEME_COUNT,
 };
@@ -42,6 +42,8 @@ struct principal;
 bool acl_next(struct acl *rest, struct acl_entry *entry);
 bool acl_plausible(struct acl acl);
 const char *acl_scheme_name(enum acl_scheme scheme);
+// Returns whether an entry of this scheme (enum acl_scheme) can have this id.
+bool acl_is_id(uint8_t scheme, const char *id, size_t length);
 
 // An entry as the client sent it, not validated yet.
 struct acl_words {
@@ -55,7 +57,9 @@ struct acl_words {
 // expands to all identities of `principal`. Errors: INVALID_ACL, with *reason set.
 enum error acl_add(struct buffer *list, const struct acl_words *words,
                    const struct principal *principal, const char **reason);
-// Adds an entry for each identity of the requester: digests, user name and certificate subject.
+// Adds an entry for each identity of the requester: its digests, its proven names, and the name and
+// certificate subject of its user. A requester with proven names and no token has only the grants
+// of its user, because many different clients can share that user.
 void acl_add_principal(struct buffer *list, uint32_t permissions,
                        const struct principal *principal);
 // Finishes a list and points *acl at it. *acl is empty if the list is just world:anyone with all

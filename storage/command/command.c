@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Encoding and decoding of commands and results. Fields in brackets are optional.
+// Encoding and decoding of commands. Fields in brackets are optional.
 //
 // - command: u8 flags, u32 op count, u32 work, [requester: u8 kind, u8 address length, address,
-//   digests, [u64 user, u64 token]], [u8 key length, key, u64 x 2 identity, u64 retention, u32
-//   capacity], [u64 actor, proof, u64 tenure], [u8 count, u64 lock tokens], ops.
+//   digests, [u64 user, u64 token]], [SASL name, subject, u64 credential], [u8 key length, key,
+//   u64 x 2 identity, u64 retention, u32 capacity], [u64 actor, proof, u64 tenure], [u8 count,
+//   u64 lock tokens], ops.
 // - op on a path: u8 type, u8 kind, u16 flags, u32 version, u32 limit, u8 match count, u64 each,
 //   path, data, [u64 TTL: CREATE of a TTL znode or container], [u32 next sequence: OP_NUMBERED],
 //   [access list: SET_ACL or OP_LISTED], [u64 max znodes, u64 max bytes: QUOTA_PUT].
@@ -11,10 +12,8 @@
 // - ENTER: u8 type, then see write_entry.
 // - op on a member: u8 type, u16 node, u8 `wish`, u32 departures, incarnation, address.
 // - op on a user or token: u8 type, u16 flags, u8 match count, u64 each, u8 ACCESS_* flags, name,
-//   u64 user, u64 token, [hash], grants, u32 requests per second, subject, label, u64 TTL.
-// - result: u8 error, u8 flags, u64 zxid, u32 failed op, u32 op count, op results.
-// - op result: u8 type, u8 error, u8 flags, u32 deleted, [path], [stat], [u64 user, mzxid, token,
-//   expiry], [u64 number].
+//   u64 user, u64 token, [hash], grants, u32 requests per second, subject, label, u64 TTL,
+//   [logins].
 #include "storage/command/command.h"
 
 #include <string.h>
@@ -33,16 +32,14 @@ enum {
     COMMAND_FENCED = 8,
     COMMAND_ASKED = 16, // the command has a requester
     COMMAND_TRIES = 32,
+    COMMAND_PROVEN = 64, // format 20: the requester has proven names
     COMMAND_FLAGS = COMMAND_MULTI | COMMAND_KEYED | COMMAND_ACTOR | COMMAND_FENCED | COMMAND_ASKED |
-                    COMMAND_TRIES,
+                    COMMAND_TRIES | COMMAND_PROVEN,
 };
-enum { RESULT_REPLAYED = 1, RESULT_MULTI = 2, RESULT_FLAGS = RESULT_REPLAYED | RESULT_MULTI };
 enum {
     OP_FLAGS = OP_SEQUENTIAL | OP_PARENTS | OP_NULL_DATA | OP_HAS_VERSION | OP_MUST_EXIST |
                OP_MUST_NOT_EXIST | OP_PARTIAL | OP_NUMBERED | OP_ADDS,
     OP_LISTED = 512, // only in the encoding: an access list follows
-    OP_RESULT_FLAGS = RESULT_CREATED | RESULT_HAS_STAT | RESULT_HAS_PATH | RESULT_MORE |
-                      RESULT_NO_EFFECT | RESULT_HAS_ACCESS | RESULT_HAS_NUMBER,
 };
 
 static void write_requester(struct buffer *into, const struct requester *requester)
@@ -83,6 +80,24 @@ static void read_requester(struct reader *reader, struct requester *requester)
     }
 }
 
+static const char *read_id(struct reader *reader, enum acl_scheme scheme, size_t *length)
+{
+    const char *id = (const char *)reader_string(reader, ACL_ID_MAX, length);
+
+    if (*length > 0 && !acl_is_id(scheme, id, *length))
+        reader_fail(reader);
+    return id;
+}
+
+static void read_proven(struct reader *reader, struct requester *requester)
+{
+    requester->sasl = read_id(reader, SCHEME_SASL, &requester->sasl_length);
+    requester->subject = read_id(reader, SCHEME_X509, &requester->subject_length);
+    requester->credential = reader_u64(reader);
+    if (requester->kind == REQUESTER_NODE || !requester_has_proven(requester))
+        reader_fail(reader);
+}
+
 static void write_key(struct buffer *into, const struct command *command)
 {
     ASSERT(command->key_length >= 1 && command->key_length <= COMMAND_KEY_MAX);
@@ -103,16 +118,24 @@ static void write_fence(struct buffer *into, const struct command *command)
 
 void command_encode_begin(struct buffer *into, const struct command *command)
 {
+    const struct requester *requester = &command->requester;
     bool keyed = command->key != NULL, acted = command->proof != NULL;
-    bool fenced = command->fence_count > 0, asked = command->requester.kind != REQUESTER_NODE;
+    bool fenced = command->fence_count > 0, asked = requester->kind != REQUESTER_NODE;
+    bool proven = requester_has_proven(requester);
 
     buffer_u8(into, (uint8_t)((command->multi ? COMMAND_MULTI : 0) | (keyed ? COMMAND_KEYED : 0) |
                               (acted ? COMMAND_ACTOR : 0) | (fenced ? COMMAND_FENCED : 0) |
-                              (asked ? COMMAND_ASKED : 0) | (command->tries ? COMMAND_TRIES : 0)));
+                              (asked ? COMMAND_ASKED : 0) | (command->tries ? COMMAND_TRIES : 0) |
+                              (proven ? COMMAND_PROVEN : 0)));
     buffer_u32(into, command->op_count);
     buffer_u32(into, command->work_max);
     if (asked)
-        write_requester(into, &command->requester);
+        write_requester(into, requester);
+    if (proven) {
+        buffer_string(into, requester->sasl, requester->sasl_length);
+        buffer_string(into, requester->subject, requester->subject_length);
+        buffer_u64(into, requester->credential);
+    }
     if (keyed)
         write_key(into, command);
     if (acted) {
@@ -311,7 +334,8 @@ enum {
     ACCESS_HASH = 1,
     ACCESS_CHOSEN = 2,
     ACCESS_NARROWED = 4,
-    ACCESS_GIVEN = ACCESS_HASH | ACCESS_CHOSEN | ACCESS_NARROWED,
+    ACCESS_LOGINS = 8, // format 20
+    ACCESS_GIVEN = ACCESS_HASH | ACCESS_CHOSEN | ACCESS_NARROWED | ACCESS_LOGINS,
 };
 
 static void write_matches(struct buffer *into, const struct op *op)
@@ -340,7 +364,8 @@ static void write_access(struct buffer *into, const struct op *op)
     write_matches(into, op);
     buffer_u8(into, (uint8_t)((access->hash != NULL ? ACCESS_HASH : 0) |
                               (access->chosen ? ACCESS_CHOSEN : 0) |
-                              (access->narrowed ? ACCESS_NARROWED : 0)));
+                              (access->narrowed ? ACCESS_NARROWED : 0) |
+                              (access->sets_logins ? ACCESS_LOGINS : 0)));
     buffer_string(into, access->user, access->user_length);
     buffer_u64(into, access->user_id);
     buffer_u64(into, access->token);
@@ -351,6 +376,8 @@ static void write_access(struct buffer *into, const struct op *op)
     buffer_string(into, access->subject, access->subject_length);
     buffer_string(into, access->label, access->label_length);
     buffer_u64(into, access->ttl_ms);
+    if (access->sets_logins)
+        buffer_string(into, access->logins.data, access->logins.length);
 }
 
 static void read_access(struct reader *reader, struct op *op)
@@ -373,6 +400,9 @@ static void read_access(struct reader *reader, struct op *op)
         (const char *)reader_string(reader, USER_SUBJECT_MAX, &access->subject_length);
     access->label = (const char *)reader_string(reader, TOKEN_LABEL_MAX, &access->label_length);
     access->ttl_ms = reader_u64(reader);
+    access->sets_logins = (given & ACCESS_LOGINS) != 0;
+    if (access->sets_logins)
+        access->logins.data = reader_string(reader, LOGINS_BYTES_MAX, &access->logins.length);
     if ((given & ~ACCESS_GIVEN) != 0)
         reader_fail(reader);
 }
@@ -386,6 +416,7 @@ static bool access_plausible(const struct op *op)
            (conditional || op->match_count == 0) && access->ttl_ms <= TTL_MAX_MS &&
            (op->type == OP_TOKEN_EXPIRE || user_name_valid(access->user, access->user_length)) &&
            (op->type != OP_TOKEN_MAKE || access->hash != NULL) &&
+           (op->type == OP_USER_PUT || !access->sets_logins) && logins_plausible(access->logins) &&
            grants_plausible((struct grants){access->grants, access->grants_length});
 }
 
@@ -500,6 +531,8 @@ static uint32_t op_format(const struct op *op, bool multi)
 
     if (op->type == OP_MEMBER_JOIN && op->member.wish == JOIN_UNUSED_NUMBER)
         return FORMAT_19;
+    if (op->access.sets_logins)
+        return FORMAT_20;
     return multi ? entry->multi_since : entry->since;
 }
 
@@ -595,6 +628,10 @@ enum error command_decode(const void *data, size_t length, struct command *comma
         return ERROR_BAD_ARGUMENTS;
     if ((flags & COMMAND_ASKED) != 0)
         read_requester(&reader, &command->requester);
+    if ((flags & COMMAND_PROVEN) != 0) {
+        read_proven(&reader, &command->requester);
+        command->format = FORMAT_20;
+    }
     if ((flags & COMMAND_KEYED) != 0)
         read_key(&reader, command);
     if ((flags & COMMAND_ACTOR) != 0) {
@@ -620,129 +657,4 @@ void command_next_op(struct command *command, struct op *op)
 {
     read_op(&command->ops, op);
     ASSERT(!command->ops.failed);
-}
-
-// ---- Results -----------------------------------------------------------------------------------
-
-void stat_write(struct buffer *into, const struct stat_fields *stat)
-{
-    uint8_t *at = buffer_reserve(into, STAT_BYTES);
-
-    bytes_put_u64(at, stat->czxid);
-    bytes_put_u64(at + 8, stat->mzxid);
-    bytes_put_u64(at + 16, stat->pzxid);
-    bytes_put_u64(at + 24, stat->ctime);
-    bytes_put_u64(at + 32, stat->mtime);
-    bytes_put_u32(at + 40, (uint32_t)stat->version);
-    bytes_put_u32(at + 44, (uint32_t)stat->cversion);
-    bytes_put_u32(at + 48, (uint32_t)stat->aversion);
-    bytes_put_u32(at + 52, stat->data_length);
-    bytes_put_u32(at + 56, stat->num_children);
-    bytes_put_u64(at + 60, stat->owner);
-    into->length += STAT_BYTES;
-}
-
-void stat_read(struct reader *reader, struct stat_fields *stat)
-{
-    stat->czxid = reader_u64(reader);
-    stat->mzxid = reader_u64(reader);
-    stat->pzxid = reader_u64(reader);
-    stat->ctime = reader_u64(reader);
-    stat->mtime = reader_u64(reader);
-    stat->version = (int32_t)reader_u32(reader);
-    stat->cversion = (int32_t)reader_u32(reader);
-    stat->aversion = (int32_t)reader_u32(reader);
-    stat->data_length = reader_u32(reader);
-    stat->num_children = reader_u32(reader);
-    stat->owner = reader_u64(reader);
-}
-
-void result_encode_begin(struct buffer *into, const struct result *result)
-{
-    buffer_u8(into, result->error);
-    buffer_u8(into, (uint8_t)((result->replayed ? RESULT_REPLAYED : 0) |
-                              (result->multi ? RESULT_MULTI : 0)));
-    buffer_u64(into, result->zxid);
-    buffer_u32(into, result->failed_op);
-    buffer_u32(into, result->op_count);
-}
-
-void result_encode_op(struct buffer *into, const struct op_result *op)
-{
-    buffer_u8(into, op->type);
-    buffer_u8(into, op->error);
-    buffer_u8(into, op->flags);
-    buffer_u32(into, op->deleted);
-    if ((op->flags & RESULT_HAS_PATH) != 0)
-        buffer_string(into, op->path, op->path_length);
-    if ((op->flags & RESULT_HAS_STAT) != 0)
-        stat_write(into, &op->stat);
-    if ((op->flags & RESULT_HAS_ACCESS) != 0) {
-        buffer_u64(into, op->access.user);
-        buffer_u64(into, op->access.mzxid);
-        buffer_u64(into, op->access.token);
-        buffer_u64(into, op->access.expires_ms);
-    }
-    if ((op->flags & RESULT_HAS_NUMBER) != 0)
-        buffer_u64(into, (uint64_t)op->number);
-}
-
-static void read_op_result(struct reader *reader, struct op_result *op)
-{
-    *op = (struct op_result){0};
-    op->type = reader_u8(reader);
-    op->error = reader_u8(reader);
-    op->flags = reader_u8(reader);
-    op->deleted = reader_u32(reader);
-    if ((op->flags & RESULT_HAS_PATH) != 0)
-        op->path = (const char *)reader_string(reader, ZNODE_PATH_MAX, &op->path_length);
-    if ((op->flags & RESULT_HAS_STAT) != 0)
-        stat_read(reader, &op->stat);
-    if ((op->flags & RESULT_HAS_ACCESS) != 0) {
-        op->access.user = reader_u64(reader);
-        op->access.mzxid = reader_u64(reader);
-        op->access.token = reader_u64(reader);
-        op->access.expires_ms = reader_u64(reader);
-    }
-    if ((op->flags & RESULT_HAS_NUMBER) != 0)
-        op->number = (int64_t)reader_u64(reader);
-    if (op_subject(op->type) == ON_NOTHING || op->error >= ERROR_COUNT ||
-        (op->flags & ~OP_RESULT_FLAGS) != 0)
-        reader_fail(reader);
-}
-
-enum error result_decode(const void *data, size_t length, struct result *result)
-{
-    struct reader reader;
-    struct op_result op;
-
-    reader_init(&reader, data, length);
-    result->error = reader_u8(&reader);
-    uint8_t flags = reader_u8(&reader);
-    result->replayed = (flags & RESULT_REPLAYED) != 0;
-    result->multi = (flags & RESULT_MULTI) != 0;
-    result->zxid = reader_u64(&reader);
-    result->failed_op = reader_u32(&reader);
-    result->op_count = reader_u32(&reader);
-    result->ops = reader;
-    if (result->error >= ERROR_COUNT || (flags & ~RESULT_FLAGS) != 0 ||
-        result->op_count > COMMAND_OPS_MAX)
-        return ERROR_CORRUPT;
-    for (uint32_t i = 0; i < result->op_count && !reader.failed; i++)
-        read_op_result(&reader, &op);
-    return reader_done(&reader) ? ERROR_OK : ERROR_CORRUPT;
-}
-
-void result_next_op(struct result *result, struct op_result *op)
-{
-    read_op_result(&result->ops, op);
-    ASSERT(!result->ops.failed);
-}
-
-void result_mark_replayed(void *encoded, size_t length)
-{
-    uint8_t *bytes = encoded;
-
-    ASSERT(length >= 2);
-    bytes[1] |= RESULT_REPLAYED;
 }

@@ -17,6 +17,7 @@
 #include "base/errors.h"
 #include "base/hash.h"
 #include "paxos/types.h"
+#include "storage/command/logins.h"
 #include "storage/command/op_table.h"
 
 enum {
@@ -152,6 +153,8 @@ struct access_op {
     const uint8_t *grants; // USER_PUT, TOKEN_MAKE: an encoded list (grants.h)
     size_t grants_length;
     uint32_t requests_per_s; // USER_PUT: rate limit on each node; 0: no limit
+    bool sets_logins; // USER_PUT, format 20: `logins` replaces the user's; otherwise they stay
+    struct logins logins;
     bool narrowed; // TOKEN_MAKE: `grants` is set; otherwise the token has its user's grants
     // The token that TOKEN_MAKE creates, or that USER_PUT creates together with a new user:
     const uint8_t *hash; // SHA-256 of its text, TOKEN_HASH_BYTES; NULL: create no token
@@ -211,10 +214,24 @@ struct requester {
         *digests; // the client's ids of the scheme `digest`, each a u16 length and bytes; borrowed
     size_t digests_length;
     // Format 20: what a ZooKeeper client's connection has proven, as ids of the schemes `sasl` and
-    // `x509`. Borrowed and not NUL-terminated; length 0: nothing.
+    // `x509`. Each must pass acl_is_id. Borrowed and not NUL-terminated; length 0: nothing.
     const char *sasl, *subject;
     size_t sasl_length, subject_length;
+    // With proven names: requester_credential of the login or certificate subject by which `user`
+    // was found. Once the user has lost it, the requester is UNAUTHENTICATED. 0: none.
+    uint64_t credential;
 };
+
+// Returns a number other than 0 for a user's login, with its prefix, or certificate subject.
+static inline uint64_t requester_credential(const char *text, size_t length)
+{
+    return hash64(text, length, 0) | 1;
+}
+
+static inline bool requester_has_proven(const struct requester *requester)
+{
+    return requester->sasl_length > 0 || requester->subject_length > 0;
+}
 
 // A command: one operation, or a multi of several, executed atomically at one zxid.
 struct command {

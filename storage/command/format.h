@@ -30,6 +30,8 @@ enum {
     // - A command that is too large for a kept history leaves a gap, and drops nothing (gaps.h).
     //   So does each piece of a recursive delete that is too large as a whole.
     // - REAP spares the container of a lock or group once it has been written (container.h).
+    // - A requester can have a proven SASL name and subject, which access lists match (acl.h).
+    // - A user can have logins (logins.h).
     FORMAT_20 = 20,
 
     FORMAT_FIRST = FORMAT_18,

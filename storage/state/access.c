@@ -283,6 +283,22 @@ static enum error check_subject(const struct step *step, uint64_t id)
     return error == ERROR_OK && other.id != id ? ERROR_CREDENTIAL_TAKEN : error;
 }
 
+static enum error check_logins(const struct step *step, uint64_t id)
+{
+    struct logins rest = step->op->access.logins;
+    struct login login;
+    struct user other;
+
+    while (logins_next(&rest, &login)) {
+        enum error error = user_find_login(step->transaction, login, &other);
+        if (error == ERROR_OK && other.id != id)
+            return ERROR_CREDENTIAL_TAKEN;
+        if (error != ERROR_OK && error != ERROR_NOT_FOUND)
+            return error;
+    }
+    return ERROR_OK;
+}
+
 // If the user's subject changes, removes the dependent tokens created with the old certificate.
 static enum error drop_certificate_tokens(const struct step *step, struct user *user)
 {
@@ -338,10 +354,12 @@ static enum error put_user(const struct step *step)
         return principal_refusal(step->stamp->principal);
     enum error error = prepare_user(step, &user, &created);
     if (error == ERROR_OK && strcmp(user.name, USER_ANONYMOUS) == 0 &&
-        (access->hash != NULL || access->subject_length > 0))
+        (access->hash != NULL || access->subject_length > 0 || access->logins.length > 0))
         error = ERROR_BAD_ARGUMENTS;
     if (error == ERROR_OK)
         error = check_subject(step, user.id);
+    if (error == ERROR_OK)
+        error = check_logins(step, user.id);
     bool makes = access->hash != NULL && (created || access->chosen);
     if (error == ERROR_OK && makes)
         error = check_text(step, &user, &existing, &exists);
@@ -355,6 +373,8 @@ static enum error put_user(const struct step *step)
         error = drop_certificate_tokens(step, &user);
     if (error == ERROR_OK)
         error = user_write(step->transaction, &user);
+    if (error == ERROR_OK && access->sets_logins)
+        error = logins_write(step->transaction, user.id, access->logins);
     if (created) {
         step->result->flags |= RESULT_CREATED;
         step->position->user_count++;
@@ -384,6 +404,8 @@ static enum error delete_user(const struct step *step)
             return error;
     }
     if (error == ERROR_NOT_FOUND)
+        error = logins_write(step->transaction, user.id, (struct logins){0});
+    if (error == ERROR_OK)
         error = user_read(step->transaction, user.id, &user);
     if (error != ERROR_OK || step->position->user_count == 0)
         return error == ERROR_NOT_FOUND || error == ERROR_OK ? ERROR_CORRUPT : error;

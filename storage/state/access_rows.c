@@ -7,6 +7,7 @@
 #include <string.h>
 
 enum { ROW_USER = 'u', ROW_NAME = 'n', ROW_SUBJECT = 's', ROW_TOKEN = 't', ROW_HASH = 'h' };
+enum { ROW_LOGINS = 'g', ROW_LOGIN = 'i' };
 enum { TOKEN_DEPENDENT = 1, TOKEN_NARROWED = 2, TOKEN_FLAGS = 3 };
 enum {
     USER_KEY_BYTES = 9,
@@ -23,6 +24,14 @@ static struct bytes user_key(uint8_t key[USER_KEY_BYTES], uint64_t id)
     return (struct bytes){.data = key, .length = USER_KEY_BYTES};
 }
 
+static struct bytes logins_key(uint8_t key[USER_KEY_BYTES], uint64_t user)
+{
+    struct bytes bytes = user_key(key, user);
+
+    key[0] = ROW_LOGINS;
+    return bytes;
+}
+
 static struct bytes token_key(uint8_t key[TOKEN_KEY_BYTES], uint64_t user, uint64_t id)
 {
     key[0] = ROW_TOKEN;
@@ -31,11 +40,12 @@ static struct bytes token_key(uint8_t key[TOKEN_KEY_BYTES], uint64_t user, uint6
     return (struct bytes){.data = key, .length = TOKEN_KEY_BYTES};
 }
 
-// Builds the key of an index row, which maps a name, subject or hash to a user or token.
+// Builds the key of an index row, which maps a name, subject, login or hash to a user or token.
 static struct bytes text_key(uint8_t key[TABLE_KEY_MAX], uint8_t kind, const void *text,
                              size_t length)
 {
     _Static_assert((int)USER_SUBJECT_MAX < (int)TABLE_KEY_MAX, "a subject is a key");
+    _Static_assert((int)LOGIN_MAX < (int)TABLE_KEY_MAX, "a login is a key");
     key[0] = kind;
     if (length > 0)
         memcpy(key + 1, text, length);
@@ -125,6 +135,12 @@ bool access_row_plausible(struct bytes key, struct bytes value, bool *user)
         return user_name_valid((const char *)key.data + 1, key.length - 1) && value.length == 8;
     case ROW_SUBJECT:
         return key.length > 1 && value.length == 8;
+    case ROW_LOGINS:
+        return key.length == USER_KEY_BYTES && value.length > 0 &&
+               logins_plausible((struct logins){value.data, value.length});
+    case ROW_LOGIN:
+        return login_valid((struct login){(const char *)key.data + 1, key.length - 1}) &&
+               value.length == 8;
     case ROW_HASH:
         return key.length == 1 + TOKEN_HASH_BYTES && value.length == TOKEN_ID_BYTES;
     default:
@@ -181,6 +197,21 @@ enum error user_find_subject(struct transaction *transaction, const char *subjec
                              struct user *user)
 {
     return find_user(transaction, ROW_SUBJECT, subject, length, user);
+}
+
+enum error user_find_login(struct transaction *transaction, struct login login, struct user *user)
+{
+    return find_user(transaction, ROW_LOGIN, login.text, login.length, user);
+}
+
+enum error logins_read(struct transaction *transaction, uint64_t user, struct logins *logins)
+{
+    uint8_t key[USER_KEY_BYTES];
+    struct bytes value;
+    enum error error = get(transaction, logins_key(key, user), &value);
+
+    *logins = error == ERROR_OK ? (struct logins){value.data, value.length} : (struct logins){0};
+    return error == ERROR_NOT_FOUND ? ERROR_OK : error;
 }
 
 // No name contains NUL, so `after` plus a NUL is the smallest key after it.
@@ -323,6 +354,38 @@ enum error user_remove(struct transaction *transaction, const struct user *user)
                              : remove_row(transaction, TABLE_ACCESS, user_key(key, user->id));
 }
 
+static enum error remove_logins(struct transaction *transaction, uint64_t user)
+{
+    uint8_t key[TABLE_KEY_MAX], copy[LOGINS_BYTES_MAX];
+    struct logins rest;
+    struct login login;
+
+    enum error error = logins_read(transaction, user, &rest);
+    if (error != ERROR_OK || rest.length == 0)
+        return error;
+    if (rest.length > sizeof copy)
+        return ERROR_CORRUPT;
+    rest.data = memcpy(copy, rest.data, rest.length); // the row can move with the first write
+    while (error == ERROR_OK && logins_next(&rest, &login))
+        error = remove_row(transaction, TABLE_ACCESS,
+                           text_key(key, ROW_LOGIN, login.text, login.length));
+    return error != ERROR_OK ? error : remove_row(transaction, TABLE_ACCESS, logins_key(key, user));
+}
+
+enum error logins_write(struct transaction *transaction, uint64_t user, struct logins logins)
+{
+    uint8_t key[TABLE_KEY_MAX];
+    struct login login;
+
+    enum error error = remove_logins(transaction, user);
+    if (error == ERROR_OK && logins.length > 0)
+        error = table_put(transaction, TABLE_ACCESS, logins_key(key, user),
+                          (struct bytes){logins.data, logins.length});
+    while (error == ERROR_OK && logins_next(&logins, &login))
+        error = put_number(transaction, text_key(key, ROW_LOGIN, login.text, login.length), user);
+    return error;
+}
+
 enum error token_add(struct transaction *transaction, const struct token *token)
 {
     uint8_t key[TABLE_KEY_MAX], ids[TOKEN_ID_BYTES];
@@ -397,6 +460,25 @@ enum error tokens_remove_all(struct transaction *transaction)
 
 // ---- Looking up a requester --------------------------------------------------------------------
 
+// Checks that the user has the login or the subject by which a requester was found. Errors:
+// NOT_FOUND.
+static enum error find_credential(struct transaction *transaction, const struct user *user,
+                                  uint64_t credential)
+{
+    struct logins rest;
+    struct login login;
+
+    if (user->subject_length > 0 &&
+        requester_credential(user->subject, user->subject_length) == credential)
+        return ERROR_OK;
+    enum error error = logins_read(transaction, user->id, &rest);
+    while (logins_next(&rest, &login)) {
+        if (requester_credential(login.text, login.length) == credential)
+            return ERROR_OK;
+    }
+    return error != ERROR_OK ? error : ERROR_NOT_FOUND;
+}
+
 static enum error read_user(struct transaction *transaction, struct principal *principal)
 {
     const struct requester *requester = &principal->requester;
@@ -404,6 +486,8 @@ static enum error read_user(struct transaction *transaction, struct principal *p
     struct user user;
 
     enum error error = user_read(transaction, requester->user, &user);
+    if (error == ERROR_OK && requester->credential != 0)
+        error = find_credential(transaction, &user, requester->credential);
     if (error == ERROR_OK && requester->token != 0)
         error = token_read(transaction, requester->user, requester->token, &token);
     if (error != ERROR_OK)

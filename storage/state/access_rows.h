@@ -5,6 +5,8 @@
 //   'u', user id (8 bytes)          -> user
 //   'n', name                       -> user id (8)
 //   's', certificate subject        -> user id (8)
+//   'g', user id (8)                -> logins; format 20, only if the user has some
+//   'i', login                      -> user id (8)
 //   't', user id (8), token id (8)  -> token
 //   'h', hash                       -> user id (8), token id (8)
 // TABLE_DUE:
@@ -24,22 +26,29 @@ enum error user_find(struct transaction *transaction, const char *name, size_t l
                      struct user *user);
 enum error user_find_subject(struct transaction *transaction, const char *subject, size_t length,
                              struct user *user);
+enum error user_find_login(struct transaction *transaction, struct login login, struct user *user);
 enum error token_read(struct transaction *transaction, uint64_t user, uint64_t id,
                       struct token *token);
 enum error token_find(struct transaction *transaction, const uint8_t *hash, struct token *token);
 // Reads the first user whose name sorts after `after`.
 enum error user_next(struct transaction *transaction, const char *after, size_t length,
                      struct user *user);
+// Reads a user's logins, which can be none. Errors: CORRUPT.
+enum error logins_read(struct transaction *transaction, uint64_t user, struct logins *logins);
 // Reads the user's first token with an id above `after`.
 enum error token_next(struct transaction *transaction, uint64_t user, uint64_t after,
                       struct token *token);
 
-// These update all rows of one user or one token. The user functions do not touch tokens, and the
-// token functions do not touch the user. user_write removes the row of the user's former subject.
+// These update all rows of one user or one token. The user functions do not touch tokens or logins,
+// and the token functions do not touch the user. user_write removes the row of the user's former
+// subject.
 enum error user_write(struct transaction *transaction, const struct user *user);
 enum error user_remove(struct transaction *transaction, const struct user *user);
 enum error token_add(struct transaction *transaction, const struct token *token);
 enum error token_remove(struct transaction *transaction, const struct token *token);
+// Replaces a user's logins. Requires that `logins` does not point into the tables, and that no
+// other user has one of them.
+enum error logins_write(struct transaction *transaction, uint64_t user, struct logins logins);
 // Removes the tokens of all users, and updates their token counts.
 enum error tokens_remove_all(struct transaction *transaction);
 

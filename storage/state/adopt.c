@@ -345,9 +345,10 @@ static enum error renew_reserved(struct adoption *adoption)
     return tree_make_reserved(adoption->tree);
 }
 
-static enum error add_anonymous(struct adoption *adoption, const struct adopted_start *start)
+static enum error add_writer(struct adoption *adoption, const struct adopted_start *start)
 {
     struct stamp stamp = {.principal = &root, .zxid = start->zxid, .time_ms = start->wall_ms};
+    const char *name = start->writer != NULL ? start->writer : USER_ANONYMOUS;
     struct grant all = {.path = "/", .path_length = 1, .level = LEVEL_WRITE};
     struct op_result result = {0};
     struct buffer grants = {0};
@@ -355,8 +356,8 @@ static enum error add_anonymous(struct adoption *adoption, const struct adopted_
 
     grants_write(&grants, &all, 1, &reason);
     struct op op = {.type = OP_USER_PUT,
-                    .access = {.user = USER_ANONYMOUS,
-                               .user_length = strlen(USER_ANONYMOUS),
+                    .access = {.user = name,
+                               .user_length = strlen(name),
                                .grants = grants.data,
                                .grants_length = grants.length}};
     enum error error = access_execute(adoption->tree, &op, &stamp, &result);
@@ -372,7 +373,7 @@ enum error adoption_complete(struct adoption *adoption, struct adopted_start *st
     if (error == ERROR_OK)
         error = count_ephemerals(adoption, start);
     if (error == ERROR_OK)
-        error = add_anonymous(adoption, start);
+        error = add_writer(adoption, start);
     position->applied = 1; // a checkpoint needs a slot
     position->members = start->members;
     position->zxid = position->bootstrapped = position->history_start = start->zxid;

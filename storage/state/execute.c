@@ -276,9 +276,10 @@ static enum error identify(struct state *state, const struct requester *requeste
 {
     const struct requester *last = &state->principal.requester;
     bool same = requester->kind == last->kind && requester->user == last->user &&
-                requester->token == last->token && state->auth_zxid == state->position.access_zxid;
+                requester->token == last->token && requester->credential == last->credential &&
+                state->auth_zxid == state->position.access_zxid;
 
-    state->principal.requester = *requester; // the address and digests can differ between commands
+    state->principal.requester = *requester; // its address, digests and proven names can differ
     if (same)
         return ERROR_OK;
     enum error error = principal_read(&state->writer, requester, &state->principal);

@@ -18,6 +18,17 @@ enum error view_user_of_subject(struct view *view, const char *subject, size_t l
     return user_find_subject(&view->transaction, subject, length, user);
 }
 
+enum error view_user_of_login(struct view *view, const char *login, size_t length,
+                              struct user *user)
+{
+    return user_find_login(&view->transaction, (struct login){login, length}, user);
+}
+
+enum error view_logins(struct view *view, uint64_t user, struct logins *logins)
+{
+    return logins_read(&view->transaction, user, logins);
+}
+
 enum error view_token(struct view *view, const uint8_t *hash, struct token *token)
 {
     return token_find(&view->transaction, hash, token);

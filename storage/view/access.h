@@ -9,8 +9,14 @@
 enum error view_user(struct view *view, const char *name, size_t length, struct user *user);
 enum error view_user_of_subject(struct view *view, const char *subject, size_t length,
                                 struct user *user);
+// `login` includes its prefix, as in "sasl:super".
+enum error view_user_of_login(struct view *view, const char *login, size_t length,
+                              struct user *user);
 // `hash` is the SHA-256 of the token's text, TOKEN_HASH_BYTES long.
 enum error view_token(struct view *view, const uint8_t *hash, struct token *token);
+
+// Reads the logins of the user with this id. They are valid until the view is closed.
+enum error view_logins(struct view *view, uint64_t user, struct logins *logins);
 
 // Visits the users in byte order of their names until `visit` returns false. Starts after the name
 // `after`, or at the first user if its length is 0.
@@ -28,7 +34,7 @@ enum error view_expired_tokens(struct view *view, uint64_t log_time_us, token_vi
                                void *context);
 
 // Looks up the requester that a command names, and reuses the memory of `principal`. Reads the
-// state only for REQUESTER_USER. Errors: UNAUTHENTICATED (the user or the token does not exist),
-// CORRUPT.
+// state only for REQUESTER_USER. Errors: UNAUTHENTICATED (the user, the token or the
+// credential does not exist), CORRUPT.
 enum error view_principal(struct view *view, const struct requester *requester,
                           struct principal *principal);

@@ -118,3 +118,7 @@ tests_unit_storage_command_test_grants_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/storage/state/test_access
 tests_unit_storage_state_test_access_SOURCES = tests/unit/storage/state/test_access.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_access_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/storage/state/test_logins
+tests_unit_storage_state_test_logins_SOURCES = tests/unit/storage/state/test_logins.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_logins_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
