@@ -27,8 +27,10 @@ base_libbase_a_SOURCES = \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/utf8.c base/utf8.h \
+	base/credentials/java_subject.c base/credentials/java_subject.h \
 	base/credentials/loader.c base/credentials/loader.h \
 	base/credentials/secret_text.c base/credentials/secret_text.h \
 	base/credentials/small_file.c base/credentials/small_file.h \
+	base/credentials/subject.c base/credentials/subject.h \
 	base/credentials/tls.c base/credentials/tls.h \
 	base/credentials/tls_files.c base/credentials/tls_files.h

@@ -28,8 +28,7 @@ struct frontend {
     struct frontend_limits limits;
     struct admission *admission;
     struct hangups *hangups;
-    struct log_pace failed_handshakes; // limits their log lines
-    atomic_uint undecided;             // admitted connections without enough first bytes yet
+    atomic_uint undecided; // admitted connections without enough first bytes yet
     // When the door's certificate expires, since 1970; 0: there is none.
     atomic_uint_fast64_t certificate_end_s;
     struct budget budget;

@@ -30,10 +30,11 @@ struct protocol {
     // sending. The last protocol also gets FIRST_UNKNOWN if the client stopped sending after too
     // few bytes.
     void (*adopt)(void *context, struct transport transport, int first);
-    // Sends the client the reason for a refusal (OVERLOADED, TOO_MANY_REQUESTS), or sends nothing.
-    // Called once per refused connection. The door keeps the socket, and gives the client time to
-    // read.
+    // Sends the client the reason for a refusal (OVERLOADED, TOO_MANY_REQUESTS, TLS_REQUIRED), or
+    // sends nothing. Called once per refused connection. The door keeps the socket, and gives the
+    // client time to read.
     void (*refuse)(void *context, int fd, int first, enum error error);
+    bool explains_refusals; // `refuse` sends the reason, so the door does not log it
     // Does periodic work, such as disconnecting slow senders. Returns the milliseconds until the
     // next call is due; the door may call it sooner. May be NULL.
     int (*tick)(void *context);

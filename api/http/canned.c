@@ -12,6 +12,8 @@
 static const char *reason_phrase(int status)
 {
     switch (status) {
+    case 403:
+        return "Forbidden";
     case 408:
         return "Request Timeout";
     case 429:
@@ -38,14 +40,13 @@ size_t canned_reply(struct service *service, enum error error, const char *detai
     problem_write(&json, &problem, status.zxid, request.id);
     // No newline: a script that waits for a lock would take a line for its token.
     json_close(&json, '}');
-    int length =
-        snprintf(into, CANNED_MAX,
-                 "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: "
-                 "application/problem+json\r\nContent-Length: %zu\r\n%sX-Zxid: %" PRIu64
-                 "\r\nX-Node: %u\r\nX-Request-Id: %s\r\n\r\n%.*s",
-                 code, reason_phrase(code), body.length, code == 408 ? "" : "Retry-After: 1\r\n",
-                 status.zxid, atomic_load(&service->node), request.id, (int)body.length,
-                 (const char *)body.data);
+    int length = snprintf(
+        into, CANNED_MAX,
+        "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: "
+        "application/problem+json\r\nContent-Length: %zu\r\n%sX-Zxid: %" PRIu64
+        "\r\nX-Node: %u\r\nX-Request-Id: %s\r\n\r\n%.*s",
+        code, reason_phrase(code), body.length, code < 429 ? "" : "Retry-After: 1\r\n", status.zxid,
+        atomic_load(&service->node), request.id, (int)body.length, (const char *)body.data);
     buffer_deinit(&body);
     ASSERT(length > 0 && length < CANNED_MAX);
     return (size_t)length;
@@ -72,13 +73,15 @@ size_t canned_refusal(struct service *service, bool probes, enum error error, ch
 
 size_t canned_goaway(enum error error, char into[CANNED_MAX])
 {
-    enum { HEAD = 9, SETTINGS = 4, GOAWAY = 7, FIELDS = 8, ENHANCE_YOUR_CALM = 11 };
+    enum { HEAD = 9, SETTINGS = 4, GOAWAY = 7, FIELDS = 8 };
+    enum { ENHANCE_YOUR_CALM = 11, INADEQUATE_SECURITY = 12 };
+    uint8_t code = error == ERROR_TLS_REQUIRED ? INADEQUATE_SECURITY : ENHANCE_YOUR_CALM;
     const char *detail = exchange_detail(error);
     size_t length = FIELDS + strlen(detail);
     const uint8_t frames[2 * HEAD + FIELDS] = {[3] = SETTINGS,
                                                [HEAD + 2] = (uint8_t)length,
                                                [HEAD + 3] = GOAWAY,
-                                               [2 * HEAD + FIELDS - 1] = ENHANCE_YOUR_CALM};
+                                               [2 * HEAD + FIELDS - 1] = code};
 
     ASSERT(length <= UINT8_MAX);
     memcpy(into, frames, sizeof frames);

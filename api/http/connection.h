@@ -43,7 +43,7 @@ struct library {
 struct client {
     struct client_address address; // first, because the library takes this struct for an address
     int wire;                      // its TCP socket
-    struct relay *relay;           // NULL without TLS; it owns `wire` and the address's subject
+    struct relay *relay;           // NULL without TLS; it owns `wire` and the address's subjects
 };
 
 struct connection {

@@ -53,6 +53,8 @@ const char *exchange_detail(enum error error)
 {
     if (error == ERROR_REQUEST_TIMEOUT)
         return "the request stopped arriving, or arrived too slowly (--request-timeout)";
+    if (error == ERROR_TLS_REQUIRED)
+        return "this port accepts only TLS (--tls-listen): use https:// instead of http://";
     return error == ERROR_OVERLOADED
                ? "the server has reached its connection limit (--max-connections)"
                : "this address has reached its connection limit (--max-connections-per-address)";

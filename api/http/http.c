@@ -162,20 +162,22 @@ static void adopt(void *context, struct transport transport, int first_line)
     worker_post(arrival->lane->worker, &arrival->task);
 }
 
-// Refuses a connection above a limit. A watch gets no reply, because an EventSource reconnects
-// after a closed connection, but not after an error status.
+// Above a limit, a watch gets no reply, because an EventSource reconnects after a closed
+// connection, but not after an error status.
 static void refuse(void *context, int fd, int first_line, enum error error)
 {
     struct http *http = context;
+    bool at_limit = error != ERROR_TLS_REQUIRED;
     char canned[CANNED_MAX];
 
-    counter_add(&http->service->metrics.refused, 1);
-    if (first_line == FIRST_LINE_WATCHES || first_line == FIRST_TLS)
+    if (at_limit)
+        counter_add(&http->service->metrics.refused, 1);
+    if ((at_limit && first_line == FIRST_LINE_WATCHES) || first_line == FIRST_TLS)
         return;
-    size_t length =
-        first_line == FIRST_LINE_PREFACE
-            ? canned_goaway(error, canned)
-            : canned_refusal(http->service, first_line == FIRST_LINE_PROBES, error, canned);
+    size_t length = first_line == FIRST_LINE_PREFACE
+                        ? canned_goaway(error, canned)
+                        : canned_refusal(http->service, at_limit && first_line == FIRST_LINE_PROBES,
+                                         error, canned);
     (void)send(fd, canned, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
@@ -237,6 +239,7 @@ struct protocol http_protocol(struct http *http)
                                  http->service->http2 ? first_line_judge_both : first_line_judge,
                              .adopt = adopt,
                              .refuse = refuse,
+                             .explains_refusals = true,
                              .tick = expire};
 }
 

@@ -66,6 +66,7 @@ struct tls {
     size_t owed;          // data in that record, which tls_write has not reported yet
     int write_error;      // an errno, which every later write returns; 0: none
     bool said_bye;
+    enum tls_fault fault;
     char problem[PROBLEM_MAX];
 };
 
@@ -285,7 +286,7 @@ enum error tls_context_open(const struct tls_settings *settings, struct loader *
         .refusal = "new TLS files cannot be used; the earlier ones stay"};
 
     made->settings = *settings;
-    made->mutual = settings->authority != NULL && !settings->voluntary;
+    made->mutual = settings->authority != NULL && !settings->for_clients;
     pthread_mutex_init(&made->lock, NULL);
     ASSERT(gnutls_priority_init(&made->priorities,
                                 made->mutual ? node_priorities : client_priorities, NULL) == 0);
@@ -426,9 +427,9 @@ static void set_up_mutual_tls(struct tls *tls, const struct tls_context *context
     gnutls_session_set_verify_cert(tls->session, host, 0);
 }
 
-// Accepts a client without a certificate. An invalid certificate ends the handshake. So does one
-// that is not for client authentication, or every web server of that authority could act as a
-// client.
+// Accepts a client without a certificate; if one is required, GnuTLS has refused the client before.
+// An invalid certificate ends the handshake. So does one that is not for client authentication, or
+// every web server of that authority could act as a client.
 static int check_client(gnutls_session_t session)
 {
     struct tls *tls = gnutls_session_get_ptr(session);
@@ -450,62 +451,19 @@ static void set_up_client_tls(struct tls *tls, const struct tls_context *context
         return;
     }
     gnutls_session_set_ptr(tls->session, tls);
-    gnutls_certificate_server_set_request(tls->session, GNUTLS_CERT_REQUEST);
+    gnutls_certificate_server_set_request(tls->session, context->settings.needs_certificate
+                                                            ? GNUTLS_CERT_REQUIRE
+                                                            : GNUTLS_CERT_REQUEST);
     gnutls_session_set_verify_function(tls->session, check_client);
 }
 
-// Returns whether a part of a subject has an ASCII or UTF-8 string type. GnuTLS 3.7 writes other
-// types as "\\#" and hexadecimal digits, which can also be the text of another value. Two subjects
-// would then be one user.
-static bool is_text(const gnutls_x509_ava_st *part)
-{
-    enum { UTF8_STRING = 12, PRINTABLE_STRING = 19, IA5_STRING = 22 };
-
-    return part->value_tag == UTF8_STRING || part->value_tag == PRINTABLE_STRING ||
-           part->value_tag == IA5_STRING;
-}
-
-static bool is_all_text(gnutls_x509_crt_t certificate)
-{
-    gnutls_x509_ava_st part;
-    gnutls_x509_dn_t name;
-    int code = gnutls_x509_crt_get_subject(certificate, &name);
-
-    for (int i = 0, j = 0; code == 0; j++) {
-        code = gnutls_x509_dn_get_rdn_ava(name, i, j, &part);
-        if (code == GNUTLS_E_ASN1_ELEMENT_NOT_FOUND && j > 0) {
-            i++;
-            j = -1;
-            code = 0;
-        } else if (code == 0 && !is_text(&part)) {
-            return false;
-        }
-    }
-    return code == GNUTLS_E_ASN1_ELEMENT_NOT_FOUND;
-}
-
-char *tls_subject_of(const void *certificate, size_t length)
-{
-    const gnutls_datum_t bytes = {(unsigned char *)(uintptr_t)certificate, (unsigned)length};
-    gnutls_x509_crt_t parsed;
-    gnutls_datum_t name = {0};
-    char *subject = NULL;
-
-    ASSERT(gnutls_x509_crt_init(&parsed) == 0);
-    if (gnutls_x509_crt_import(parsed, &bytes, GNUTLS_X509_FMT_DER) == 0 && is_all_text(parsed) &&
-        gnutls_x509_crt_get_dn3(parsed, &name, 0) == 0)
-        subject = memory_string((const char *)name.data);
-    gnutls_free(name.data);
-    gnutls_x509_crt_deinit(parsed);
-    return subject;
-}
-
-char *tls_subject(const struct tls *tls)
+const void *tls_peer_certificate(const struct tls *tls, size_t *length)
 {
     unsigned count = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(tls->session, &count);
 
-    return count > 0 ? tls_subject_of(chain[0].data, chain[0].size) : NULL;
+    *length = count > 0 ? chain[0].size : 0;
+    return count > 0 ? chain[0].data : NULL;
 }
 
 static void offer_protocols(struct tls *tls, const struct tls_settings *settings)
@@ -617,9 +575,27 @@ static void send_alert(struct tls *tls, int code)
 {
     uint8_t ignored[4096];
 
-    gnutls_alert_send_appropriate(tls->session, code);
+    if (code == GNUTLS_E_NO_CERTIFICATE_FOUND) // RFC 5246, 7.4.6; GnuTLS would send decode_error
+        gnutls_alert_send(tls->session, GNUTLS_AL_FATAL, GNUTLS_A_HANDSHAKE_FAILURE);
+    else
+        gnutls_alert_send_appropriate(tls->session, code);
     for (int i = 0; i < 16 && recv(tls->fd, ignored, sizeof ignored, 0) > 0; i++)
         ;
+}
+
+static enum tls_fault fault_of(const struct tls *tls, int code)
+{
+    if (code == GNUTLS_E_NO_CERTIFICATE_FOUND || code == GNUTLS_E_CERTIFICATE_REQUIRED)
+        return TLS_FAULT_NO_CERTIFICATE;
+    if (code == GNUTLS_E_FATAL_ALERT_RECEIVED || code == GNUTLS_E_DECRYPTION_FAILED)
+        return TLS_FAULT_BROKEN_OFF;
+    if (code != GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR)
+        return TLS_FAULT_OTHER;
+    if ((tls->wrong & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE)) != 0)
+        return TLS_FAULT_FOREIGN;
+    if ((tls->wrong & (GNUTLS_CERT_EXPIRED | GNUTLS_CERT_NOT_ACTIVATED)) != 0)
+        return TLS_FAULT_DATES;
+    return TLS_FAULT_UNFIT;
 }
 
 static bool is_warning(ssize_t code)
@@ -647,6 +623,7 @@ enum tls_step tls_handshake(struct tls *tls)
     if (code == 0)
         code = GNUTLS_E_NO_APPLICATION_PROTOCOL;
     int error = errno_of(tls, code);
+    tls->fault = fault_of(tls, code);
     // With TLS 1.3, OpenSSL 3.0 sends its alert unencrypted, where GnuTLS expects encrypted data.
     if (code == GNUTLS_E_DECRYPTION_FAILED)
         snprintf(tls->problem, sizeof tls->problem,
@@ -655,6 +632,11 @@ enum tls_step tls_handshake(struct tls *tls)
         send_alert(tls, code);
     errno = error;
     return TLS_FAILED;
+}
+
+enum tls_fault tls_fault(const struct tls *tls)
+{
+    return tls->fault;
 }
 
 bool tls_is_modern(const struct tls *tls)

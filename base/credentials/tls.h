@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // TLS on a socket that the caller owns. There are two modes:
-// - Between nodes (`authority` is set, `voluntary` is not): each side presents a certificate that
+// - Between nodes (`authority` is set, `for_clients` is not): each side presents a certificate that
 //   chains to the authority. The accepting side's certificate must also match the name that was
 //   dialled.
-// - For clients: this side presents a certificate. With `authority` and `voluntary`, a client may
-//   present one to identify itself.
+// - For clients: this side presents a certificate. With `authority` and `for_clients`, a client
+//   may present one to identify itself.
 #pragma once
 
 #include <stdbool.h>
@@ -22,9 +22,10 @@ struct tls_settings {
     const char *certificate; // with its chain
     const char *key;
     const char *authority; // CA certificates; NULL: the other side is not asked for one
-    // Client certificates are optional. If a client presents one, it must chain to the authority
-    // and allow client authentication.
-    bool voluntary;
+    // If a client presents a certificate, it must chain to the authority and allow client
+    // authentication.
+    bool for_clients;
+    bool needs_certificate; // with `for_clients`: a handshake without one fails
     // CA certificates that `authority` must not chain to, because their holders are trusted with
     // more; NULL: none.
     const char *apart;
@@ -59,17 +60,27 @@ void tls_context_free(struct tls_context *context);
 // Returns NULL if `context` is NULL. `fd` must be non-blocking, and the caller keeps owning it.
 struct tls *tls_new(struct tls_context *context, int fd, const char *host);
 void tls_free(struct tls *tls);
-// Returns the subject of the other side's certificate in RFC 4514 form, or NULL if it presented
-// none or tls_subject_of refuses it. Call it after the handshake. The caller frees the result.
-char *tls_subject(const struct tls *tls);
-// Like tls_subject, for a certificate in DER. Different subjects never give the same text. Returns
-// NULL if the bytes are not a certificate, or a part of the subject is neither ASCII nor UTF-8.
-char *tls_subject_of(const void *certificate, size_t length);
+// Returns the other side's certificate in DER, borrowed until tls_free, or NULL if it presented
+// none. Call it after the handshake.
+const void *tls_peer_certificate(const struct tls *tls, size_t *length);
 
 enum tls_step { TLS_DONE, TLS_WANTS_READ, TLS_WANTS_WRITE, TLS_FAILED };
 
 // Continues the handshake. After TLS_FAILED, errno is set as by tls_read.
 enum tls_step tls_handshake(struct tls *tls);
+
+enum tls_fault {
+    TLS_FAULT_OTHER,
+    TLS_FAULT_BROKEN_OFF, // by the client
+    TLS_FAULT_NO_CERTIFICATE,
+    TLS_FAULT_FOREIGN, // the client's certificate is not from the authority
+    TLS_FAULT_DATES,   // it has expired, or is not valid yet
+    TLS_FAULT_UNFIT,   // it has another fault, such as the wrong purpose
+    TLS_FAULTS,
+};
+
+// Returns why the handshake with a client has failed with EPROTO.
+enum tls_fault tls_fault(const struct tls *tls);
 // Returns whether the keys are ephemeral and the cipher is an AEAD, as HTTP/2 requires. Call it
 // after the handshake.
 bool tls_is_modern(const struct tls *tls);

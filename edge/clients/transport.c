@@ -48,4 +48,5 @@ void transport_deinit(struct transport *transport)
     transport_close(transport);
     buffer_deinit(&transport->early);
     free(transport->subject);
+    free(transport->java_subject);
 }

@@ -19,7 +19,7 @@ struct transport {
     // poll does not report it, so the protocol must take it first.
     struct buffer early;
     struct client_address address;
-    char *subject; // owns `address.subject`
+    char *subject, *java_subject; // own those of `address`
 };
 
 // Like recv and send, with the rules of tls_read and tls_write. `size` must be at least

@@ -36,6 +36,8 @@ enum {
 
 enum { POLL_WAKE, POLL_HANGUPS, POLL_CONNECTIONS, POLL_LISTENER };
 
+enum port { ANY_CLIENT, TLS_ONLY, PORTS };
+
 enum door_state { OPEN, CLOSING, STOPPING };
 
 static const uint64_t ns_per_ms = 1000000;
@@ -43,7 +45,8 @@ static const uint64_t ns_per_ms = 1000000;
 struct door {
     struct door_settings settings;
     struct frontend *frontend;
-    struct listener listener;
+    struct listener listeners[PORTS]; // one without sockets is not in use
+    struct door_log log;
     struct door_connections *connections;
     struct handshaker **handshakers; // `settings.handshakers` of them
     unsigned passed;                 // counts handshakes, for round robin
@@ -83,7 +86,7 @@ static void pause_accepting(struct door *door)
     door->paused_until_ns = now_ns + EXHAUSTED_PAUSE_MS * ns_per_ms;
 }
 
-static bool accept_one(struct door *door, int listen_fd)
+static bool accept_one(struct door *door, enum port port, int listen_fd)
 {
     struct client_address address = {0};
     socklen_t length = sizeof address.v6;
@@ -97,7 +100,7 @@ static bool accept_one(struct door *door, int listen_fd)
     tune(fd);
     enum error refusal = admission_enter(door->frontend->admission, &address.any);
     door_connections_add(door->connections, (struct transport){.fd = fd, .address = address},
-                         refusal);
+                         refusal, port == TLS_ONLY);
     return true;
 }
 
@@ -108,9 +111,9 @@ static void pass_to_handshaker(void *context, struct transport transport)
     handshaker_add(door->handshakers[door->passed++ % door->settings.handshakers], transport);
 }
 
-static void accept_some(struct door *door, int listen_fd, int most)
+static void accept_some(struct door *door, enum port port, int listen_fd, int most)
 {
-    for (int i = 0; i < most && accept_one(door, listen_fd); i++)
+    for (int i = 0; i < most && accept_one(door, port, listen_fd); i++)
         continue;
 }
 
@@ -119,28 +122,30 @@ static void accept_some(struct door *door, int listen_fd, int most)
 // Runs one iteration: waits up to `most_ms` for work, then does a bounded part of it.
 static void iterate(struct door *door, int most_ms)
 {
-    const struct listener *listener = &door->listener;
-    struct pollfd polled[POLL_LISTENER + LISTENER_SOCKETS_MAX] = {
+    struct pollfd polled[POLL_LISTENER + PORTS * LISTENER_SOCKETS_MAX] = {
         [POLL_WAKE] = {.fd = door->wake, .events = POLLIN},
         [POLL_HANGUPS] = {.fd = hangups_fd(door->frontend->hangups), .events = POLLIN},
         [POLL_CONNECTIONS] = {.fd = door_connections_fd(door->connections), .events = POLLIN}};
-    size_t listening = clock_monotonic_ns() < door->paused_until_ns ? 0 : listener->count;
+    bool paused = clock_monotonic_ns() < door->paused_until_ns;
+    size_t count = POLL_LISTENER, tls_only = count + door->listeners[ANY_CLIENT].count;
     eventfd_t ignored;
 
-    for (size_t i = 0; i < listening; i++)
-        polled[POLL_LISTENER + i] = (struct pollfd){.fd = listener->fds[i], .events = POLLIN};
-    if (listening < listener->count && most_ms > RECHECK_MS)
+    for (enum port port = 0; port < PORTS && !paused; port++) {
+        for (size_t i = 0; i < door->listeners[port].count; i++)
+            polled[count++] = (struct pollfd){.fd = door->listeners[port].fds[i], .events = POLLIN};
+    }
+    if (paused && most_ms > RECHECK_MS)
         most_ms = RECHECK_MS;
     busy_timer_end(door->timer);
-    poll(polled, POLL_LISTENER + listening, door_connections_wait_ms(door->connections, most_ms));
+    poll(polled, count, door_connections_wait_ms(door->connections, most_ms));
     busy_timer_begin(door->timer);
     if (polled[POLL_WAKE].revents != 0)
         eventfd_read(door->wake, &ignored);
     if (polled[POLL_HANGUPS].revents != 0)
         hangups_poll(door->frontend->hangups);
-    for (size_t i = 0; i < listening; i++) {
-        if (polled[POLL_LISTENER + i].revents != 0)
-            accept_some(door, listener->fds[i], ACCEPT_BURST);
+    for (size_t i = POLL_LISTENER; i < count; i++) {
+        if (polled[i].revents != 0)
+            accept_some(door, i < tls_only ? ANY_CLIENT : TLS_ONLY, polled[i].fd, ACCEPT_BURST);
     }
     door_connections_serve(door->connections);
 }
@@ -179,9 +184,12 @@ static void accept_remaining(struct door *door)
 {
     uint64_t until_ns = clock_monotonic_ns() + CLOSE_GRACE_MS * ns_per_ms;
 
-    for (size_t i = 0; i < door->listener.count; i++)
-        accept_some(door, door->listener.fds[i], SOMAXCONN);
-    listener_release(&door->listener);
+    for (enum port port = 0; port < PORTS; port++) {
+        struct listener *listener = &door->listeners[port];
+        for (size_t i = 0; i < listener->count; i++)
+            accept_some(door, port, listener->fds[i], SOMAXCONN);
+        listener_release(listener);
+    }
     door_connections_hurry(door->connections);
     door_connections_serve(door->connections);
     while (!door_connections_are_settled(door->connections) && clock_monotonic_ns() < until_ns)
@@ -219,29 +227,40 @@ static void start_handshakers(struct door *door)
     ASSERT(settings->handshakers > 0);
     door->handshakers = memory_zalloc(settings->handshakers * sizeof(struct handshaker *));
     for (uint32_t i = 0; i < settings->handshakers; i++)
-        door->handshakers[i] = handshaker_start(settings, door->frontend);
+        door->handshakers[i] = handshaker_start(settings, door->frontend, &door->log);
+}
+
+static enum error take_or_bind(const char *listen, struct listener *bound, struct listener *into,
+                               struct failure *failure)
+{
+    if (bound == NULL || bound->count == 0)
+        return listener_bind(listen, into, failure);
+    *into = *bound;
+    bound->count = 0;
+    return ERROR_OK;
 }
 
 enum error door_start(const struct door_settings *settings, struct frontend *frontend,
                       struct door **door, struct failure *failure)
 {
     struct door *made = memory_zalloc(sizeof *made);
-    enum error error = ERROR_OK;
+    struct listener *listeners = made->listeners;
 
-    if (settings->bound != NULL && settings->bound->count > 0) {
-        made->listener = *settings->bound;
-        settings->bound->count = 0;
-    } else {
-        error = listener_bind(settings->listen, &made->listener, failure);
-    }
+    ASSERT(settings->tls_listen == NULL || settings->tls != NULL);
+    enum error error =
+        take_or_bind(settings->listen, settings->bound, &listeners[ANY_CLIENT], failure);
+    if (error == ERROR_OK && settings->tls_listen != NULL)
+        error =
+            take_or_bind(settings->tls_listen, settings->tls_bound, &listeners[TLS_ONLY], failure);
     if (error != ERROR_OK) {
-        listener_release(&made->listener);
+        listener_release(&listeners[ANY_CLIENT]);
         free(made);
         return error;
     }
     made->settings = *settings;
     made->frontend = frontend;
-    made->connections = door_connections_new(&made->settings, frontend, pass_to_handshaker, made);
+    made->connections =
+        door_connections_new(&made->settings, frontend, &made->log, pass_to_handshaker, made);
     start_handshakers(made);
     made->timer = busy_timers_join(&frontend->busy_timers);
     made->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -255,7 +274,12 @@ enum error door_start(const struct door_settings *settings, struct frontend *fro
 
 uint16_t door_port(const struct door *door)
 {
-    return door->listener.port;
+    return door->listeners[ANY_CLIENT].port;
+}
+
+uint16_t door_tls_port(const struct door *door)
+{
+    return door->listeners[TLS_ONLY].port;
 }
 
 static void enter_state(struct door *door, enum door_state state)

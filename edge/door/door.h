@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The door is the client port, in front of all protocols. One thread accepts connections, enforces
-// their limits and passes each one to a protocol, chosen by its first bytes. The same thread
-// detects hangups (hangup.h), and calls each protocol's periodic `tick`. Other threads do the
-// handshakes of TLS (handshaker.h), and the protocol's own thread encrypts from then on.
+// The door is the client port, and a second one for TLS only, in front of all protocols. One thread
+// accepts connections, enforces their limits and passes each one to a protocol, chosen by its first
+// bytes. The same thread detects hangups (hangup.h), and calls each protocol's periodic `tick`.
+// Other threads do the handshakes of TLS (handshaker.h), and the protocol's own thread encrypts
+// from then on.
 #pragma once
 
 #include "base/failure.h"
@@ -20,6 +21,8 @@ enum {
 struct door_settings {
     const char *listen;     // listen_address.h; port 0 takes a free one
     struct listener *bound; // if it has sockets, door_start takes them instead of binding; or NULL
+    const char *tls_listen; // like `listen`, for the port that accepts only TLS; NULL: none
+    struct listener *tls_bound; // like `bound`
     // The door asks them in this order. The last one gets every connection that no other claims.
     struct protocol protocols[DOOR_PROTOCOLS_MAX];
     size_t protocol_count;
@@ -27,16 +30,18 @@ struct door_settings {
     struct tls_context *tls; // borrowed until door_stop; NULL: there is no TLS
     uint64_t handshake_ms;   // timeout of a TLS handshake, from its first byte; capped at 10 s
     uint32_t handshakers;    // threads for handshakes; at least 1 if there is TLS
+    bool java_subjects;      // fill `java_subject` in the addresses of clients
 };
 
 struct door;
 
-// Binds the port and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or
+// Binds the ports and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or
 // USAGE, with a message that names the address.
 enum error door_start(const struct door_settings *settings, struct frontend *frontend,
                       struct door **door, struct failure *failure);
-// Returns the port that was bound.
+// Return the ports that were bound; 0: none.
 uint16_t door_port(const struct door *door);
+uint16_t door_tls_port(const struct door *door);
 // Stops accepting, and gives connected clients up to a second to reach their protocol. Afterwards
 // the door calls no protocol, but still detects hangups. NULL is allowed.
 void door_close(struct door *door);

@@ -8,7 +8,6 @@
 #include "edge/door/door_connections.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -17,9 +16,11 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/log.h"
+#include "base/credentials/java_subject.h"
+#include "base/credentials/subject.h"
 #include "base/memory.h"
 #include "edge/clients/admission.h"
+#include "storage/command/principal.h"
 
 enum {
     TLS_FIRST_BYTE = 0x16, // no unencrypted request begins with it
@@ -40,6 +41,7 @@ enum phase {
     PARTIAL,   // the protocol is known, and needs the rest of the first line
     REFUSED,   // over a limit; its first bytes decide which protocol sends the refusal
     LINGERING, // the refusal was sent; closing immediately would reset it and lose the refusal
+    LINGERING_ADMITTED, // the same, but the admission counts it, and not DOOR_REFUSALS_MAX
     HANDSHAKING,
     PHASES,
 };
@@ -50,6 +52,7 @@ struct door_connection {
     uint64_t since_ns;  // when the phase began
     enum error refusal; // OK: the admission counts it
     struct transport transport;
+    bool tls_only; // it must begin with TLS
     bool enrolled; // in the epoll set
     bool queued;   // its handshake can continue
     TAILQ_ENTRY(door_connection) queue_link;
@@ -58,6 +61,7 @@ struct door_connection {
 struct door_connections {
     const struct door_settings *settings;
     struct frontend *frontend;
+    struct door_log *log;
     door_pass pass;
     void *context;
     int epoll;
@@ -140,6 +144,26 @@ static void dismiss(struct door_connections *connections, struct door_connection
     transport_deinit(&transport);
 }
 
+// Reads and drops what the client has sent, because closing a socket with unread bytes resets the
+// connection. Returns whether more can come.
+static bool drop_bytes(struct door_connections *connections,
+                       const struct door_connection *connection)
+{
+    ssize_t got = recv(connection->transport.fd, connections->scratch, sizeof connections->scratch,
+                       MSG_DONTWAIT);
+
+    return got > 0 || transport_must_wait(got);
+}
+
+// Gives the client time to read the refusal that was sent.
+static void linger(struct door_connections *connections, struct door_connection *connection)
+{
+    shutdown(connection->transport.fd, SHUT_WR);
+    change_phase(connections, connection,
+                 connection->refusal == ERROR_OK ? LINGERING_ADMITTED : LINGERING);
+    watch(connections, connection, EPOLLIN);
+}
+
 static void queue_handshake(struct door_connections *connections,
                             struct door_connection *connection)
 {
@@ -152,8 +176,9 @@ static void queue_handshake(struct door_connections *connections,
 
 struct verdict {
     const struct protocol *protocol;
-    int first;  // protocol.h
-    bool ended; // no more bytes can arrive
+    int first;              // protocol.h
+    bool ended;             // no more bytes can arrive
+    bool lacks_certificate; // the client begins with TLS, which this node cannot serve
 };
 
 // Returns the number of first bytes, or 0 if there are none. Without TLS they stay in the socket.
@@ -187,23 +212,35 @@ static struct verdict judge(struct door_connections *connections,
 
     size_t length = peek(connections, &connection->transport, &bytes, &ended);
     if (length == 0)
-        return (struct verdict){last, FIRST_UNKNOWN, ended};
-    if (bytes[0] == TLS_FIRST_BYTE && connections->settings->tls != NULL &&
-        connection->transport.tls == NULL)
-        return (struct verdict){last, FIRST_TLS, ended};
+        return (struct verdict){last, FIRST_UNKNOWN, ended, false};
+    bool begins_tls = bytes[0] == TLS_FIRST_BYTE && connection->transport.tls == NULL;
+    if (begins_tls && connections->settings->tls != NULL)
+        return (struct verdict){last, FIRST_TLS, ended, false};
     while ((first = protocol->judge(bytes, length)) == FIRST_FOREIGN)
         protocol++;
-    return (struct verdict){first == FIRST_UNKNOWN ? last : protocol, first, ended};
+    return (struct verdict){first == FIRST_UNKNOWN ? last : protocol, first, ended, begins_tls};
 }
 
+// Returns whether a refused client does not learn the reason. A probe that only connects and closes
+// needs none.
+static bool is_left_guessing(struct verdict verdict)
+{
+    if (verdict.first == FIRST_UNKNOWN)
+        return !verdict.ended;
+    return verdict.first == FIRST_TLS || !verdict.protocol->explains_refusals;
+}
+
+// Refuses a connection above a limit, or else one that lacks TLS.
 static void refuse(struct door_connections *connections, struct door_connection *connection,
                    struct verdict verdict)
 {
+    enum error error = connection->refusal != ERROR_OK ? connection->refusal : ERROR_TLS_REQUIRED;
+
+    if (is_left_guessing(verdict))
+        door_log_refusal(connections->log, &connection->transport.address, error);
     verdict.protocol->refuse(verdict.protocol->context, connection->transport.fd, verdict.first,
-                             connection->refusal);
-    shutdown(connection->transport.fd, SHUT_WR);
-    change_phase(connections, connection, LINGERING);
-    watch(connections, connection, EPOLLIN);
+                             error);
+    linger(connections, connection);
 }
 
 // Ends the wait for first bytes.
@@ -214,7 +251,14 @@ static void decide(struct door_connections *connections, struct door_connection 
 
     if (connection->phase == REFUSED) {
         refuse(connections, connection, verdict);
+    } else if (connection->tls_only && verdict.first == FIRST_UNKNOWN) {
+        drop_bytes(connections, connection);
+        dismiss(connections, connection);
+    } else if (connection->tls_only && verdict.first != FIRST_TLS) {
+        refuse(connections, connection, verdict);
     } else if (verdict.first != FIRST_TLS) {
+        if (verdict.lacks_certificate)
+            door_log_no_certificate(connections->log, &connection->transport.address);
         protocol->adopt(protocol->context, forget(connections, connection), verdict.first);
     } else if (connections->pass != NULL) {
         connections->pass(connections->context, forget(connections, connection));
@@ -241,17 +285,6 @@ static void check_first_bytes(struct door_connections *connections,
         change_phase(connections, connection, PARTIAL);
 }
 
-// Reads and drops what the client has sent, because closing a socket with unread bytes resets the
-// connection. Returns whether more can come.
-static bool drop_bytes(struct door_connections *connections,
-                       const struct door_connection *connection)
-{
-    ssize_t got = recv(connection->transport.fd, connections->scratch, sizeof connections->scratch,
-                       MSG_DONTWAIT);
-
-    return got > 0 || transport_must_wait(got);
-}
-
 static void make_room_for_refusal(struct door_connections *connections)
 {
     struct door_connection *waiting = oldest(connections, REFUSED),
@@ -268,12 +301,13 @@ static void make_room_for_refusal(struct door_connections *connections)
 }
 
 void door_connections_add(struct door_connections *connections, struct transport transport,
-                          enum error refusal)
+                          enum error refusal, bool tls_only)
 {
     struct door_connection *connection = memory_zalloc(sizeof *connection);
 
     connection->transport = transport;
     connection->refusal = refusal;
+    connection->tls_only = tls_only;
     if (refusal != ERROR_OK)
         make_room_for_refusal(connections);
     enter_phase(connections, connection, refusal == ERROR_OK ? SILENT : REFUSED);
@@ -282,18 +316,42 @@ void door_connections_add(struct door_connections *connections, struct transport
 
 // ---- TLS ---------------------------------------------------------------------------------------
 
-static void fail_handshake(struct door_connections *connections, struct door_connection *connection,
-                           const char *reason)
+static void abort_handshake(struct door_connections *connections,
+                            struct door_connection *connection, const char *reason)
 {
-    char host[INET6_ADDRSTRLEN], quoted[LOG_QUOTED_MAX];
-    uint64_t others;
-
-    if (log_pace_allows(&connections->frontend->failed_handshakes, 1, &others)) {
-        client_address_write(&connection->transport.address, host);
-        log_write(LOG_INFO, "a client failed to connect with TLS",
-                  "address=%s reason=%s others=%" PRIu64, host, log_quote(quoted, reason), others);
-    }
+    door_log_aborted_handshake(connections->log, &connection->transport.address, reason);
     dismiss(connections, connection);
+}
+
+// With TLS 1.3, a client sends its request before it learns that its certificate is refused. If
+// that met a closed socket, the client would report a reset instead of the alert.
+static void fail_handshake(struct door_connections *connections, struct door_connection *connection)
+{
+    enum tls_fault fault = tls_fault(connection->transport.tls);
+
+    door_log_failed_handshake(connections->log, &connection->transport);
+    if (fault == TLS_FAULT_OTHER || fault == TLS_FAULT_BROKEN_OFF)
+        dismiss(connections, connection);
+    else
+        linger(connections, connection);
+}
+
+// Notes the subject of the client's certificate, if it has presented one.
+static void identify(struct door_connections *connections, struct transport *transport)
+{
+    struct client_address *address = &transport->address;
+    size_t length;
+    const void *certificate = tls_peer_certificate(transport->tls, &length);
+
+    if (certificate == NULL)
+        return;
+    address->subject = transport->subject = subject_of(certificate, length);
+    if (!connections->settings->java_subjects)
+        return;
+    address->java_subject = transport->java_subject =
+        java_subject_of(certificate, length, USER_SUBJECT_MAX);
+    if (address->java_subject == NULL)
+        door_log_no_subject(connections->log, address);
 }
 
 // After the handshake, the connection waits for its first bytes again.
@@ -303,7 +361,7 @@ static void finish_handshake(struct door_connections *connections,
     struct transport *transport = &connection->transport;
 
     transport->address.encrypted = true;
-    transport->address.subject = transport->subject = tls_subject(transport->tls);
+    identify(connections, transport);
     change_phase(connections, connection, SILENT);
     check_first_bytes(connections, connection, false);
 }
@@ -320,14 +378,15 @@ static void continue_handshake(struct door_connections *connections,
     enum tls_step step = tls_handshake(transport->tls);
     uint32_t events = (step == TLS_WANTS_WRITE ? EPOLLOUT : EPOLLIN) |
                       (step == TLS_DONE ? 0 : (uint32_t)EPOLLONESHOT);
-    if (step == TLS_FAILED && errno == EPROTO)
-        fail_handshake(connections, connection, tls_problem(transport->tls));
-    else if (step == TLS_FAILED)
+    if (step == TLS_FAILED && errno == EPROTO) {
+        fail_handshake(connections, connection);
+    } else if (step == TLS_FAILED) {
         dismiss(connections, connection);
-    else if (!watch(connections, connection, events))
-        fail_handshake(connections, connection, strerrorname_np(errno));
-    else if (step == TLS_DONE)
+    } else if (!watch(connections, connection, events)) {
+        abort_handshake(connections, connection, strerrorname_np(errno));
+    } else if (step == TLS_DONE) {
         finish_handshake(connections, connection);
+    }
 }
 
 // ---- One iteration -----------------------------------------------------------------------------
@@ -370,7 +429,7 @@ static void time_out(struct door_connections *connections, struct door_connectio
     if (connection->phase <= REFUSED)
         stop_waiting(connections, connection);
     else if (connection->phase == HANDSHAKING)
-        fail_handshake(connections, connection, "the handshake took too long");
+        abort_handshake(connections, connection, "the handshake took too long");
     else
         dismiss(connections, connection);
 }
@@ -423,13 +482,14 @@ int door_connections_wait_ms(const struct door_connections *connections, int mos
 // ---- Start and stop ----------------------------------------------------------------------------
 
 struct door_connections *door_connections_new(const struct door_settings *settings,
-                                              struct frontend *frontend, door_pass pass,
-                                              void *context)
+                                              struct frontend *frontend, struct door_log *log,
+                                              door_pass pass, void *context)
 {
     struct door_connections *connections = memory_zalloc(sizeof *connections);
 
     connections->settings = settings;
     connections->frontend = frontend;
+    connections->log = log;
     connections->pass = pass;
     connections->context = context;
     connections->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -441,6 +501,7 @@ struct door_connections *door_connections_new(const struct door_settings *settin
     connections->phases[PARTIAL].timeout_ms = PARTIAL_MS;
     connections->phases[REFUSED].timeout_ms = REFUSED_MS;
     connections->phases[LINGERING].timeout_ms = LINGERING_MS;
+    connections->phases[LINGERING_ADMITTED].timeout_ms = LINGERING_MS;
     connections->phases[HANDSHAKING].timeout_ms =
         settings->handshake_ms < HANDSHAKE_MAX_MS ? settings->handshake_ms : HANDSHAKE_MAX_MS;
     return connections;

@@ -4,21 +4,24 @@
 #pragma once
 
 #include "edge/door/door.h"
+#include "edge/door/door_log.h"
 
 struct door_connections;
 
 // Takes over a connection that begins with TLS.
 typedef void (*door_pass)(void *context, struct transport transport);
 
-// `settings` and `frontend` are borrowed. If `pass` is NULL, this thread does the handshakes.
+// `settings`, `frontend` and `log` are borrowed. If `pass` is NULL, this thread does the
+// handshakes.
 struct door_connections *door_connections_new(const struct door_settings *settings,
-                                              struct frontend *frontend, door_pass pass,
-                                              void *context);
+                                              struct frontend *frontend, struct door_log *log,
+                                              door_pass pass, void *context);
 // Closes the connections that are left.
 void door_connections_free(struct door_connections *connections);
-// Takes over a non-blocking transport. `refusal` is the result of admission_enter.
+// Takes over a non-blocking transport. `refusal` is the result of admission_enter. With
+// `tls_only`, a client that begins without TLS is refused.
 void door_connections_add(struct door_connections *connections, struct transport transport,
-                          enum error refusal);
+                          enum error refusal, bool tls_only);
 
 // Call door_connections_serve when this descriptor is readable, or after door_connections_wait_ms.
 int door_connections_fd(const struct door_connections *connections);

@@ -53,7 +53,7 @@ static uint64_t take_arrivals(struct handshaker *handshaker)
     pthread_mutex_unlock(&handshaker->lock);
     while ((link = fifo_pop(&arrivals)) != NULL) {
         struct arrival *arrival = CONTAINER_OF(link, struct arrival, link);
-        door_connections_add(handshaker->connections, arrival->transport, ERROR_OK);
+        door_connections_add(handshaker->connections, arrival->transport, ERROR_OK, false);
         free(arrival);
     }
     return until_ns;
@@ -91,11 +91,12 @@ static void *run(void *argument)
     return NULL;
 }
 
-struct handshaker *handshaker_start(const struct door_settings *settings, struct frontend *frontend)
+struct handshaker *handshaker_start(const struct door_settings *settings, struct frontend *frontend,
+                                    struct door_log *log)
 {
     struct handshaker *handshaker = memory_zalloc(sizeof *handshaker);
 
-    handshaker->connections = door_connections_new(settings, frontend, NULL, NULL);
+    handshaker->connections = door_connections_new(settings, frontend, log, NULL, NULL);
     handshaker->timer = busy_timers_join(&frontend->busy_timers);
     handshaker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(handshaker->wake >= 0);

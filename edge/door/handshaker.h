@@ -5,12 +5,13 @@
 #pragma once
 
 #include "edge/door/door.h"
+#include "edge/door/door_log.h"
 
 struct handshaker;
 
-// Starts the thread. Both arguments are borrowed.
-struct handshaker *handshaker_start(const struct door_settings *settings,
-                                    struct frontend *frontend);
+// Starts the thread. All arguments are borrowed.
+struct handshaker *handshaker_start(const struct door_settings *settings, struct frontend *frontend,
+                                    struct door_log *log);
 // Takes over a counted connection whose first bytes begin a handshake. Thread: any.
 void handshaker_add(struct handshaker *handshaker, struct transport transport);
 // Lets the thread end once its connections have reached their protocol, or at `until_ns`. No

@@ -32,6 +32,8 @@ static uint64_t own_descriptors(const struct options *options)
     uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + FILES_PER_WORKER * (workers + handshakers) +
                    FILES_PER_LIBRARY * (options->http_workers + options->stream_workers);
 
+    if (options->tls_listen[0] != '\0')
+        own += LISTENER_SOCKETS_MAX;
     if (options->peers[0] == '\0' && options->peer_address[0] == '\0')
         return own;
     // More nodes may join later. Unknown peers count twice, because as many again may still be

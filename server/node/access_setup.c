@@ -34,8 +34,11 @@ static bool has_remote_peer(const struct options *options, const struct peer_lis
 }
 
 // Returns the option that makes the node reachable from other machines, or NULL if there is none.
+// --published says nothing about where the port for TLS is published.
 static const char *exposing_option(const struct options *options, const struct peer_list *list)
 {
+    if (options->tls_listen[0] != '\0' && !is_local_address(options->tls_listen))
+        return "--tls-listen";
     if (options->published[0] != '\0')
         return is_local_address(options->published) ? NULL : "--published";
     if (!is_local_address(options->listen))
@@ -97,7 +100,8 @@ static bool address_shows_local_clients(void)
 static void decide(const struct options *options, const struct peer_list *list,
                    struct access_mode *access_mode)
 {
-    const char *way_in = exposing_option(options, list);
+    const char *way_in = options->zookeeper_login_user[0] != '\0' ? "--zookeeper-login-user"
+                                                                  : exposing_option(options, list);
 
     access_mode->by_default = options->access[0] == '\0';
     access_mode->closed =
@@ -152,6 +156,8 @@ static void collect_hosts(const struct options *options, const struct peer_list 
     add_host(access_setup, &count, access_setup->own_host);
     if (listen_address_parse(options->listen, &access_setup->listen))
         add_host(access_setup, &count, access_setup->listen.host);
+    if (listen_address_parse(options->tls_listen, &access_setup->tls_listen))
+        add_host(access_setup, &count, access_setup->tls_listen.host);
     if (listen_address_parse(options->published, &access_setup->published))
         add_host(access_setup, &count, access_setup->published.host);
     if (client_url_parse(options->client_url, &access_setup->client_url))

@@ -3,7 +3,8 @@
 // names that clients may use for it.
 //
 // By default a node is open only if no other machine can reach it. So a local trial needs no token,
-// and remote clients always need one.
+// and remote clients always need one. --zookeeper-login-user closes it too, because a login would
+// be pointless if clients had every right without one.
 #pragma once
 
 #include "base/credentials/loader.h"
@@ -13,22 +14,23 @@
 #include "server/config/options.h"
 
 // Room for the --allowed-host values, the peers' hosts, this machine's host name, the hosts of
-// --listen, --published and --client-url, and the final NULL.
-enum { ACCESS_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 5 };
+// --listen, --tls-listen, --published and --client-url, and the final NULL.
+enum { ACCESS_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 6 };
 
 struct access_setup {
     struct access_mode access_mode;
     const char *hosts[ACCESS_HOSTS_MAX]; // NULL-terminated
     char own_host[HOST_MAX];
     struct listen_address listen;
+    struct listen_address tls_listen;
     struct listen_address published;
     struct host_port client_url;
     bool differs; // the warning about a closed peer was logged
 };
 
-// Returns whether only this machine can reach the node, judging by --published or, without it, by
-// --listen and the peer addresses. Any name other than localhost counts as another machine,
-// whatever it resolves to. For localhost the node binds only loopback addresses
+// Returns whether only this machine can reach the node, judging by --tls-listen, and by --published
+// or, without it, by --listen and the peer addresses. Any name other than localhost counts as
+// another machine, whatever it resolves to. For localhost the node binds only loopback addresses
 // (edge/door/listener.h).
 bool access_setup_is_local(const struct options *options, const struct peer_list *list);
 

@@ -3,6 +3,7 @@
 #include "server/node/certificates.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/exposition.h"
@@ -62,7 +63,9 @@ enum error certificates_open(const struct options *options, bool has_peers, stru
         [CERTIFICATE_FOR_CLIENTS] = {.certificate = given(options->tls_certificate),
                                      .key = options->tls_key,
                                      .authority = given(options->tls_authority),
-                                     .voluntary = true,
+                                     .for_clients = true,
+                                     .needs_certificate =
+                                         strcmp(options->tls_client_auth, "need") == 0,
                                      .apart = given(options->peer_authority),
                                      .protocol = names[0],
                                      .fallbacks = {names[1], names[2]}}};

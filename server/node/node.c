@@ -297,12 +297,10 @@ static enum error start_parts(struct node *node, struct failure *failure)
     return ERROR_OK;
 }
 
-static void log_address(const struct node *node, const char *message)
+static void log_address(const char *message, const char *listen, uint16_t port)
 {
-    const char *listen = node->options->listen;
-
     log_write(LOG_INFO, message, "address=%.*s:%u", (int)(strrchr(listen, ':') - listen), listen,
-              door_port(node->door));
+              port);
 }
 
 static void note_client_url(struct node *node)
@@ -340,12 +338,15 @@ static enum error start_door(struct node *node, struct failure *failure)
     struct door_settings settings = {
         .listen = options->listen,
         .bound = &node->takeover.client,
+        .tls_listen = options->tls_listen[0] != '\0' ? options->tls_listen : NULL,
+        .tls_bound = &node->takeover.secure,
         .protocols = {zookeeper_protocol(node->zookeeper), api_protocol(node->api)},
         .protocol_count = 2,
         .silence_ms = limits.idle_timeout_ms,
         .tls = certificates_tls(node->certificates, CERTIFICATE_FOR_CLIENTS),
         .handshake_ms = limits.request_timeout_ms,
-        .handshakers = limits.workers};
+        .handshakers = limits.workers,
+        .java_subjects = options->tls_client_auth[0] != '\0'};
 
     return door_start(&settings, node->frontend, &node->door, failure);
 }
@@ -384,7 +385,10 @@ static enum error start_api(struct node *node, struct failure *failure)
     if (error != ERROR_OK)
         return error;
     note_client_url(node);
-    log_address(node, "the client port is open, the node is starting");
+    log_address("the client port is open, the node is starting", options->listen,
+                door_port(node->door));
+    if (options->tls_listen[0] != '\0')
+        log_address("the port for TLS is open", options->tls_listen, door_tls_port(node->door));
     log_console(node);
     return ERROR_OK;
 }
@@ -398,7 +402,7 @@ static void open_api(struct node *node)
     api_open(node->api, node->live);
     hub_open(node->frontend->hub, node->live, atomic_load(&node->zxid));
     hub_changed(node->frontend->hub, atomic_load(&node->zxid));
-    log_address(node, "listening");
+    log_address("listening", node->options->listen, door_port(node->door));
 }
 
 static void find_own_address(struct node *node)
@@ -616,6 +620,7 @@ static void stop_parts(struct node *node)
     frontend_stop(node->frontend);
     drop_credentials(node);
     listener_release(&node->takeover.client);
+    listener_release(&node->takeover.secure);
     live_free(node->live);
     installer_deinit(&node->installer);
     journal_close(node->journal);

@@ -11,8 +11,8 @@ struct node;
 // Opens the data directory, recovers, starts the threads and listens. Sets `*node` for
 // node_abort_start as soon as clients can connect, and to NULL after an error. Errors: with a
 // message for the operator; a directory that had no identity is then as before. `*port_taken` says
-// that the node has no cluster, and that another process has its client port. Ownership: release
-// with node_stop.
+// that the node has no cluster, and that another process has one of its client ports. Ownership:
+// release with node_stop.
 enum error node_start(const struct options *options, _Atomic(struct node *) *node, bool *port_taken,
                       struct failure *failure);
 // Aborts a running node_start, which then never returns; the caller must exit the process. Requests

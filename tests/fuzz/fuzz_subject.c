@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fuzz target: the subject of a client certificate, whose text identifies a user. A certificate
 // authority may let people choose part of the subject, so no two subjects may have the same text.
-// The target parses the text back and compares it with the certificate. The first byte selects what
-// the rest is: a certificate, the bytes of a subject, or attributes (kind, length, value).
+// The target parses the text back, in both spellings, and compares it with the certificate. The
+// first byte selects what the rest is: a certificate, the bytes of a subject, or attributes (kind,
+// length, value).
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/credentials/tls.h"
+#include "base/credentials/java_subject.h"
+#include "base/credentials/subject.h"
+#include "base/utf8.h"
+#include "tests/lib/der.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { CERTIFICATE, SUBJECT, ATTRIBUTES }; // first byte modulo 8; 2 to 7 mean ATTRIBUTES
-enum { ATTRIBUTES_MAX = 16 };
-enum { DER_BITS = 0x03, DER_SEQUENCE = 0x30, DER_SET = 0x31 };
+enum { ATTRIBUTES_MAX = 16, JAVA_MAX = 500 };
 
 // Attribute types, with their names from RFC 4514.
 static const struct attribute_type {
@@ -24,7 +27,7 @@ static const struct attribute_type {
              {"O", "\x06\x03\x55\x04\x0a"},
              {"OU", "\x06\x03\x55\x04\x0b"},
              {"DC", "\x06\x0a\x09\x92\x26\x89\x93\xf2\x2c\x64\x01\x19"}};
-// String types: UTF-8, printable and IA5, then those that must yield no text: Teletex, BMP,
+// String types: UTF-8, printable and IA5, then those that only Java's spelling has: Teletex, BMP,
 // universal, visible and bit string.
 static const uint8_t strings[] = {0x0c, 0x13, 0x16, 0x14, 0x1e, 0x1c, 0x1a, DER_BITS};
 
@@ -39,44 +42,6 @@ struct attribute {
 };
 
 // ---- Certificates ------------------------------------------------------------------------------
-
-static void put(struct buffer *into, uint8_t tag, const void *content, size_t length)
-{
-    buffer_u8(into, tag);
-    if (length >= 0x80) {
-        buffer_u8(into, 0x83);
-        buffer_u8(into, (uint8_t)(length >> 16));
-        buffer_u8(into, (uint8_t)(length >> 8));
-    }
-    buffer_u8(into, (uint8_t)length);
-    buffer_append(into, content, length);
-}
-
-static void put_whole(struct buffer *into, uint8_t tag, struct buffer *content)
-{
-    put(into, tag, content->data, content->length);
-    buffer_deinit(content);
-}
-
-#define PUT_TEXT(into, text) buffer_append(into, text, sizeof(text) - 1)
-#define ECDSA                "\x30\x0a\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x02"
-
-// The certificate needs no valid signature, because tls_subject_of leaves that check to the TLS
-// handshake.
-static void put_certificate(struct buffer *into, const struct buffer *subject)
-{
-    struct buffer body = {0}, whole = {0};
-
-    PUT_TEXT(&body, "\x02\x01\x01" ECDSA
-                    "\x30\x00\x30\x1e\x17\x0d"
-                    "250101000000Z\x17\x0d"
-                    "490101000000Z");
-    put(&body, DER_SEQUENCE, subject->data, subject->length);
-    PUT_TEXT(&body, "\x30\x0f\x30\x09\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x03\x02\x00\x04");
-    put_whole(&whole, DER_SEQUENCE, &body);
-    PUT_TEXT(&whole, ECDSA "\x03\x02\x00\x01");
-    put_whole(into, DER_SEQUENCE, &whole);
-}
 
 static void put_attribute(struct buffer *into, const struct attribute *attribute)
 {
@@ -156,29 +121,33 @@ static const char *read_value(const char *text, struct buffer *value)
     return text;
 }
 
-static const char *check_attribute(const char *text, const struct attribute *attribute)
+static const char *check_attribute(const char *text, const struct attribute *attribute,
+                                   bool is_java)
 {
     struct buffer value = {0}, der = {0};
     size_t name = strlen(attribute->type->name);
 
-    ASSERT(attribute->string == strings[0] || attribute->string == strings[1] ||
-           attribute->string == strings[2]);
+    ASSERT(is_java || memchr(strings, attribute->string, 3) != NULL);
     ASSERT(strncmp(text, attribute->type->name, name) == 0 && text[name] == '=');
     text += name + 1;
-    if (*text == '#')
+    bool is_der = *text == '#';
+    if (is_der)
         put(&der, attribute->string, attribute->value, attribute->length);
     else
         buffer_append(&der, attribute->value, attribute->length);
     text = read_value(text, &value);
-    ASSERT(value.length == der.length &&
-           (der.length == 0 || memcmp(value.data, der.data, der.length) == 0));
+    if (is_java && !is_der && !utf8_valid(der.data, der.length))
+        ASSERT(memmem(value.data, value.length, "\xef\xbf\xbd", 3) != NULL);
+    else
+        ASSERT(buffer_equal(&value, &der));
     buffer_deinit(&value);
     buffer_deinit(&der);
     return text;
 }
 
 // The text lists the parts of the name in reverse order.
-static void check_text(const char *text, const struct attribute *attributes, size_t count)
+static void check_text(const char *text, const struct attribute *attributes, size_t count,
+                       bool is_java)
 {
     size_t end = count;
 
@@ -187,7 +156,7 @@ static void check_text(const char *text, const struct attribute *attributes, siz
         while (attributes[start].joined)
             start--;
         for (size_t i = start; i < end; i++) {
-            text = check_attribute(text, &attributes[i]);
+            text = check_attribute(text, &attributes[i], is_java);
             if (i + 1 < end)
                 ASSERT(*text++ == '+');
         }
@@ -217,9 +186,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         buffer_append(&certificate, data + 1, size - 1);
     else
         put_certificate(&certificate, &subject);
-    char *text = tls_subject_of(certificate.data, certificate.length);
+    char *text = subject_of(certificate.data, certificate.length);
     if (text != NULL && count > 0)
-        check_text(text, attributes, count);
+        check_text(text, attributes, count, false);
+    free(text);
+    text = java_subject_of(certificate.data, certificate.length, JAVA_MAX);
+    ASSERT(text == NULL ||
+           (text[0] != '\0' && strlen(text) <= JAVA_MAX && utf8_valid(text, strlen(text))));
+    if (text != NULL && count > 0)
+        check_text(text, attributes, count, true);
     free(text);
     buffer_deinit(&subject);
     buffer_deinit(&certificate);

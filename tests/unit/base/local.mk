@@ -25,3 +25,7 @@ tests_unit_base_test_log_queue_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/base/test_duration
 tests_unit_base_test_duration_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/base/test_java_subject
+tests_unit_base_test_java_subject_SOURCES = tests/unit/base/test_java_subject.c tests/lib/der.h
+tests_unit_base_test_java_subject_LDADD = $(BASE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)

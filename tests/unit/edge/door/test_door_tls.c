@@ -148,7 +148,7 @@ static int open_house(void **state, uint64_t handshake_ms)
     certificates_init(&house->certificates);
     certificates_make(&house->certificates, "localhost");
     struct tls_settings files = certificates_of(&house->certificates, 1);
-    files.voluntary = true;
+    files.for_clients = true;
     files.protocol = "letters";
     assert_int_equal(tls_context_open(&files, NULL, &house->tls, &failure), ERROR_OK);
     struct door_settings settings = {

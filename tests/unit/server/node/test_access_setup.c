@@ -7,8 +7,11 @@
 static bool is_local(const char *listen, const char *published, const char *peers,
                      const char *peer_address)
 {
-    struct options options = {
-        .listen = listen, .published = published, .peers = peers, .peer_address = peer_address};
+    struct options options = {.listen = listen,
+                              .tls_listen = "",
+                              .published = published,
+                              .peers = peers,
+                              .peer_address = peer_address};
     struct peer_list list;
     struct failure failure = {0};
 
