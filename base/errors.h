@@ -72,7 +72,7 @@ enum outcome {
     X(25, LOCK_DIFFERS, 0, "LOCK-DIFFERS", "lock-differs", 409, NOT_APPLIED, false,                \
       "Other clients use this lock with different settings")                                       \
     X(26, CREDENTIAL_TAKEN, 0, "CREDENTIAL-TAKEN", "credential-taken", 409, NOT_APPLIED, false,    \
-      "The token or certificate is already in use")                                                \
+      "The token, certificate or login is already in use")                                         \
     X(27, ACCESS_FULL, 0, "ACCESS-FULL", "access-full", 409, NOT_APPLIED, false,                   \
       "The limit on users or tokens is reached")                                                   \
     X(28, MEMBER_EXISTS, 0, "MEMBER-EXISTS", "member-exists", 409, NOT_APPLIED, false,             \

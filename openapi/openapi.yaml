@@ -3133,13 +3133,14 @@ paths:
       tags: [access]
       summary: Create or replace a user
       description: |
-        The body replaces the whole user: any grant, certificate or rate limit that it omits is removed.
+        The body replaces the user's settings: any grant, certificate or rate limit that it omits is removed. The user's
+        logins change only if the body has `logins`.
 
         A new user gets a token, which appears only in this reply. You can supply your own `token` in the body instead;
         then you can safely repeat the request. The node refuses an `Idempotency-Key` here, as in every request whose
         reply contains a secret.
 
-        On a closed node, clients without a credential act as the user `anonymous`. This user has no tokens.
+        On a closed node, clients without a credential act as the user `anonymous`. This user has no tokens or logins.
       parameters:
         - $ref: '#/components/parameters/IfMatchUser'
         - $ref: '#/components/parameters/IfNoneMatchWrite'
@@ -4259,15 +4260,15 @@ components:
       headers: *problem_headers
       content: *problem_content
     RequestTimeout:
-      description: '`request-timeout`: the request did not arrive in time. The node closes the connection.'
+      description: '`request-timeout`: the request did not arrive in time. With HTTP/1.1, the node closes the connection.'
       headers: *problem_headers
       content: *problem_content
     Conflict:
       description: |
         - Znodes: `node-exists`, `not-empty`, `no-children-for-ephemerals`.
         - Locks: `lock-held`, `lock-differs`.
-        - Users and tokens: `credential-taken` (another user has this token or certificate), `access-full` (the limit of
-          10,000 users, or of 1,000 tokens for this user, is reached).
+        - Users and tokens: `credential-taken` (another user has this token, certificate or login), `access-full` (the
+          limit of 10,000 users, or of 1,000 tokens for this user, is reached).
         - Cluster members: `member-exists`, `last-voter`, `quorum-at-risk`, `no-peer-address`, `not-level` (the member
           cannot lead, because it is a spare or is not caught up).
         - Upgrades: `upgrade-unfinished` (the request needs a later format, or the cluster cannot switch yet).
@@ -4595,6 +4596,7 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         token: {type: [string, 'null'], description: The id of the token that the client sent.}
         access: {type: string, enum: [open, closed], description: '`open` means that this node lets clients write without a credential.'}
+        certificate: {type: string, description: 'The subject of the TLS certificate that the client presented, even if no user has it. Copy it into the `certificate` of a user. Absent if the request has `user`.'}
         path: {$ref: '#/components/schemas/Path', description: This member and the next two appear only if the request has `path`.}
         may: {$ref: '#/components/schemas/PermissionLevel'}
         because: {type: [string, 'null'], description: The path of the grant that decides. Null if no grant covers the path.}
@@ -4612,6 +4614,7 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
+        logins: {$ref: '#/components/schemas/Logins', description: Absent if the user has none.}
         ctime: {type: integer, format: int64, description: 'When the user was created, in milliseconds since 1970.'}
         mtime: {type: integer, format: int64, description: 'When the user was last changed, in milliseconds since 1970.'}
         tokens: {type: integer, format: int64, minimum: 0, description: The number of tokens that the user has.}
@@ -4629,6 +4632,14 @@ components:
         sends no token is authenticated as this user. The node must have a certificate authority for clients
         (`--tls-authority`).
       examples: ['CN=web,O=Shop']
+    Logins:
+      type: array
+      maxItems: 16
+      items: {type: string, pattern: '^sasl:', minLength: 6, maxLength: 505}
+      description: |
+        Each login is `sasl:` and a name of up to 500 bytes. A ZooKeeper client that logs in with SASL under this name,
+        and sends no token, gets the grants of this user.
+      examples: [['sasl:super', 'sasl:hbase/rs1@EXAMPLE.COM']]
     NewQuota:
       type: object
       minProperties: 1
@@ -4666,6 +4677,7 @@ components:
         token: {$ref: '#/components/schemas/TokenText', description: 'A token text that you supply. It is added to the user''s tokens, unless the user already has it.'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
+        logins: {$ref: '#/components/schemas/Logins', description: 'Replaces the user''s logins; `[]` removes them. If you omit it, they stay. Needs format 20.'}
     MadeUser:
       type: object
       required: [user, grants]
@@ -4674,6 +4686,7 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
+        logins: {$ref: '#/components/schemas/Logins', description: The logins that this request has set. Absent if it has set none.}
         token: {$ref: '#/components/schemas/TokenText', description: The generated token of a new user. Absent if the request supplied one. You cannot read it again.}
     NewToken:
       type: object
@@ -4732,9 +4745,9 @@ components:
         Schemes:
 
         - `world:anyone`: every client.
-        - `sasl:NAME`: a user.
+        - `sasl:NAME`: the user with this name, and a ZooKeeper client that has logged in with SASL under this name.
         - `ip:ADDRESS` or `ip:ADDRESS/BITS`: a client address or network.
-        - `x509:SUBJECT`: a user who is authenticated by the certificate with this subject.
+        - `x509:SUBJECT`: a client that is authenticated by a certificate with this subject.
         - `digest:NAME:HASH`: a ZooKeeper client with this password.
         - `auth:`: all identities that you have authenticated with. The stored list contains these identities instead.
 

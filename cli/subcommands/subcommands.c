@@ -135,7 +135,10 @@ const struct subcommand subcommands[] = {
      subcommand_whoami},
     {"user", "[NAME [/PATH=LEVEL...]]", "List, show, create, change or delete users",
      "With grants, such as /web=write, creates the user and prints its token. If the\n"
-     "user exists, replaces its grants. LEVEL is none, read, write or admin.\n",
+     "user exists, replaces its grants. LEVEL is none, read, write or admin.\n"
+     "A ZooKeeper client that logs in with SASL gets the grants of the user that has\n"
+     "its name as a login. Logins change only with --login or --no-logins; without\n"
+     "grants, these keep the user's grants.\n",
      subcommand_user},
     {"token", "[USER]", "Create, list or revoke tokens",
      "Creates a token for USER, or for yourself, and prints it. Only users with admin\n"

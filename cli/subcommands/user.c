@@ -17,14 +17,25 @@
 
 static const char *const headings[] = {"user", "tokens", "changed", "grants", NULL};
 
-static void add_grants(struct table *table, struct json_object *grants)
+static const char *login_at(struct json_object *logins, size_t index)
 {
+    const char *text = json_object_get_string(json_object_array_get_idx(logins, index));
+
+    return text != NULL ? text : "";
+}
+
+// Only a terminal gets the logins, because scripts read the field as a list of grants.
+static void add_grants(struct table *table, struct json_object *user)
+{
+    struct json_object *grants = json_member(user, "grants"), *logins = json_member(user, "logins");
     struct buffer text = {0};
 
     if (json_object_is_type(grants, json_type_object)) {
         json_object_object_foreach(grants, path, level) buffer_printf(
             &text, "%s%s=%s", text.length > 0 ? " " : "", path, json_object_get_string(level));
     }
+    for (size_t i = 0; table->output->terminal && i < json_length(logins); i++)
+        buffer_printf(&text, "%s(login %s)", text.length > 0 ? " " : "", login_at(logins, i));
     buffer_u8(&text, '\0');
     table_text(table, (const char *)text.data);
     buffer_deinit(&text);
@@ -35,7 +46,7 @@ static void add_user(struct table *table, struct json_object *user)
     table_text(table, json_text(user, "user"));
     table_number(table, json_number(user, "tokens"));
     table_moment(table, json_number(user, "mtime"));
-    add_grants(table, json_member(user, "grants"));
+    add_grants(table, user);
 }
 
 struct found {
@@ -63,8 +74,22 @@ static enum status find(struct call *call, const char *target, struct found *fou
 static const char *const members[] = {"grants", "certificate", "requests_per_s"};
 enum { MEMBER_COUNT = sizeof members / sizeof members[0] };
 
-// A PUT replaces the whole user, so the body repeats the existing members other than the grants.
-static struct json_object *new_body(struct json_object *grants, struct json_object *user)
+struct user_options {
+    bool gone;
+    const char *token_file;
+    struct argument_texts logins;
+    bool no_logins;
+};
+
+static bool sets_logins(const struct user_options *options)
+{
+    return options->logins.count > 0 || options->no_logins;
+}
+
+// A PUT removes the members that it omits, so the body repeats them. Logins stay without that, and
+// are sent only if necessary, because they need format 20.
+static struct json_object *new_body(struct json_object *grants, struct json_object *user,
+                                    const struct user_options *options)
 {
     struct json_object *body = json_object_new_object();
 
@@ -73,13 +98,22 @@ static struct json_object *new_body(struct json_object *grants, struct json_obje
         if (value != NULL)
             json_object_object_add(body, members[i], json_object_get(value));
     }
+    if (options->logins.count > 0 || (options->no_logins && !json_is_null(user, "logins"))) {
+        struct json_object *logins = json_object_new_array();
+        for (size_t i = 0; i < options->logins.count; i++)
+            json_object_array_add(logins, json_object_new_string(options->logins.at[i]));
+        json_object_object_add(body, "logins", logins);
+    }
     return body;
 }
 
 static bool is_as_wanted(struct json_object *user, struct json_object *body)
 {
+    struct json_object *has = json_member(user, "logins"), *wanted = json_member(body, "logins");
     bool same = user != NULL;
 
+    if (wanted != NULL && json_length(has) + json_length(wanted) > 0)
+        same = json_object_equal(has, wanted);
     for (size_t i = 0; i < MEMBER_COUNT && same; i++)
         same = json_object_equal(json_member(user, members[i]), json_member(body, members[i]));
     return same;
@@ -181,9 +215,25 @@ static enum status make(struct call *call, const char *target, struct json_objec
     return status;
 }
 
-static void report_removed(const struct call *call, struct json_object *old,
-                           struct json_object *grants)
+static void report_removed_logins(const struct call *call, struct json_object *old,
+                                  struct json_object *logins)
 {
+    for (size_t i = 0; logins != NULL && i < json_length(old); i++) {
+        bool stays = false;
+        for (size_t j = 0; j < json_length(logins); j++)
+            stays |= strcmp(login_at(old, i), login_at(logins, j)) == 0;
+        if (!stays)
+            notify("%s the login %s of user %s", call->common.dry_run ? "would remove" : "removed",
+                   login_at(old, i), call->operands.at[0]);
+    }
+}
+
+static void report_removed(const struct call *call, struct json_object *user,
+                           struct json_object *body)
+{
+    struct json_object *old = json_member(user, "grants"), *grants = json_member(body, "grants");
+
+    report_removed_logins(call, json_member(user, "logins"), json_member(body, "logins"));
     if (!json_object_is_type(old, json_type_object))
         return;
     json_object_object_foreach(old, path, level)
@@ -197,9 +247,10 @@ static void report_removed(const struct call *call, struct json_object *old,
 
 // Creates or changes the user. Skips a write that would change nothing, unless it was confirmed at
 // a prompt, because each write ends the user's access to the earlier history.
-static enum status change(struct call *call, const char *target, const char *token_file)
+static enum status change(struct call *call, const char *target, const struct user_options *options)
 {
-    const char *name = call->operands.at[0];
+    const char *name = call->operands.at[0], *token_file = options->token_file;
+    bool has_grants = call->operands.count > 1;
     struct json_object *grants = grants_read(call->operands.at + 1);
     bool has_tokens = strcmp(name, "anonymous") != 0;
     struct found found;
@@ -208,7 +259,11 @@ static enum status change(struct call *call, const char *target, const char *tok
     if (grants == NULL)
         return STATUS_USAGE;
     enum status status = find(call, target, &found);
-    struct json_object *body = new_body(grants, found.user);
+    struct json_object *body =
+        new_body(has_grants ? grants : json_member(found.user, "grants"), found.user, options);
+    if (status == STATUS_DONE && found.user == NULL && !has_grants)
+        status =
+            complain(STATUS_NO, "there is no user named %s; to create it, give its grants", name);
     if (status == STATUS_DONE &&
         !call_permits(call, false, "%s user %s", found.user != NULL ? "change" : "make", name))
         status = call_declined(call);
@@ -217,9 +272,9 @@ static enum status change(struct call *call, const char *target, const char *tok
     else if (status == STATUS_DONE && (call_asks(call, false) || !is_as_wanted(found.user, body)))
         status = set(call, target, body, &found);
     if (status == STATUS_DONE)
-        report_removed(call, json_member(found.user, "grants"), grants);
+        report_removed(call, found.user, body);
     bool keeps_token = token_file != NULL && stat(token_file, &file) == 0 && file.st_size > 0;
-    if (status == STATUS_DONE && found.user != NULL && has_tokens && !keeps_token)
+    if (status == STATUS_DONE && found.user != NULL && has_grants && has_tokens && !keeps_token)
         notify(
             "user %s exists, so it gets these grants but no new token; `curlew token %s` creates "
             "one",
@@ -228,6 +283,18 @@ static enum status change(struct call *call, const char *target, const char *tok
     json_object_put(grants);
     json_object_put(found.user);
     return status;
+}
+
+static void print_user(const struct call *call, struct json_object *user)
+{
+    struct json_object *logins = json_member(user, "logins");
+
+    grants_print(json_member(user, "grants"));
+    for (size_t i = 0; call->output.terminal && i < json_length(logins); i++) {
+        fputs("login\t", stdout);
+        output_text(login_at(logins, i), strlen(login_at(logins, i)));
+        putchar('\n');
+    }
 }
 
 static enum status show(struct call *call, const char *target, const char *name)
@@ -243,7 +310,7 @@ static enum status show(struct call *call, const char *target, const char *name)
     else if (call->common.json)
         json_print(user);
     else
-        grants_print(json_member(user, "grants"));
+        print_user(call, user);
     json_object_put(user);
     return user != NULL ? STATUS_DONE : STATUS_NO;
 }
@@ -286,12 +353,14 @@ static void report_open_node(struct call *call)
 
 enum status subcommand_user(struct call *call)
 {
-    const char *token_file = NULL;
-    bool gone = false;
+    struct user_options options = {0};
     const struct argument rows[] = {
-        {0, "delete", ARGUMENT_FLAG, &gone, NULL, "delete the user and its tokens"},
-        {0, "token-file", ARGUMENT_TEXT, &token_file, "FILE",
+        {0, "delete", ARGUMENT_FLAG, &options.gone, NULL, "delete the user and its tokens"},
+        {0, "token-file", ARGUMENT_TEXT, &options.token_file, "FILE",
          "write the token of a new user to FILE; if the user exists, FILE is not changed"},
+        {0, "login", ARGUMENT_TEXTS, &options.logins, "LOGIN",
+         "replace the user's logins, such as sasl:super; can be repeated"},
+        {0, "no-logins", ARGUMENT_FLAG, &options.no_logins, NULL, "remove the user's logins"},
         {0},
     };
     struct buffer target = {0};
@@ -300,6 +369,13 @@ enum status subcommand_user(struct call *call)
     if (!call_begin(call, rows, 0, -1, &status))
         return status;
     char *const *at = call->operands.at;
+    const char *token_file = options.token_file;
+    bool gone = options.gone, changes = call->operands.count > 1 || sets_logins(&options);
+    if (sets_logins(&options) &&
+        (gone || call->operands.count == 0 || (options.no_logins && options.logins.count > 0)))
+        return complain(
+            STATUS_USAGE,
+            "--login and --no-logins need the name of a user, and exclude each other and --delete");
     if (gone && call->operands.count != 1)
         return complain(STATUS_USAGE, "--delete takes the name of one user, and no grants");
     if (token_file != NULL &&
@@ -313,11 +389,11 @@ enum status subcommand_user(struct call *call)
     target_path(&target, "/v1/users", at[0]);
     if (gone)
         status = delete_user(call, target_text(&target), at[0]);
-    else if (call->operands.count == 1)
+    else if (!changes)
         status = show(call, target_text(&target), at[0]);
     else
-        status = change(call, target_text(&target), token_file);
-    if (status == STATUS_DONE && (gone || call->operands.count > 1))
+        status = change(call, target_text(&target), &options);
+    if (status == STATUS_DONE && (gone || changes))
         report_open_node(call);
     buffer_deinit(&target);
     return status;

@@ -121,6 +121,19 @@ static bool number_parse(const char *text, int64_t *number)
     return errno == 0 && end != text && *end == '\0';
 }
 
+static bool add_text(const struct argument *row, const char *text)
+{
+    struct argument_texts *texts = row->into;
+
+    if (texts->count == ARGUMENT_TEXTS_MAX) {
+        fprintf(stderr, "curlew: --%s can be given at most %d times\n", row->name,
+                ARGUMENT_TEXTS_MAX);
+        return false;
+    }
+    texts->at[texts->count++] = text;
+    return true;
+}
+
 static bool set_value(const struct argument *row, const char *text)
 {
     switch (row->type) {
@@ -130,6 +143,8 @@ static bool set_value(const struct argument *row, const char *text)
     case ARGUMENT_TEXT:
         *(const char **)row->into = text;
         return true;
+    case ARGUMENT_TEXTS:
+        return add_text(row, text);
     case ARGUMENT_NUMBER:
         if (number_parse(text, row->into))
             return true;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "cli/text/notify.h"
@@ -11,9 +12,17 @@
 enum argument_type {
     ARGUMENT_FLAG,   // bool
     ARGUMENT_TEXT,   // const char *
+    ARGUMENT_TEXTS,  // struct argument_texts; the option can be repeated
     ARGUMENT_NUMBER, // int64_t
     // int64_t, milliseconds; "500ms", "10s", "5m", "1h", "7d"; a bare number is seconds.
     ARGUMENT_DURATION,
+};
+
+enum { ARGUMENT_TEXTS_MAX = 16 };
+
+struct argument_texts {
+    const char *at[ARGUMENT_TEXTS_MAX];
+    size_t count;
 };
 
 struct argument {

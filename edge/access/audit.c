@@ -238,8 +238,21 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
 
 // ---- Without a file ----------------------------------------------------------------------------
 
-static void log_rule(const struct audit_entry *entry, const struct op *op)
+// Writes ` key=value` for a proven name, or nothing if it is empty.
+static void put_proven(struct buffer *into, const char *key, const char *name, size_t length)
 {
+    char quoted[LOG_QUOTED_MAX], text[SHOWN_MAX + 1];
+
+    if (length == 0)
+        return;
+    snprintf(text, sizeof text, "%.*s", (int)length, name);
+    buffer_printf(into, " %s=%s", key, log_quote(quoted, text));
+}
+
+static void log_rule(const struct audit_entry *entry, const struct requester *requester,
+                     const struct op *op)
+{
+    struct buffer proven = {0};
     char address[INET6_ADDRSTRLEN];
     const char *name = entry->principal->name;
     bool znode = op->path_length > 0;
@@ -249,9 +262,14 @@ static void log_rule(const struct audit_entry *entry, const struct op *op)
     size_t length = znode ? op->path_length : op->access.user_length;
     snprintf(text, sizeof text, "%.*s", (int)(length < SHOWN_MAX ? length : SHOWN_MAX),
              znode ? op->path : op->access.user);
+    put_proven(&proven, "sasl", requester->sasl, requester->sasl_length);
+    put_proven(&proven, "x509", requester->subject, requester->subject_length);
+    buffer_u8(&proven, '\0');
     log_write(LOG_INFO, "access rules or quotas changed",
-              "operation=%s target=%s user=%s address=%s zxid=%" PRIu64, entry->operation,
-              log_quote(target, text), name[0] != '\0' ? name : "-", address, entry->zxid);
+              "operation=%s target=%s user=%s address=%s zxid=%" PRIu64 "%s", entry->operation,
+              log_quote(target, text), name[0] != '\0' ? name : "-", address, entry->zxid,
+              (const char *)proven.data);
+    buffer_deinit(&proven);
 }
 
 // Logs one line for each of the first PATHS_MAX changes, and one for the rest of a large multi.
@@ -262,7 +280,7 @@ static void log_rules(const struct audit_entry *entry, struct command command)
 
     while (next_rule(&command, &op)) {
         if (++count <= PATHS_MAX)
-            log_rule(entry, &op);
+            log_rule(entry, &command.requester, &op);
     }
     if (count > PATHS_MAX)
         log_write(LOG_INFO, "the same transaction set more access lists",

@@ -79,6 +79,10 @@ static void explain(struct request *request, struct problem *problem)
     else if (error == ERROR_PRECONDITION_FAILED)
         problem_set(problem, error, "user %.*s does not match If-Match or If-None-Match", length,
                     access.user);
+    else if (error == ERROR_CREDENTIAL_TAKEN && access.logins.length > 0)
+        problem_set(problem, error,
+                    "another user has one of these logins, or this token or certificate; "
+                    "`curlew user --json` or GET /v1/users shows which");
     else if (error == ERROR_NO_AUTH && request->auth.principal.dependent)
         problem_set(problem, error,
                     "this token was created with another token, so it cannot create tokens and can "
