@@ -209,7 +209,8 @@ void dispatch_touch_session(struct request *request)
                              backend->touch(backend->context, session->id, session->proof);
 }
 
-bool dispatch_is_renewal(const struct request *request)
+// Returns whether the request renews a session, or an entry of a lock or group.
+static bool is_renewal(const struct request *request)
 {
     const char *pattern = request->route != NULL ? request->route->pattern : "";
 
@@ -222,7 +223,7 @@ bool dispatch_is_urgent(const struct request *request)
 {
     const char *pattern = request->route != NULL ? request->route->pattern : "";
 
-    return dispatch_is_renewal(request) || strncmp(pattern, "/v1/", 4) != 0 ||
+    return is_renewal(request) || strncmp(pattern, "/v1/", 4) != 0 ||
            strncmp(pattern, "/v1/sessions", 12) == 0;
 }
 

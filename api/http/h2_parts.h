@@ -77,6 +77,7 @@ struct h2_connection {
     LIST_HEAD(, h2_stream) streams;
     size_t stream_count;
     size_t admitted_count;
+    struct h2_stream *extra;       // the short request that is served beyond the limit; NULL: none
     size_t ending_count;           // closed streams that only wait for their last wake-up
     LIST_HEAD(, h2_stream) spares; // these keep the user of their last request
     struct fifo ready;             // complete requests of the current read

@@ -189,17 +189,28 @@ static const char *add_headers(struct h2_stream *stream)
     return method;
 }
 
-// With HTTP/1.1, a client at the limit still has the connection on which it renews its locks. So
-// renewals are exempt here. So is /livez, because a supervisor that is refused kills the process.
+static bool is_short(const struct request *request)
+{
+    return request->route != NULL && request->route->kind != KIND_WATCH &&
+           !query_has(&request->query, QUERY_WAIT);
+}
+
+// With HTTP/1.1, a client at the limit still has the connection on which it renews and frees its
+// locks, one request at a time. So here a connection may have one short request beyond the limit.
+// /livez is always served, because a supervisor that is refused kills the process.
 static void refuse_above_limit(struct h2_stream *stream)
 {
     struct request *request = &stream->request;
     struct problem problem = {0};
 
     request_hold(request, stream->head.length + request->target.length);
-    if (dispatch_is_renewal(request) || (request->method == METHOD_GET && request->route != NULL &&
-                                         strcmp(request->route->pattern, "/livez") == 0))
+    if (request->method == METHOD_GET && request->route != NULL &&
+        strcmp(request->route->pattern, "/livez") == 0)
         return;
+    if (stream->connection->extra == NULL && is_short(request)) {
+        stream->connection->extra = stream;
+        return;
+    }
     counter_add(&request->service->metrics.refused, 1);
     problem_set(&problem, stream->refusal, "%s", exchange_detail(stream->refusal));
     reply_problem(request, &problem);

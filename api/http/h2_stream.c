@@ -162,7 +162,8 @@ void h2_trim_spares(struct h2_connection *connection, size_t kept)
 
 // ---- Opening and closing -----------------------------------------------------------------------
 
-// A connection may always have one such stream, because it could be a renewal.
+// Returns whether a stream beyond the limit may open. A connection may always have one, because
+// only its head shows whether it is the short request that is served (h2_request.c).
 static bool hold_refused(const struct h2_connection *connection)
 {
     struct budget *budget = &connection->h2->service->frontend->budget;
@@ -205,6 +206,8 @@ static void retire(struct h2_stream *stream)
     struct h2_connection *connection = stream->connection;
     struct service *service = connection->h2->service;
 
+    if (connection->extra == stream)
+        connection->extra = NULL;
     if (stream->refusal != ERROR_OK)
         budget_give(&service->frontend->budget, REFUSED_BYTES);
     else if (--connection->admitted_count > 0)

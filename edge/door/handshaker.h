@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A handshaker is a thread that does TLS handshakes, and then passes each connection to its
-// protocol. A handshake takes half a millisecond or more. On threads of their own, a crowd of new
-// clients delays no request, and can use all processors.
+// protocol. A handshake takes half a millisecond or more. On threads of their own, handshakes can
+// use all processors, and no request waits in a queue behind them. They still compete with requests
+// for processor time.
 #pragma once
 
 #include "edge/door/door.h"

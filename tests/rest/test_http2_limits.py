@@ -12,12 +12,13 @@ from harness.client import Client, Wire, expect
 from harness.exposition import families, value
 from harness.http2 import FIRST_WINDOW, MAX_CONCURRENT_STREAMS, PREFACE, Code, Connection, Cut, Frame, frame
 from harness.node import Daemon
-from harness.pace import leisure
+from harness.pace import leisure, patience
 from harness.sessions import open_raw
 from harness.wait import wait_until
 
 MIB = 1 << 20
 VALUE = b'x' * 900000
+POLL = '/v1/znodes/?wait=5m'
 LINES = {'Accept': 'application/x-ndjson'}
 
 
@@ -117,6 +118,7 @@ def full(request, start):
 def test_streams_after_the_first_count_as_connections(full):
     api, connection, streams, refusal = full
     old = expect(Client(api.port).put('/a'), *refusal)
+    connection.begin('PUT', '/v1/znodes/short', b'half', end=False)
     new = expect(connection.request('PUT', '/v1/znodes/a', b'x' * 100000), *refusal)
     assert {**old.json, 'request_id': new.json['request_id']}.items() <= new.json.items() and new.headers['Retry-After'] == old.headers['Retry-After']
     assert not expect(connection.request('POST', '/v1/locks/a', b''), *refusal).body.endswith(b'\n')
@@ -127,15 +129,32 @@ def test_streams_after_the_first_count_as_connections(full):
     wait_until(lambda: connection.request('PUT', '/v1/znodes/a', b'').status == 201)
 
 
-def test_at_the_limit_renewals_are_served(full):
+def test_at_the_limit_a_connection_still_renews_and_frees_its_locks(full):
     api, connection, streams, refusal = full
     tokens = {kind: int(expect(api.request('POST', f'/v1/{kind}/{kind}?ttl=1h', b''), 200).body) for kind in ('locks', 'groups')}
     session = expect(open_raw(api, 60000), 201).json
-    expect(connection.request('GET', '/v1/znodes/'), *refusal)
+    expect(connection.request('GET', POLL), *refusal)
+    expect(connection.request('POST', '/v1/locks/a', b''), *refusal)
+    expect(connection.request('GET', '/readyz'), 200)
     for kind, token in tokens.items():
         assert connection.request('PUT', f'/v1/{kind}/{kind}?token={token}', b'').status in (200, 204)
+        assert connection.request('DELETE', f'/v1/{kind}/{kind}?token={token}').status in (200, 204)
     expect(connection.request('PUT', f'/v1/sessions/{session["id"]}', headers={'Curlew-Session': session['credential']}), 200)
-    assert metric(api, 'curlew_connections_refused_total') == 1
+    assert metric(api, 'curlew_connections_refused_total') == 2
+
+
+@pytest.mark.parametrize('ending', ['reply', 'reset'])
+def test_at_the_limit_a_connection_has_one_short_request_at_a_time(full, ending):
+    _, connection, _, refusal = full
+    upload = connection.begin('PUT', '/v1/znodes/a', b'bl', end=False)
+    expect(connection.request('GET', '/v1/znodes/'), *refusal)
+    expect(connection.request('GET', '/livez'), 200)
+    if ending == 'reply':
+        upload.send(b'ue')
+        expect(upload.response(), 201)
+    else:
+        upload.cancel()
+    expect(connection.request('GET', '/v1/znodes/'), 200)
 
 
 def test_at_the_limit_a_probe_succeeds_and_a_watch_gets_no_status(full):
@@ -155,7 +174,8 @@ def test_a_connection_above_the_limit_is_refused_without_http1(full):
 @pytest.mark.parametrize('ending', [b'', frame(Frame.DATA, payload=b'x')], ids=['close', 'error'])
 def test_the_end_of_a_connection_returns_exactly_its_streams(full, ending):
     api, connection, _, refusal = full
-    expect(connection.request('GET', '/v1/znodes/'), *refusal)
+    expect(connection.request('GET', POLL), *refusal)
+    connection.begin('PUT', '/v1/znodes/short', b'half', end=False)
     connection.send(ending)
     connection.close()
     await_metric(api, 'curlew_watchers', 0, kind='stream')
@@ -163,7 +183,7 @@ def test_the_end_of_a_connection_returns_exactly_its_streams(full, ending):
     with Connection(api.port) as again:
         for _ in range(5):
             watch(again)
-        expect(again.request('GET', '/v1/znodes/'), *refusal)
+        expect(again.request('GET', POLL), *refusal)
 
 
 # ---- Sizes ---------------------------------------------------------------------------------------
@@ -236,12 +256,16 @@ def test_a_head_of_many_megabytes_ends_only_its_stream(small):
 
 
 def test_endless_headers_end_the_connection(small):
+    """The node drops further input for a moment before it closes, so the client may get rid of all of it."""
     stream, head = small.prepare('GET', '/v1/znodes/')
     small.send(head[:4] + b'\0' + head[5:])  # without END_HEADERS
     field = b'\0\1a\x7e' + b'x' * 126
-    with pytest.raises(ConnectionError):
+    with contextlib.suppress(ConnectionError):
         for _ in range(6000):  # 96 MiB
             small.socket.sendall(frame(Frame.CONTINUATION, 0, stream.number, field * 126))
+        small.socket.settimeout(patience(2))  # far less than --request-timeout
+        while small.socket.recv(4096):
+            pass
 
 
 @pytest.mark.parametrize('announced', [True, False])
