@@ -32,6 +32,11 @@ enum file { CERTIFICATE, KEY, AUTHORITY, APART };
 
 static const char node_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
 static const char client_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+// The same with this side's order, in which AEAD comes before CBC, because HTTP/2 needs it. It is
+// for TLS 1.2 only: with 1.3, it would cost clients that have guessed another group a round trip.
+static const char tls12_priorities[] =
+    "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-AES-256-CBC:"
+    "+AES-256-CBC:%SERVER_PRECEDENCE";
 
 struct credentials {
     atomic_uint references;
@@ -44,13 +49,14 @@ struct tls_context {
     struct tls_settings settings;
     bool mutual;            // both sides are nodes
     gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
-    gnutls_priority_t priorities;
+    gnutls_priority_t priorities, tls12_priorities;
     pthread_mutex_t lock; // protects the pointer `credentials`
     struct credentials *credentials;
 };
 
 struct tls {
     gnutls_session_t session;
+    const struct tls_context *context; // used only during the handshake
     struct credentials *credentials;
     int fd;
     int error;            // errno of the last read or write on fd
@@ -290,6 +296,7 @@ enum error tls_context_open(const struct tls_settings *settings, struct loader *
     pthread_mutex_init(&made->lock, NULL);
     ASSERT(gnutls_priority_init(&made->priorities,
                                 made->mutual ? node_priorities : client_priorities, NULL) == 0);
+    ASSERT(gnutls_priority_init(&made->tls12_priorities, tls12_priorities, NULL) == 0);
     if (settings->authority == NULL)
         ASSERT(gnutls_session_ticket_key_generate(&made->tickets) == 0);
     enum error error = loader_add(loader, &use, failure);
@@ -327,6 +334,7 @@ void tls_context_free(struct tls_context *context)
         gnutls_memset(context->tickets.data, 0, context->tickets.size);
     gnutls_free(context->tickets.data);
     gnutls_priority_deinit(context->priorities);
+    gnutls_priority_deinit(context->tls12_priorities);
     pthread_mutex_destroy(&context->lock);
     free(context);
 }
@@ -442,15 +450,26 @@ static int check_client(gnutls_session_t session)
     return code == 0 && tls->wrong == 0 ? 0 : GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR;
 }
 
+// Runs when the version is known, and before the cipher is chosen.
+static int choose_priorities(gnutls_session_t session)
+{
+    const struct tls *tls = gnutls_session_get_ptr(session);
+
+    if (gnutls_protocol_get_version(session) != GNUTLS_TLS1_2)
+        return 0;
+    return gnutls_priority_set(session, tls->context->tls12_priorities);
+}
+
 // Sets up a connection from a client. Session tickets are enabled only without client certificates,
 // because a ticket could outlive the certificate.
 static void set_up_client_tls(struct tls *tls, const struct tls_context *context)
 {
+    gnutls_session_set_ptr(tls->session, tls);
+    gnutls_handshake_set_post_client_hello_function(tls->session, choose_priorities);
     if (context->settings.authority == NULL) {
         ASSERT(gnutls_session_ticket_enable_server(tls->session, &context->tickets) == 0);
         return;
     }
-    gnutls_session_set_ptr(tls->session, tls);
     gnutls_certificate_server_set_request(tls->session, context->settings.needs_certificate
                                                             ? GNUTLS_CERT_REQUIRE
                                                             : GNUTLS_CERT_REQUEST);
@@ -490,6 +509,7 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
         flags |= GNUTLS_NO_TICKETS;
     struct tls *tls = memory_zalloc(sizeof *tls);
     tls->fd = fd;
+    tls->context = context;
     tls->credentials = acquire(context);
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);

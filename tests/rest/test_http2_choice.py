@@ -128,6 +128,22 @@ def test_tls_1_2_without_an_aead_cipher_serves_only_http1(nodes, files):
             assert connection.begin('GET', '/livez').end() == 'closed' and connection.goaway == (0, Code.INADEQUATE_SECURITY)
 
 
+@pytest.mark.parametrize('cbc', ['ECDHE-ECDSA-AES128-SHA', 'ECDHE-ECDSA-AES256-SHA'])
+def test_the_node_prefers_an_aead_cipher_with_tls_1_2(nodes, files, cbc):
+    tls = offering(files, *BOTH)
+    tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    tls.set_ciphers(f'{cbc}:ECDHE-ECDSA-AES128-GCM-SHA256')
+    assert served(nodes['prefer'].port, tls) == 'h2'
+
+
+def test_with_tls_1_3_the_node_takes_the_group_that_the_client_has_guessed(nodes, files):
+    """A node that insisted on its own order would ask for a second ClientHello."""
+    tls, messages = offering(files, *BOTH), []
+    tls._msg_callback = lambda _connection, _direction, _version, _content, kind, _data: messages.append(kind)
+    assert served(nodes['prefer'].port, tls) == 'h2'
+    assert messages.count(ssl._TLSMessageType.CLIENT_HELLO) == 1
+
+
 def test_other_machines_need_tls_except_for_probes(start, with_tls, files):
     """The scheme that a request claims does not count."""
     address, tls = own_address(), offering(files, 'h2')
