@@ -74,8 +74,10 @@ void zk_client_notify(struct zk_client *client, const struct zk_notification *ne
     jute_put_bytes(into, news->path, news->length);
     jute_reply_end(&reply);
     counter_add(&client->ports->service->sent, 1);
-    if (zk_client_unread(client) + zk_long_read_bytes(read, client) > UNREAD_MAX)
-        client->phase = ZK_LOST;
+    if (zk_client_unread(client) + zk_long_read_bytes(read, client) <= UNREAD_MAX)
+        return;
+    zk_refusal_log(client, ZK_REFUSED_UNREAD, "it does not read its events");
+    client->phase = ZK_LOST;
 }
 
 void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns)
@@ -118,6 +120,9 @@ bool zk_client_account(struct zk_client *client)
         budget_give(budget, client->held - holds);
     if (granted)
         client->held = holds;
+    else
+        zk_refusal_log(client, ZK_REFUSED_MEMORY,
+                       "the memory for requests and unread replies is full");
     return granted;
 }
 

@@ -57,11 +57,20 @@ struct zk_ports {
     void (*submit)(void *context, struct submission *submission);
     // Hands a completed submission back to the worker, which calls zk_queue_settle. Thread: any.
     void (*completed)(void *context, struct zk_pending *pending);
-    // Hands a client whose read barrier has completed back to the worker, which calls
+    // Hands a client whose read barrier or login step has completed back to the worker, which calls
     // zk_conversation_pass. Thread: any.
     void (*passed)(void *context, struct zk_client *client);
     // Reports that the client now has its session.
     void (*joined)(void *context, struct zk_client *client);
+};
+
+// The state of the SASL exchange: logins.h.
+struct zk_login {
+    struct sasl_login *exchange; // NULL: none is under way
+    bool waits;                  // for the thread that checks tickets
+    bool has_result;             // that thread has finished, and the client has no reply yet
+    uint64_t asked_ns;           // when the wait began
+    uint64_t expected_until_ns;  // see zk_login_is_expected
 };
 
 struct zk_client {
@@ -84,7 +93,7 @@ struct zk_client {
     size_t waiting_count;
     size_t waiting_bytes;
     size_t submitted_bytes; // of the commands in flight
-    size_t under_way;       // submissions and barriers in flight
+    size_t under_way;       // submissions, barriers and login steps in flight
     size_t held;            // bytes counted in the budget (edge/clients/budget.h)
     uint64_t asked_ns;      // when the next request arrived; 0: there is none
     bool asks;              // a barrier is in flight for the next request
@@ -96,15 +105,19 @@ struct zk_client {
     struct read_wait read;
     enum error read_outcome;
     bool ignores_input;  // it has sent its last request; later ones are not handled
+    bool is_leaving;     // the node stops, so only a login is finished
     uint64_t connect_ns; // when its connect request arrived
     bool has_read_only;
     uint64_t last_zxid; // from its connect request
     uint64_t zxid;      // the highest zxid sent to it
     struct zk_identity identity;
-    bool is_anonymous; // counted in the limit on anonymous clients
-    bool is_new;       // if the client is anonymous, its session ends with this connection
-    bool has_bound;    // its takeover of the session has succeeded
-    uint64_t session;  // 0: none yet
+    struct zk_login login;
+    bool is_anonymous;           // it has had no rights so far
+    bool is_counted;             // in the limit on anonymous clients
+    uint64_t anonymous_until_ns; // it must have rights by then
+    bool is_new;      // if the client is anonymous, its session ends with this connection
+    bool has_bound;   // its takeover of the session has succeeded
+    uint64_t session; // 0: none yet
     uint64_t tenure;
     uint32_t timeout_ms;
     struct session_binding binding;

@@ -10,6 +10,7 @@
 #include "storage/command/acl.h"
 #include "zookeeper/auditing.h"
 #include "zookeeper/handshake.h"
+#include "zookeeper/logins.h"
 #include "zookeeper/queue.h"
 #include "zookeeper/quotas.h"
 #include "zookeeper/read.h"
@@ -41,16 +42,24 @@ static int32_t announced(const struct zk_client *client)
     return jute_int(&reader);
 }
 
+static size_t frame_max(const struct zk_client *client)
+{
+    return client->phase == ZK_CONNECTING ? CONNECT_FRAME_MAX
+                                          : client->ports->service->settings.request_bytes;
+}
+
 // Finds the next complete frame. An invalid length ends the connection.
 static bool next_frame(struct zk_client *client, struct frame *frame)
 {
     size_t there = client->in.length - client->taken;
-    int32_t most = client->phase == ZK_CONNECTING ? CONNECT_FRAME_MAX : ZK_FRAME_MAX;
 
     if (there < 4)
         return false;
     int32_t length = announced(client);
-    if (length < 0 || length > most) {
+    if (length < 0 || (size_t)length > frame_max(client)) {
+        bool is_request = length > 0 && client->phase != ZK_CONNECTING;
+        zk_refusal_log(client, is_request ? ZK_REFUSED_SIZE : ZK_REFUSED_MALFORMED,
+                       "it has %d bytes, and the limit is %zu", length, frame_max(client));
         client->phase = ZK_LOST;
         return false;
     }
@@ -123,6 +132,10 @@ static void pass(struct read_wait *wait, enum error error)
 
 void zk_conversation_pass(struct zk_client *client)
 {
+    if (client->login.waits) {
+        zk_login_resume(client);
+        return;
+    }
     atomic_fetch_sub(&client->ports->service->syncs, 1);
     client->under_way--;
     client->asks = false;
@@ -154,30 +167,37 @@ static bool has_caught_up(struct zk_client *client)
 
 // ---- Identity -----------------------------------------------------------------------------------
 
+static bool is_scheme(struct jute_bytes scheme, const char *name)
+{
+    return scheme.length == strlen(name) && memcmp(scheme.data, name, scheme.length) == 0;
+}
+
 // As in ZooKeeper, an unknown credential is accepted, because clients use passwords for access
 // lists. A token that was just created must work, so a closed node first waits at a read barrier.
 static enum zk_progress authenticate(struct zk_client *client, struct zk_call *call,
                                      struct view *view)
 {
-    const struct zk_service *service = client->ports->service;
-
     jute_int(&call->rest); // a type, which is always 0
     struct jute_bytes scheme = jute_bytes(&call->rest), credential = jute_bytes(&call->rest);
-    if (scheme.length != 6 || memcmp(scheme.data, "digest", 6) != 0)
+    if (is_scheme(scheme, "x509") && client->identity.principal.requester.subject_length > 0)
+        return answer(client, call, ZK_OK, false); // the certificate counts already
+    if (!is_scheme(scheme, "digest")) {
+        zk_refusal_log(client, ZK_REFUSED_SCHEME, "addauth does not have the scheme digest");
         return answer(client, call, ZK_AUTH_FAILED, true);
+    }
     if (client->identity.closed && !has_caught_up(client))
         return ZK_WAITS;
     if (view == NULL)
         return ZK_NEEDS_VIEW;
-    enum error error = zk_identity_authenticate(&client->identity, service, view,
+    enum error error = zk_identity_authenticate(&client->identity, view,
                                                 (const char *)credential.data, credential.length);
-    if (error == ERROR_ACCESS_FULL)
+    if (error == ERROR_ACCESS_FULL) {
+        zk_refusal_log(client, ZK_REFUSED_DIGESTS, "its digests do not fit into an access list");
         return answer(client, call, ZK_AUTH_FAILED, true);
-    if (error != ERROR_OK) {
-        client->phase = ZK_LOST;
-        return ZK_WAITS;
     }
-    if (!zk_join_count(client)) {
+    if (error == ERROR_NO_AUTH) {
+        zk_refusal_log(client, ZK_REFUSED_TOKEN_NAME, "its token comes with another user's name");
+    } else if (error != ERROR_OK || !zk_join_count(client)) {
         client->phase = ZK_LOST;
         return ZK_WAITS;
     }
@@ -425,14 +445,17 @@ static bool is_too_fast(struct zk_client *client, int32_t type)
     const struct principal *principal = &client->identity.principal;
     struct rates *rates = &client->ports->service->frontend->rates;
 
-    if (type == ZK_PING || type == ZK_AUTH || type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES ||
-        type == ZK_SET_WATCHES2)
+    if (type == ZK_PING || type == ZK_AUTH || type == ZK_SASL || type == ZK_CLOSE_SESSION ||
+        type == ZK_SET_WATCHES || type == ZK_SET_WATCHES2)
         return false;
-    if (!client->paced)
-        client->is_too_fast =
-            principal->requests_per_s != 0 &&
-            !rates_take(rates, principal->requester.user, principal->requests_per_s);
+    if (client->paced)
+        return client->is_too_fast;
     client->paced = true;
+    client->is_too_fast = principal->requests_per_s != 0 &&
+                          !rates_take(rates, principal->requester.user, principal->requests_per_s);
+    if (client->is_too_fast)
+        zk_refusal_log(client, ZK_REFUSED_RATE, "the user %s sends more than %u requests a second",
+                       principal->name, principal->requests_per_s);
     return client->is_too_fast;
 }
 
@@ -442,10 +465,18 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     struct zk_call call;
 
     if (frame->length < HEADER_BYTES) {
+        zk_refusal_log(client, ZK_REFUSED_MALFORMED, "its header is cut off");
         client->phase = ZK_LOST;
         return ZK_WAITS;
     }
     enum zk_error error = zk_call_read(frame->data, frame->length, &call);
+    if (call.type != ZK_SASL)
+        client->login.expected_until_ns = 0;
+    if (call.type != ZK_SASL && client->is_leaving)
+        return ZK_WAITS;
+    if (error != ZK_OK)
+        zk_refusal_log(client, ZK_REFUSED_MALFORMED, "its type, %d, is unknown, or it is cut off",
+                       call.type);
     if (error == ZK_OK && is_too_fast(client, call.type))
         error = ZK_THROTTLED_OP;
     if (error != ZK_OK) // like ZooKeeper, treat an unknown type as another protocol and close
@@ -458,7 +489,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     case ZK_AUTH:
         return authenticate(client, &call, view);
     case ZK_SASL:
-        return answer(client, &call, ZK_AUTH_FAILED, true);
+        return zk_login_handle(client, &call, view);
     case ZK_CLOSE_SESSION:
         zk_queue_close_session(client, call.xid);
         return ZK_CONTINUES;
@@ -553,8 +584,9 @@ bool zk_conversation_wants_input(const struct zk_client *client)
 {
     size_t there = client->in.length;
 
-    // The frame's length has not been validated yet, and may exceed ZK_FRAME_MAX.
-    return there < INPUT_MAX || (there < 4 + ZK_FRAME_MAX && there < 4 + (size_t)announced(client));
+    // The frame's length has not been validated yet.
+    return there < INPUT_MAX ||
+           (there < 4 + frame_max(client) && there < 4 + (size_t)announced(client));
 }
 
 void zk_conversation_leave(struct zk_client *client)
@@ -563,7 +595,41 @@ void zk_conversation_leave(struct zk_client *client)
         counter_add(&client->ports->service->dropped, 1);
     if (client->is_anonymous && client->is_new && client->session != 0)
         zk_queue_close_session(client, 0);
-    if (client->is_anonymous)
+    if (client->is_counted)
         admission_leave(client->ports->service->anonymous_clients, &client->transport.address.any);
-    client->is_anonymous = false;
+    client->is_anonymous = client->is_counted = false;
+    zk_login_end(client);
+}
+
+enum zk_progress zk_conversation_drain(struct zk_client *client, struct view *view)
+{
+    enum zk_progress progress = ZK_WAITS;
+
+    client->is_leaving = true;
+    if (zk_login_is_expected(client, clock_monotonic_ns()))
+        progress = zk_conversation_run(client, view);
+    if (zk_login_is_expected(client, clock_monotonic_ns()))
+        return progress;
+    bool quiet = fifo_empty(&client->waiting) && !client->asks;
+    if (quiet && client->phase != ZK_HALF_CLOSED && client->phase != ZK_LOST)
+        client->phase = ZK_CLOSING;
+    return ZK_WAITS;
+}
+
+// The time for which a client waits for its ticket to be checked does not count against it.
+uint64_t zk_conversation_deadline(const struct zk_client *client)
+{
+    if (client->phase != ZK_SERVED)
+        return 0;
+    return client->is_counted ? client->anonymous_until_ns
+                              : client->heard_ns + client->timeout_ms * UINT64_C(1000000);
+}
+
+// A session in which a client has found no rights is of no use, so it ends with the connection.
+void zk_conversation_expire(struct zk_client *client)
+{
+    if (client->phase != ZK_SERVED || !client->is_counted)
+        return;
+    zk_join_check_grants(client);
+    client->is_new = true;
 }

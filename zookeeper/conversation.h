@@ -20,3 +20,10 @@ bool zk_conversation_wants_input(const struct zk_client *client);
 // that such clients cannot fill the state. So does a session that it has taken over, if it had time
 // to authenticate. Otherwise a client whose user is deleted could keep its locks by reconnecting.
 void zk_conversation_leave(struct zk_client *client);
+// Replaces zk_conversation_run while the node stops. Handles no new requests except those of a
+// login, and closes the connection once all others are answered.
+enum zk_progress zk_conversation_drain(struct zk_client *client, struct view *view);
+// Returns when the client has been silent or anonymous for too long, or 0 if it is not served.
+uint64_t zk_conversation_deadline(const struct zk_client *client);
+// Call it before a connection is closed because of a deadline.
+void zk_conversation_expire(struct zk_client *client);

@@ -16,6 +16,7 @@
 #include "edge/access/credential.h"
 #include "edge/monitor.h"
 #include "edge/clients/rebind.h"
+#include "storage/command/format.h"
 #include "storage/view/sessions.h"
 
 // Bounds of the wait for a session without a majority.
@@ -133,30 +134,67 @@ static bool is_transport_allowed(const struct zk_client *client)
            client_address_is_local(&client->transport.address);
 }
 
+// A client whose ticket waits to be checked is not counted. Otherwise a keytab that hangs would
+// keep out the clients with a token or a password too.
 bool zk_join_count(struct zk_client *client)
 {
     struct admission *anonymous_clients = client->ports->service->anonymous_clients;
+    const struct sockaddr *address = &client->transport.address.any;
     bool anonymous = zk_identity_is_anonymous(&client->identity);
+    bool counts = anonymous && !client->login.waits;
 
-    if (anonymous && !client->is_anonymous &&
-        admission_enter(anonymous_clients, &client->transport.address.any) != ERROR_OK)
-        return false;
-    if (!anonymous && client->is_anonymous)
-        admission_leave(anonymous_clients, &client->transport.address.any);
+    if (counts && !client->is_anonymous) {
+        if (admission_enter(anonymous_clients, address) != ERROR_OK) {
+            zk_refusal_log(client, ZK_REFUSED_ANONYMOUS_FULL,
+                           "too many other clients have not authenticated yet");
+            return false;
+        }
+    } else if (counts && !client->is_counted) {
+        admission_keep(anonymous_clients, address);
+    } else if (!counts && client->is_counted) {
+        admission_leave(anonymous_clients, address);
+    }
     client->is_anonymous = anonymous;
+    client->is_counted = counts;
     return true;
+}
+
+void zk_join_check_grants(const struct zk_client *client)
+{
+    const struct zk_identity *identity = &client->identity;
+
+    if (client->is_anonymous && identity->login != NULL)
+        zk_refusal_log(client, ZK_REFUSED_NO_GRANTS, "no user has the login %s", identity->login);
+    else if (client->is_anonymous && identity->java_subject != NULL)
+        zk_refusal_log(client, ZK_REFUSED_NO_GRANTS, "no user has the certificate %s",
+                       identity->subject != NULL ? identity->subject : identity->java_subject);
+    else if (client->is_anonymous)
+        zk_refusal_log(client, ZK_REFUSED_NO_CREDENTIAL,
+                       "the node is closed, and the client has not authenticated");
+}
+
+// Before a new cluster's first switch, a login would get AuthFailed, which is final.
+static bool is_serving(const struct zk_service *service, struct view *view)
+{
+    return view != NULL && monitor_takes_clients(&service->backend, service->frontend) &&
+           !monitor_awaits_first_switch(&service->backend);
 }
 
 // A refused client tries another node.
 static bool is_admitted(struct zk_client *client, struct view *view)
 {
-    const struct zk_service *service = client->ports->service;
-
-    if (view == NULL || !is_transport_allowed(client) ||
-        !monitor_takes_clients(&service->backend, service->frontend) ||
-        zk_identity_begin(&client->identity, view) != ERROR_OK)
+    if (!is_transport_allowed(client)) {
+        zk_refusal_log(client, ZK_REFUSED_PLAIN, "it is on another machine, and does not use TLS");
         return false;
-    return zk_join_count(client);
+    }
+    if (!is_serving(client->ports->service, view)) {
+        zk_refusal_log(client, ZK_REFUSED_NOT_SERVING,
+                       "the node is starting, is stopping, or has no contact with a majority");
+        return false;
+    }
+    if (client->identity.java_subject != NULL && view_position(view)->format < FORMAT_20)
+        zk_refusal_log(client, ZK_REFUSED_CERTIFICATE_FORMAT, "--tls-client-auth needs format 20");
+    return zk_identity_renew(&client->identity, view) == ERROR_OK && zk_join_count(client);
 }
 
 void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view,
@@ -165,7 +203,10 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
     const struct zk_service *service = client->ports->service;
     struct zk_hello hello;
 
-    if (!zk_hello_read(frame, length, &hello) || !is_admitted(client, view)) {
+    bool is_hello = zk_hello_read(frame, length, &hello);
+    if (!is_hello)
+        zk_refusal_log(client, ZK_REFUSED_MALFORMED, "its handshake is cut off");
+    if (!is_hello || !is_admitted(client, view)) {
         client->phase = ZK_LOST;
         return;
     }
@@ -230,8 +271,11 @@ void zk_join_claim(struct zk_client *client, struct view *view, struct buffer *c
     struct session_info info;
     enum error error = view_session(view, client->session, &info);
 
-    if (error == ERROR_SESSION_EXPIRED ||
-        (error == ERROR_OK && client->last_zxid > view_position(view)->zxid)) {
+    if (error == ERROR_SESSION_EXPIRED) {
+        refuse(client);
+    } else if (error == ERROR_OK && client->last_zxid > view_position(view)->zxid) {
+        zk_refusal_log(client, ZK_REFUSED_FOREIGN_ZXID,
+                       "it has seen a later change than this cluster has");
         refuse(client);
     } else if (error == ERROR_OK && !client->has_bound) {
         bind_session(client, info.generation, command);

@@ -16,6 +16,8 @@ void zk_join_settle(struct zk_client *client, const struct zk_pending *pending);
 // Updates whether the client counts towards the limit on anonymous clients. Returns false if that
 // limit refuses it.
 bool zk_join_count(struct zk_client *client);
+// Logs what the client lacks, if it has no rights.
+void zk_join_check_grants(const struct zk_client *client);
 // Completes the takeover of a session, unless another connection has taken it over since. If the
 // phase is ZK_JOINING afterwards, the takeover needs another attempt: the caller must submit
 // `command`.

@@ -4,18 +4,45 @@
 
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "edge/access/access_mode.h"
 #include "edge/access/token.h"
+#include "storage/command/acl.h"
+#include "storage/command/format.h"
+#include "storage/command/logins.h"
 #include "storage/view/access.h"
 
 #define SUPER "super" // ZooKeeper's name for root
+
+void zk_identity_init(struct zk_identity *identity, const struct zookeeper_settings *settings,
+                      const struct client_address *address)
+{
+    struct requester *requester = &identity->principal.requester;
+    const char *proven = settings->takes_certificates ? address->java_subject : NULL;
+
+    identity->settings = settings;
+    identity->closed = access_mode_is_closed(settings->access_mode, address);
+    requester->address_length = client_address_bytes(address, requester->address);
+    if (proven != NULL && acl_is_id(SCHEME_X509, proven, strlen(proven))) {
+        identity->subject = address->subject;
+        identity->java_subject = proven;
+    }
+}
 
 void zk_identity_deinit(struct zk_identity *identity)
 {
     principal_deinit(&identity->principal);
     buffer_deinit(&identity->digests);
+    free(identity->login);
+}
+
+// Commands of earlier formats cannot carry a subject.
+static bool has_certificate(const struct zk_identity *identity, struct view *view)
+{
+    return identity->java_subject != NULL && view_position(view)->format >= FORMAT_20;
 }
 
 static enum error become(struct zk_identity *identity, struct view *view,
@@ -27,22 +54,46 @@ static enum error become(struct zk_identity *identity, struct view *view,
     asked.address_length = identity->principal.requester.address_length;
     asked.digests = identity->digests.data;
     asked.digests_length = identity->digests.length;
+    if (identity->login != NULL) {
+        asked.sasl = identity->login + strlen(LOGIN_SASL);
+        asked.sasl_length = strlen(asked.sasl);
+    }
+    if (has_certificate(identity, view)) {
+        asked.subject = identity->java_subject;
+        asked.subject_length = strlen(asked.subject);
+    }
     return view_principal(view, &asked, &identity->principal);
 }
 
-enum error zk_identity_begin(struct zk_identity *identity, struct view *view)
+// Applies the rules 2 to 5.
+static enum error find_user(struct zk_identity *identity, struct view *view)
 {
-    struct requester requester = {.kind = REQUESTER_OPEN};
+    const char *login = identity->login, *login_user = identity->settings->login_user;
+    bool certified = has_certificate(identity, view);
+    const char *credential = login;
+    struct requester requester = {.kind = REQUESTER_USER};
+    enum error error = ERROR_NOT_FOUND;
     struct user user;
 
-    if (identity->closed) {
-        enum error error = view_user(view, USER_ANONYMOUS, strlen(USER_ANONYMOUS), &user);
-        if (error != ERROR_OK && error != ERROR_NOT_FOUND)
-            return error;
-        requester =
-            (struct requester){.kind = error == ERROR_OK ? REQUESTER_USER : REQUESTER_ANONYMOUS,
-                               .user = error == ERROR_OK ? user.id : 0};
+    if (login != NULL)
+        error = view_user_of_login(view, login, strlen(login), &user);
+    if (error == ERROR_NOT_FOUND && certified && identity->subject != NULL) {
+        credential = identity->subject;
+        error = view_user_of_subject(view, credential, strlen(credential), &user);
     }
+    if (error == ERROR_OK)
+        requester.credential = requester_credential(credential, strlen(credential));
+    if (error == ERROR_NOT_FOUND && (login != NULL || certified) && login_user != NULL)
+        error = view_user(view, login_user, strlen(login_user), &user);
+    if (error == ERROR_NOT_FOUND && identity->closed)
+        error = view_user(view, USER_ANONYMOUS, strlen(USER_ANONYMOUS), &user);
+    if (error == ERROR_OK)
+        requester.user = user.id;
+    else if (error == ERROR_NOT_FOUND)
+        requester =
+            (struct requester){.kind = identity->closed ? REQUESTER_ANONYMOUS : REQUESTER_OPEN};
+    else
+        return error;
     return become(identity, view, &requester);
 }
 
@@ -96,7 +147,7 @@ static bool is_named(const char *name, const char *credential, size_t length)
     return strlen(name) == length && memcmp(name, credential, length) == 0;
 }
 
-// A token that is presented with another user's name is ignored, and no digest of it is kept.
+// No digest is kept of a token that is presented with another user's name.
 static enum error authenticate_token(struct zk_identity *identity, struct view *view,
                                      const struct token *token, const char *name,
                                      size_t name_length)
@@ -106,19 +157,20 @@ static enum error authenticate_token(struct zk_identity *identity, struct view *
     struct principal shown = {0};
 
     enum error error = view_principal(view, &requester, &shown);
-    if (error == ERROR_OK && is_named(shown.name, name, name_length))
-        error = become(identity, view, &requester);
+    if (error == ERROR_OK)
+        error = is_named(shown.name, name, name_length) ? become(identity, view, &requester)
+                                                        : ERROR_NO_AUTH;
     principal_deinit(&shown);
     return error == ERROR_UNAUTHENTICATED ? ERROR_OK : error;
 }
 
-enum error zk_identity_authenticate(struct zk_identity *identity, const struct zk_service *service,
-                                    struct view *view, const char *credential, size_t length)
+enum error zk_identity_authenticate(struct zk_identity *identity, struct view *view,
+                                    const char *credential, size_t length)
 {
     const char *colon = length > 0 ? memchr(credential, ':', length) : NULL;
     size_t name_length = colon != NULL ? (size_t)(colon - credential) : length;
     size_t token_length = colon != NULL ? length - name_length - 1 : 0;
-    struct root_token *root = service->settings.access_mode->root;
+    struct root_token *root = identity->settings->access_mode->root;
     uint8_t hash[TOKEN_HASH_BYTES];
     struct token token;
 
@@ -129,7 +181,7 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
     if (root_token_is(root, colon + 1, token_length)) {
         if (!is_named(USER_ROOT, credential, name_length) &&
             !is_named(SUPER, credential, name_length))
-            return ERROR_OK;
+            return ERROR_NO_AUTH;
         identity->root_generation = generation;
         return become(identity, view, &(struct requester){.kind = REQUESTER_ROOT});
     }
@@ -141,20 +193,28 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
                              : authenticate_token(identity, view, &token, credential, name_length);
 }
 
-enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
+enum error zk_identity_log_in(struct zk_identity *identity, struct view *view, const char *name)
 {
-    const struct requester requester = identity->principal.requester;
-
-    if (requester.kind == REQUESTER_ANONYMOUS ||
-        (requester.kind == REQUESTER_USER && requester.token == 0))
-        return zk_identity_begin(identity, view);
-    return become(identity, view, &requester);
+    identity->login = memory_format(LOGIN_SASL "%s", name);
+    return zk_identity_renew(identity, view);
 }
 
-bool zk_identity_is_outdated(const struct zk_identity *identity, const struct zk_service *service)
+enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
+{
+    struct requester requester = identity->principal.requester;
+
+    requester.credential = 0; // without it, the client only gets another user
+    enum error error = become(identity, view, &requester);
+    if (error != ERROR_OK || requester.kind == REQUESTER_ROOT || requester.token != 0)
+        return error;
+    return find_user(identity, view);
+}
+
+bool zk_identity_is_outdated(const struct zk_identity *identity)
 {
     return identity->principal.requester.kind == REQUESTER_ROOT &&
-           identity->root_generation != root_token_generation(service->settings.access_mode->root);
+           identity->root_generation !=
+               root_token_generation(identity->settings->access_mode->root);
 }
 
 bool zk_identity_reads(const struct zk_identity *identity, const char *path, size_t length)

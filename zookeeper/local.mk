@@ -10,12 +10,16 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/identity.c zookeeper/identity.h \
 	zookeeper/handshake.c zookeeper/handshake.h \
 	zookeeper/jute.c zookeeper/jute.h \
+	zookeeper/logins.c zookeeper/logins.h \
 	zookeeper/long_read.c zookeeper/long_read.h \
 	zookeeper/queue.c zookeeper/queue.h \
 	zookeeper/quota_text.c zookeeper/quota_text.h \
 	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
-	zookeeper/sasl/sasl.h \
+	zookeeper/refusals.c zookeeper/refusals.h \
+	zookeeper/sasl/digest.c zookeeper/sasl/kerberos.c zookeeper/sasl/login.h zookeeper/sasl/mechanisms.h \
+	zookeeper/sasl/passwords.c zookeeper/sasl/passwords.h \
+	zookeeper/sasl/sasl.c zookeeper/sasl/sasl.h \
 	zookeeper/service.h zookeeper/settings.h \
 	zookeeper/watching.c zookeeper/watching.h \
 	zookeeper/watches.c zookeeper/watches.h \

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "edge/access/access_mode.h"
+#include "zookeeper/sasl/sasl.h"
 
 struct zookeeper_settings {
     uint32_t workers;          // threads, >= 1
@@ -10,6 +11,10 @@ struct zookeeper_settings {
     uint64_t container_ms;     // how long a container stays without children
     uint32_t timeout_least_ms; // a client's requested session timeout is clamped to these two
     uint32_t timeout_most_ms;
-    bool needs_tls;                        // clients on other machines need TLS to get a session
+    uint32_t request_bytes;  // of a request after its length, like jute.maxbuffer
+    bool takes_certificates; // a certificate identifies its client
+    const char *login_user;  // has the grants of proven clients without a user; NULL: none
+    struct sasl *sasl;       // borrowed
+    bool needs_tls;          // clients on other machines need TLS to get a session
     const struct access_mode *access_mode; // the access mode; borrowed
 };

@@ -31,8 +31,10 @@ enum zk_error zk_watching_admit(struct zk_client *client, const struct zk_call *
         return ZK_NO_AUTH; // it would get no events, and use up memory that others need
     zk_watches_charge(client->ports->watches, &client->watcher,
                       client->identity.principal.requester.user);
-    return zk_watches_have_room(client->ports->watches, &client->watcher) ? ZK_OK
-                                                                          : ZK_OPERATION_TIMEOUT;
+    if (zk_watches_have_room(client->ports->watches, &client->watcher))
+        return ZK_OK;
+    zk_refusal_log(client, ZK_REFUSED_WATCHES, "the memory for its watches is full");
+    return ZK_OPERATION_TIMEOUT;
 }
 
 void zk_watching_begin(struct zk_client *client, const struct zk_call *call, enum zk_error error)

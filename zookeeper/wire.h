@@ -92,5 +92,4 @@ enum {
     ZK_PERMISSIONS_ALL = 31,
     ZK_PERMISSIONS_READ = 1,
     ZK_PASSWORD_BYTES = 16,
-    ZK_FRAME_MAX = 0xfffff, // bytes of a request after its length, like jute.maxbuffer
 };

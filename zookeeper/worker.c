@@ -23,6 +23,7 @@
 #include "storage/view/changes.h"
 #include "zookeeper/conversation.h"
 #include "zookeeper/handshake.h"
+#include "zookeeper/logins.h"
 #include "zookeeper/queue.h"
 
 enum {
@@ -76,6 +77,7 @@ struct zk_worker {
     uint64_t last_id;
     uint64_t next_tick_ns;
     uint64_t access_zxid; // the clients' identities reflect access changes up to here
+    uint32_t format;      // and this format
     uint64_t noted;       // there is new work once `service->answered` exceeds this
     bool behind;          // the newest view was ahead of `service->answered`
     bool checks;          // check users and tokens even without a request
@@ -214,11 +216,7 @@ static void add_client(struct zk_worker *worker, const struct new_socket *new_so
     struct buffer *early = &client->transport.early;
 
     client->transport = new_socket->transport;
-    struct requester *requester = &client->identity.principal.requester;
-    requester->address_length =
-        client_address_bytes(&client->transport.address, requester->address);
-    client->identity.closed =
-        access_mode_is_closed(worker->service->settings.access_mode, &client->transport.address);
+    zk_identity_init(&client->identity, &worker->service->settings, &client->transport.address);
     client->ports = &worker->ports;
     client->watcher.id = ++worker->last_id;
     client->polled = event.events;
@@ -282,8 +280,9 @@ static void joined(void *context, struct zk_client *client)
         suspect(worker, before);
     map_put(&worker->sessions, client->session, client);
     zk_client_hear(client, clock_monotonic_ns());
-    uint64_t wait_ms = client->is_anonymous ? CONNECT_MS : client->timeout_ms;
-    set_deadline(worker, client, client->heard_ns + wait_ms * NS_PER_MS);
+    zk_login_expect(client);
+    client->anonymous_until_ns = client->heard_ns + CONNECT_MS * NS_PER_MS;
+    set_deadline(worker, client, zk_conversation_deadline(client));
 }
 
 // ---- Sockets -----------------------------------------------------------------------------------
@@ -479,40 +478,32 @@ static void check_sessions(struct zk_worker *worker, struct view *view)
     }
 }
 
-// Returns whether the client acted as the user `anonymous`, and that user has been deleted.
+// Returns whether the client had rights, and no longer has a user.
 static bool has_lost_user(const struct zk_client *client)
 {
     return !client->is_anonymous && zk_identity_is_anonymous(&client->identity);
 }
 
-// After users or tokens change, closes clients whose token is gone before they get more events.
+// After users or tokens change, closes clients whose token or user is gone before they get more
+// events. A new format can make certificates count.
 static void renew_identities(struct zk_worker *worker, struct view *view)
 {
-    uint64_t changed = view_position(view)->access_zxid;
+    const struct state_position *position = view_position(view);
     struct zk_client *client;
 
-    if (worker->access_zxid == changed)
+    if (worker->access_zxid == position->access_zxid && worker->format == position->format)
         return;
-    worker->access_zxid = changed;
+    worker->access_zxid = position->access_zxid;
+    worker->format = position->format;
     LIST_FOREACH (client, &worker->clients, link) {
-        if (client->phase == ZK_CONNECTING ||
-            (zk_identity_renew(&client->identity, view) == ERROR_OK && !has_lost_user(client)))
-            continue;
-        lose(worker, client);
+        if (client->phase != ZK_CONNECTING &&
+            (zk_identity_renew(&client->identity, view) != ERROR_OK || has_lost_user(client) ||
+             !zk_join_count(client)))
+            lose(worker, client);
     }
 }
 
 // ---- Iterations --------------------------------------------------------------------------------
-
-// During a stop: handles no new requests, and closes the connection once all others are answered.
-static enum zk_progress drain_client(struct zk_client *client)
-{
-    bool quiet = fifo_empty(&client->waiting) && !client->asks;
-
-    if (quiet && client->phase != ZK_HALF_CLOSED && client->phase != ZK_LOST)
-        client->phase = ZK_CLOSING;
-    return ZK_WAITS;
-}
 
 // Always runs at least one client, or those that need no view could block the others for ever.
 static void run_due(struct zk_worker *worker, struct view *view)
@@ -528,7 +519,7 @@ static void run_due(struct zk_worker *worker, struct view *view)
             continue;
         }
         enum zk_progress progress =
-            worker->ends ? drain_client(client) : zk_conversation_run(client, view);
+            worker->ends ? zk_conversation_drain(client, view) : zk_conversation_run(client, view);
         if (progress != ZK_WAITS)
             make_due(worker, client);
         touch(worker, client);
@@ -571,13 +562,20 @@ static bool has_new_changes(const struct zk_worker *worker)
     return listens && atomic_load(&worker->service->answered) > worker->noted;
 }
 
+static bool has_current_identities(const struct zk_worker *worker)
+{
+    return atomic_load(&worker->service->access_zxid) <= worker->access_zxid ||
+           atomic_load(&worker->service->live) == NULL;
+}
+
 static void iterate(struct zk_worker *worker)
 {
     take_inbox(worker, false);
     take_changes(worker);
     if (worker->watches.count == 0)
         settle_until(worker, UINT64_MAX);
-    run_due(worker, NULL);
+    if (has_current_identities(worker)) // a change needs no view then
+        run_due(worker, NULL);
     if (worker->due_count > 0 || worker->suspected > 0 || worker->checks ||
         !fifo_empty(&worker->arrived) || has_new_changes(worker))
         run_with_view(worker);
@@ -600,12 +598,12 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
         struct zk_client *client = CONTAINER_OF(first, struct zk_client, deadline);
         if ((client->polled & EPOLLIN) != 0)
             receive(worker, client); // input that arrived while this thread was stalled
-        uint64_t silent_ns = client->heard_ns + client->timeout_ms * NS_PER_MS;
-        if (client->phase == ZK_SERVED && silent_ns > now_ns && !client->is_anonymous) {
-            set_deadline(worker, client, silent_ns);
+        uint64_t until_ns = zk_conversation_deadline(client);
+        if (until_ns > now_ns) {
+            set_deadline(worker, client, until_ns);
             continue;
         }
-        client->is_new |= client->phase == ZK_SERVED; // if anonymous: see zk_conversation_leave
+        zk_conversation_expire(client);
         lose(worker, client);
         set_deadline(worker, client, UINT64_MAX);
     }
@@ -625,12 +623,11 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
     LIST_FOREACH (client, &worker->clients, link) {
         if (zk_join_is_late(client, now_ns))
             lose(worker, client);
-        if (client->phase != ZK_SERVED)
+        if (client->phase != ZK_SERVED || zk_login_is_expected(client, now_ns))
             continue;
         if ((client->polled & EPOLLIN) == 0) // its socket is not read, but it may be sending
             zk_client_hear(client, now_ns);
-        if (age_ms > client->timeout_ms * thirds / 3 ||
-            zk_identity_is_outdated(&client->identity, worker->service))
+        if (age_ms > client->timeout_ms * thirds / 3 || zk_identity_is_outdated(&client->identity))
             lose(worker, client);
     }
     worker->checks = !LIST_EMPTY(&worker->clients); // notice the revoked token of an idle client

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "edge/clients/admission.h"
 #include "zookeeper/four_letter.h"
+#include "zookeeper/logins.h"
 #include "zookeeper/worker.h"
 
 enum {
@@ -87,6 +88,11 @@ void zookeeper_session_changed(struct zookeeper *zookeeper, uint64_t session)
         zk_worker_session_changed(zookeeper->workers[i], session);
 }
 
+void zookeeper_access_changed(struct zookeeper *zookeeper, uint64_t access_zxid)
+{
+    atomic_store(&zookeeper->service.access_zxid, access_zxid);
+}
+
 // Keeps the maximum, because zookeeper_open may call this late, with an older zxid.
 void zookeeper_applied(struct zookeeper *zookeeper, uint64_t zxid)
 {
@@ -114,6 +120,7 @@ void zookeeper_metrics(const struct zookeeper *zookeeper, struct buffer *text)
     exposition_counter(text, "curlew_zookeeper_replies_total",
                        "Replies and events sent to ZooKeeper's clients.",
                        counter_read(&service->sent));
+    zk_login_metrics(service, text);
 }
 
 static void read_state(struct live *live, struct figures *figures)

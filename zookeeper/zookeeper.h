@@ -21,9 +21,10 @@ struct protocol zookeeper_protocol(struct zookeeper *zookeeper);
 // and zookeeper_applied for all later changes.
 void zookeeper_open(struct zookeeper *zookeeper, struct live *live, uint64_t zxid);
 // The thread that changes the database calls these after each commit. First it reports each session
-// that the commit opened, bound or ended (0: any may have been). Then, after delivering the results
-// of the commands, it reports the zxid that it has reached.
+// that the commit opened, bound or ended (0: any may have been), and the position's `access_zxid`.
+// Then, after delivering the results of the commands, it reports the zxid that it has reached.
 void zookeeper_session_changed(struct zookeeper *zookeeper, uint64_t session);
+void zookeeper_access_changed(struct zookeeper *zookeeper, uint64_t access_zxid);
 void zookeeper_applied(struct zookeeper *zookeeper, uint64_t zxid);
 // Appends the metrics in Prometheus's format. Thread: any.
 void zookeeper_metrics(const struct zookeeper *zookeeper, struct buffer *text);

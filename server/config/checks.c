@@ -2,6 +2,7 @@
 // Each check stands next to the function that interprets the value. options.h declares those.
 #include "server/config/checks.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "edge/door/listen_address.h"
@@ -120,6 +121,14 @@ static enum error check_access(const struct options *options, struct failure *fa
                : ERROR_OK;
 }
 
+// Returns 0 if the text is no address.
+static unsigned long port_of(const char *text)
+{
+    struct listen_address address;
+
+    return listen_address_parse(text, &address) ? strtoul(address.port, NULL, 10) : 0;
+}
+
 static enum error check_client_tls(const struct options *options, struct failure *failure)
 {
     const char *auth = options->tls_client_auth, *plain = options->zookeeper_plain;
@@ -136,6 +145,11 @@ static enum error check_client_tls(const struct options *options, struct failure
         return ERROR_OK;
     if (options->tls_certificate[0] == '\0')
         return failure_set(failure, ERROR_USAGE, "--tls-listen needs --tls-certificate");
+    if (port_of(options->tls_listen) != 0 &&
+        port_of(options->tls_listen) == port_of(options->listen))
+        return failure_set(failure, ERROR_USAGE,
+                           "--tls-listen and --listen have the same port: choose another one, or "
+                           "remove --tls-listen, because --listen accepts TLS too");
     return check_client_address("--tls-listen", options->tls_listen, failure);
 }
 

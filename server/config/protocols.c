@@ -51,7 +51,11 @@ struct zookeeper_settings options_zookeeper_settings(const struct options *optio
         .container_ms = options->container_retention_ms,
         .timeout_least_ms = (uint32_t)options->zookeeper_timeout_min_ms,
         .timeout_most_ms = (uint32_t)options->zookeeper_timeout_max_ms,
-        .needs_tls = options->tls_certificate[0] != '\0',
+        .request_bytes = (uint32_t)options->zookeeper_request_bytes,
+        .takes_certificates = options->tls_client_auth[0] != '\0',
+        .login_user = or_null(options->zookeeper_login_user),
+        .needs_tls =
+            options->tls_certificate[0] != '\0' && strcmp(options->zookeeper_plain, "all") != 0,
     };
 }
 

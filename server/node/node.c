@@ -376,6 +376,7 @@ static enum error start_api(struct node *node, struct failure *failure)
     struct backend backend = node_backend(node);
 
     zookeeper_settings.access_mode = &node->access_setup.access_mode;
+    zookeeper_settings.sasl = node->sasl;
     node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->frontend);
     start_status_init(&node->start, node->identity.node, &node->list);
     start_status_set(&node->start, "the node is starting: it is reading its journal");
@@ -440,6 +441,7 @@ static enum error open_directory(struct node *node, struct directory_owner *owne
 static enum error load_credentials(struct node *node, struct failure *failure)
 {
     const struct options *options = node->options;
+    const struct sasl_settings sasl = options_sasl_settings(options);
     bool has_peers = node->self.port != 0;
 
     node->loader = loader_new();
@@ -449,6 +451,8 @@ static enum error load_credentials(struct node *node, struct failure *failure)
         error = certificates_open(options, has_peers, node->loader, &node->certificates, failure);
     if (error == ERROR_OK && has_peers && options->peer_secret[0] != '\0')
         error = secret_read(options->peer_secret, node->loader, &node->peer_secret, failure);
+    if (error == ERROR_OK)
+        error = sasl_open(&sasl, node->loader, &node->sasl, failure);
     return error;
 }
 
@@ -458,7 +462,9 @@ static void drop_credentials(struct node *node)
     secret_free(node->peer_secret);
     access_setup_close(&node->access_setup);
     certificates_close(node->certificates);
+    sasl_close(node->sasl);
     node->loader = NULL;
+    node->sasl = NULL;
     node->peer_secret = NULL;
     node->access_setup = (struct access_setup){0};
     node->certificates = NULL;

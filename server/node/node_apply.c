@@ -185,6 +185,7 @@ static void install(struct node *node, struct job *job)
     note_members(node);
     require_sessions(session_expiry_load(node->session_expiry, node->live));
     notify_session(node, 0);
+    zookeeper_access_changed(node->zookeeper, info.position.access_zxid);
     // A node that has left the cluster has no row of sequence numbers, so any of its commands may
     // have been executed.
     replica_installed(node->replica,
@@ -249,6 +250,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
         note_sessions(node, state);
     if (state_changed_members(state))
         note_members(node);
+    zookeeper_access_changed(node->zookeeper, position.access_zxid);
     deliver_results(node);
     note_applied(node, &position);
 }

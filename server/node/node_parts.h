@@ -119,6 +119,7 @@ struct node {
     atomic_uint_fast64_t streams; // counter that numbers the session streams of this run
     struct frontend *frontend;
     struct loader *loader;
+    struct sasl *sasl;
     struct access_setup access_setup;
     struct certificates *certificates;
     struct secret *peer_secret;  // NULL: none

@@ -9,6 +9,7 @@
 // gives the number of client bytes that follow. Any other byte selects an `enum happening`.
 #include <string.h>
 
+#include "base/log.h"
 #include "tests/unit/storage/fixture.h"
 #include "zookeeper/conversation.h"
 #include "zookeeper/queue.h"
@@ -320,7 +321,11 @@ static void begin(struct harness *harness)
                                                             .container_ms = 1000,
                                                             .timeout_least_ms = 4000,
                                                             .timeout_most_ms = 40000,
+                                                            .request_bytes = 0xfffff,
                                                             .access_mode = &harness->access_mode};
+    log_set_level(LOG_ERROR);
+    ASSERT(sasl_open(&(struct sasl_settings){0}, NULL, &harness->service.settings.sasl, NULL) ==
+           ERROR_OK);
     harness->service.backend = (struct backend){.context = harness,
                                                 .status = get_status,
                                                 .read_at_once = read_at_once,
@@ -345,6 +350,8 @@ static void begin(struct harness *harness)
     harness->client.ports = &harness->ports;
     harness->client.watcher.id = 1;
     harness->client.transport.address.any.sa_family = AF_INET;
+    zk_identity_init(&harness->client.identity, &harness->service.settings,
+                     &harness->client.transport.address);
     run(harness->fixture, op_create("/a", "here"));
     advance(harness);
 }
@@ -360,6 +367,7 @@ static void end(struct harness *harness)
     pass(harness);
     zk_watches_leave(&harness->watches, &harness->client.watcher);
     zk_client_deinit(&harness->client);
+    sasl_close(harness->service.settings.sasl);
     zk_watches_deinit(&harness->watches);
     buffer_deinit(&harness->said);
     live_free(atomic_load(&harness->service.live));

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// The protocol can rarely tell a client why it is refused, so the log tells the operator.
+#pragma once
+
+enum zk_refusal {
+    ZK_REFUSED_NOT_SERVING,
+    ZK_REFUSED_PLAIN,
+    ZK_REFUSED_ANONYMOUS_FULL,
+    ZK_REFUSED_FOREIGN_ZXID,
+    ZK_REFUSED_NO_CREDENTIAL,
+    ZK_REFUSED_NO_GRANTS,
+    ZK_REFUSED_TOKEN_NAME,
+    ZK_REFUSED_SCHEME,
+    ZK_REFUSED_DIGESTS,
+    ZK_REFUSED_SIZE,
+    ZK_REFUSED_MALFORMED,
+    ZK_REFUSED_MEMORY,
+    ZK_REFUSED_WATCHES,
+    ZK_REFUSED_UNREAD,
+    ZK_REFUSED_RATE,
+    ZK_REFUSED_CERTIFICATE_FORMAT,
+    ZK_REFUSED_LOGIN_FORMAT,
+    ZK_REFUSED_LOGIN_REPEATED,
+    ZK_REFUSED_LOGIN_UNAVAILABLE,
+    ZK_REFUSED_LOGIN_NO_PASSWORDS,
+    ZK_REFUSED_LOGIN_NO_KEYTAB,
+    ZK_REFUSED_LOGIN_UNKNOWN_NAME,
+    ZK_REFUSED_LOGIN_WRONG_PASSWORD,
+    ZK_REFUSED_LOGIN_BAD_TICKET,
+    ZK_REFUSED_LOGIN_MALFORMED,
+    ZK_REFUSALS
+};
+
+struct zk_client;
+
+// Logs the reason and what would help, at most once a minute for each kind of refusal.
+void zk_refusal_log(const struct zk_client *client, enum zk_refusal refusal, const char *reason,
+                    ...) __attribute__((format(printf, 3, 4)));
