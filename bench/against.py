@@ -72,6 +72,11 @@ def reads(both):
         request(cluster[1].port, "PUT", "/v1/znodes/r", b"x" * 100)
     pair("3 nodes, read at the leader", both, lambda cluster: ask(cluster.leader().port, 64, READ))
     pair("3 nodes, read at a follower", both, lambda cluster: ask(cluster.follower().port, 64, READ))
+    for cluster in both:
+        beside_zookeeper.fill(cluster.ports()[0])
+    for clients, depth in (64, 1), (8, 100):
+        pair(f"3 nodes, ZooKeeper, {clients} read, {depth} in flight", both,
+             lambda cluster: beside_zookeeper.load(cluster.ports(), clients, "get", 100, depth, seconds=2 * LOAD_S))
 
 
 def write(protocol, ports, clients, depth=1):

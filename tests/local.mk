@@ -37,6 +37,7 @@ QUICK_TESTS = \
 	tests/upgrades/test_replies.py \
 	tests/zookeeper/test_zk_acl.py \
 	tests/zookeeper/test_zk_cluster.py \
+	tests/zookeeper/test_zk_login_passwords.py \
 	tests/zookeeper/test_zk_recipes.py \
 	tests/zookeeper/test_zk_watches.py \
 	tests/zookeeper/test_zk_znodes.py

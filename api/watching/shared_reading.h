@@ -19,7 +19,7 @@ struct shared_reading {
     uint64_t zxid;    // of the view
     uint64_t access_zxid;
     uint64_t events;
-    // For whom:
+    // The kind of stream that the text is for:
     uint8_t kind; // enum requester_kind
     bool recursive, with_data, lines, ascii;
     // `bytes` has the watched paths, the grants and the text, in this order.

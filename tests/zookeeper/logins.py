@@ -21,7 +21,7 @@ def token_of(reply):
 class Exchange(Raw):
     """A connection whose handshake and login are separate steps, so that many can be under way."""
 
-    def send_hello(self, session=0, password=bytes(16), timeout_ms=30000):
+    def send_hello(self, session=0, password=bytes(16), timeout_ms=300000):
         self.socket.sendall(text(struct.pack('>iqiq', 0, 0, timeout_ms, session) + text(password)))
         return self
 

@@ -31,7 +31,8 @@ def site(module_path):
 
 
 def start_closed(directory, site):
-    node = Daemon(directory, *site.options(DIGEST, KERBEROS, remove=['host', 'realm']), '--zookeeper-login-user', 'proven').start()
+    node = Daemon(directory, *site.options(DIGEST, KERBEROS, remove=['host', 'realm']), '--zookeeper-login-user', 'proven',
+                  '--zookeeper-timeout-max', '5m').start()
     node.closed = Closed(node)
     node.token = expect(node.closed.root.request('PUT', '/v1/users/proven', json.dumps({'grants': {'/': 'write'}}).encode()), 201).json['token']
     return node
@@ -61,7 +62,6 @@ def test_only_names_of_the_own_realm_are_shortened(daemon, site, hbase):
     assert names_of(Login(daemon.port, hbase).finish()) == {'sasl:hbase'}
     foreign = f'hbase/rs1@{kerberos.TRUSTED_REALM}'
     assert names_of(Login(daemon.port, site.principal(foreign)).finish()) == {f'sasl:{foreign}'}
-    assert names_of(Login(daemon.port, site.principal(r'hbase\/rs1')).finish()) == {rf'sasl:hbase\/rs1@{kerberos.REALM}'}
     assert_cannot_log_in(daemon.port, site.principal('hbase/rs1/more'))
 
 

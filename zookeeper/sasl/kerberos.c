@@ -86,13 +86,13 @@ static char *text_of(gss_name_t name)
 }
 
 // The node's own realm is that of the service in the ticket. A name of any other realm stays whole,
-// or that realm could supply every short name. So does a name with an escaped separator.
+// or that realm could supply every short name.
 static void shorten(const struct kerberos *kerberos, char *name, const char *service)
 {
     char *realm = strchr(name, '@'), *host = strchr(name, '/');
     const char *own = strrchr(service, '@');
 
-    if (realm == NULL || own == NULL || strcmp(realm, own) != 0 || strchr(name, '\\') != NULL)
+    if (realm == NULL || own == NULL || strcmp(realm, own) != 0)
         return;
     if (kerberos->removes_realm)
         *realm = '\0';
