@@ -42,6 +42,22 @@ On Debian and Ubuntu: sudo apt install $4])])])])])
 CURLEW_OPTIONAL([GSSAPI], [gssapi], [krb5-gssapi >= 1.18], [libkrb5-dev], [Kerberos logins])
 CURLEW_OPTIONAL([GSASL], [gsasl], [libgsasl >= 2.2.0], [libgsasl-dev], [DIGEST-MD5 logins])
 
+# Before 2.2.3, GNU SASL crashes at a DIGEST-MD5 field without a value. Distributions patch that and keep the version.
+AS_IF([test -n "$GSASL_LIBS" && test "x$with_gsasl" != xno], [
+  saved_libs=$LIBS LIBS="$GSASL_LIBS $LIBS" saved_cppflags=$CPPFLAGS CPPFLAGS="$GSASL_CFLAGS $CPPFLAGS"
+  AC_RUN_IFELSE([AC_LANG_PROGRAM([#include <gsasl.h>], [[
+    Gsasl *library; Gsasl_session *session; char *answer; size_t length;
+    if (gsasl_init(&library) != GSASL_OK || gsasl_server_start(library, "DIGEST-MD5", &session) != GSASL_OK ||
+        gsasl_step(session, "", 0, &answer, &length) != GSASL_NEEDS_MORE)
+        return 1;
+    gsasl_free(answer);
+    gsasl_step(session, "username", 8, &answer, &length);
+    gsasl_finish(session);
+    gsasl_done(library);]])], [],
+    [AC_MSG_ERROR([this GNU SASL lacks DIGEST-MD5, or crashes at a malformed token: update it, or use --without-gsasl
+On Debian and Ubuntu: sudo apt install libgsasl-dev])], [:])
+  LIBS=$saved_libs CPPFLAGS=$saved_cppflags])
+
 # nghttp2 limits resets since 1.57, and in older versions that distributions have patched.
 saved_libs=$LIBS LIBS="$NGHTTP2_LIBS $LIBS"
 AC_CHECK_FUNCS([nghttp2_option_set_stream_reset_rate_limit])

@@ -9,7 +9,8 @@ FROM ${BASE} AS packages
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
         gcc make autoconf automake pkg-config python3-yaml libc6-dev libmicrohttpd-dev libjson-c-dev liblmdb-dev \
-        libuv1-dev libnghttp2-dev libxxhash-dev zlib1g-dev libgnutls28-dev libcurl4-gnutls-dev >/dev/null && \
+        libuv1-dev libnghttp2-dev libxxhash-dev zlib1g-dev libgnutls28-dev libcurl4-gnutls-dev \
+        libgsasl-dev libkrb5-dev >/dev/null && \
     rm -rf /var/lib/apt/lists/*
 
 FROM packages AS build
@@ -17,7 +18,7 @@ LABEL curlew.stage=build
 WORKDIR /src
 COPY . .
 RUN { autoreconf -fi >/dev/null 2>&1 || autoreconf -fi; } && \
-    ./configure -q --prefix=/usr --disable-dependency-tracking CFLAGS='-O2 -g0' && \
+    ./configure -q --prefix=/usr --disable-dependency-tracking --with-gsasl --with-gssapi CFLAGS='-O2 -g0' && \
     make -s -j"$(nproc)" curlewd curlew && \
     strip curlewd curlew
 # Ask dpkg for the packages of the libraries, because their names differ between distributions.
