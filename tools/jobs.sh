@@ -155,8 +155,8 @@ resting_fuzzers() {
 
 job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
-    # Threads interact during startup, in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
-    local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections,hanging_files,crowds,long_reads,starting,http2_locks}.py tests/zookeeper/test_zk_order.py)
+    # Threads interact during startup, in logins, in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
+    local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections,hanging_files,crowds,long_reads,starting,http2_locks}.py tests/zookeeper/test_zk_{order,login*}.py)
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS "TESTS=\$(filter-out $(resting_fuzzers),\$(UNIT_TESTS))"
@@ -287,7 +287,7 @@ run_ci() {
     [ ${#chosen[@]} -gt 0 ] || [ $all = no ] || chosen=("${usual_jobs[@]}")
     require_git
     require_ci_packages "${zookeeper_packages[@]}"
-    ! command -v dpkg-query >/dev/null || export TESTS_PACKAGES="${test_packages[*]} ${ci_packages[*]} ${zookeeper_packages[*]}"
+    ! command -v dpkg-query >/dev/null || export TESTS_PACKAGES="${test_packages[*]} ${ci_packages[*]} ${zookeeper_packages[*]} krb5-kdc krb5-admin-server"
     if docker version >/dev/null 2>&1; then
         require_packages mmdebstrap
         docker compose version >/dev/null 2>&1 || require_packages docker-compose

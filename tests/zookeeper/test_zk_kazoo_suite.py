@@ -17,10 +17,9 @@ from harness.pace import patience
 from harness.zookeeper.ensemble import free_ports
 
 TESTS = pathlib.Path(kazoo.__file__).parent / 'tests'
-# Tests of features that docs/from-zookeeper.md lists as not supported.
-MISSING = {
-    'SASL': {'test_connect_sasl_auth', 'test_invalid_sasl_auth'},  # the second is rightly refused, but kazoo may report a timeout
-    'read-only mode': {'test_read_only'},
+MAY_FAIL = {
+    'test_read_only',  # docs/from-zookeeper.md lists the read-only mode as not supported
+    'test_invalid_sasl_auth',  # kazoo reports that it is connected before it logs in, so the refusal may come after start() has returned
 }
 # This version of kazoo does not know the error with which ZooKeeper refuses reconfig, and waits forever.
 HANGS = 'Reconfig'
@@ -40,7 +39,7 @@ def run(command, environ):
 @pytest.mark.long
 @pytest.mark.parametrize('names', [
     'barrier lock counter election queue party lease', 'partitioner watchers', 'client connection interrupt sasl'])
-@needs('kazoo.tests')
+@needs('kazoo.tests', 'puresasl')
 def test_kazoos_own_tests_pass(names, tmp_path):
     (tmp_path / 'mock.py').write_text('from unittest.mock import *\n', encoding='utf-8')  # kazoo's tests import it by its old name
     environ = environment(CURLEWD=binary(), PATH=f'{pathlib.Path(__file__).parent}/kazoo_java:{os.environ["PATH"]}', PYTHONPATH=str(tmp_path),
@@ -50,4 +49,4 @@ def test_kazoos_own_tests_pass(names, tmp_path):
     printed = run([sys.executable, '-m', 'pytest', '-q', '-rf', '-p', 'no:cacheprovider', '--tb=short', '--show-capture=no', '-k', f'not {HANGS}',
                    *files], environ)
     failed = set(re.findall(r'^(?:FAILED|ERROR) .*::(\w+)', printed, re.M))
-    assert failed <= set().union(*MISSING.values()) and re.search(r'\d+ passed', printed), printed[-5000:]
+    assert failed <= MAY_FAIL and re.search(r'\d+ passed', printed), printed[-5000:]

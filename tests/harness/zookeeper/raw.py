@@ -8,7 +8,7 @@ from typing import NamedTuple
 from harness.pace import patience
 
 CREATE, DELETE, EXISTS, GET, SET, CHILDREN, SYNC, PING, MULTI = 1, 2, 3, 4, 5, 8, 9, 11, 14
-AUTH, SET_WATCHES, CLOSE = 100, 101, -11
+AUTH, SET_WATCHES, SASL, CLOSE = 100, 101, 102, -11
 CREATED, DELETED, CHANGED, CHILD = 1, 2, 3, 4
 
 

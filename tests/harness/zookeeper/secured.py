@@ -14,6 +14,7 @@ from kazoo.client import KazooClient
 
 from harness import certificates
 from harness.needs import need
+from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper import ensemble, kerberos
@@ -122,9 +123,22 @@ class Site(contextlib.ExitStack):
                         '--tls-authority', self.certificates / 'authority.pem', '--tls-client-auth', client_auth]
         return options
 
-    def zookeeper(self, mechanism=None, remove=(), client_auth=None, **settings):
-        """Returns a real ZooKeeper that is not yet started. The parameters are those of options(), but ZooKeeper takes only one
-        mechanism. With `client_auth` it also listens on its `secure_port`. The settings are those of zoo.cfg."""
+    def node(self, *mechanisms, remove=(), client_auth=None, request_bytes=None, options=()):
+        """Returns an open node that is not yet started. With `client_auth` it also listens on its `secure_port`."""
+        options = [*self.options(*mechanisms, remove=remove, client_auth=client_auth), *options]
+        port, secure_port = ensemble.free_ports(2)
+        if client_auth:
+            options += ['--tls-listen', f'{self.address}:{secure_port}']
+        if request_bytes:
+            options += ['--zookeeper-request-bytes', request_bytes]
+        node = Daemon(self.directory / f'node{next(self._numbers)}', '--access', 'open', *options, listen=f'{self.address}:{port}', host=self.address)
+        node.secure_port = secure_port
+        self.callback(node.stop)
+        return node
+
+    def zookeeper(self, mechanism=None, remove=(), client_auth=None, request_bytes=None, **settings):
+        """Returns a real ZooKeeper that is not yet started. The parameters are those of node(), but ZooKeeper takes only one
+        mechanism. The settings are those of zoo.cfg."""
         need('zookeeper')
         directory = self.directory / f'zookeeper{next(self._numbers)}'
         port, secure_port = ensemble.free_ports(2)
@@ -138,6 +152,8 @@ class Site(contextlib.ExitStack):
                 'ssl.keyStore.location': make_key_store(self.certificates, 'node'), 'ssl.trustStore.location': self.certificates / 'authority.pem'}
         server = ensemble.quick(directory, port=port, **settings)
         server.secure_port = secure_port
+        if request_bytes:
+            server.options += (f'-Djute.maxbuffer={request_bytes}',)
         if mechanism:
             (directory / 'jaas.conf').write_text(f'Server {{ {self._login_module(mechanism)}; }};\n')
             server.options += (f'-Djava.security.auth.login.config={directory}/jaas.conf',
