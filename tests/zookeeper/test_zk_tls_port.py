@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """--tls-listen and --tls-client-auth for both protocols, and what the log says about the clients that the node turns away."""
 import contextlib
+import json
 import re
 import signal
 import socket
@@ -9,8 +10,9 @@ import subprocess
 
 import pytest
 
-from harness.certificates import make_authority, make_client, make_node_options, offering
+from harness.certificates import make_authority, make_client, make_node_options, offering, sign
 from harness.client import Client, expect
+from harness.closed import Closed
 from harness.exposition import families, value
 from harness.needs import needs
 from harness.netns import Namespace
@@ -73,6 +75,7 @@ def test_both_ports_serve_both_protocols_with_tls(files, start):
     for port in node.port, tls_port(node):
         client = secure(port, files.client())
         assert client.hello() and client.ask(CREATE, create(f'/{port}', b'blue')).error == 0
+        client.close()
         assert Client(port, tls=files.client()).data(f'/{port}') == b'blue'
     assert warnings(node) == []
 
@@ -142,6 +145,28 @@ def test_a_taken_second_port_stops_the_start(files, tmp_path):
         assert not (tmp_path / 'data').exists()
 
 
+def test_the_two_ports_must_differ(files, tmp_path):
+    with socket.create_server(('127.0.0.1', 0)) as own:
+        port = own.getsockname()[1]
+        done = failed_start(tmp_path / 'data', *files.node, '--listen', f'127.0.0.1:{port}', '--tls-listen', f'localhost:{port}')
+    assert done.returncode == 64 and 'same port' in done.stderr
+
+
+def test_the_second_port_has_its_own_descriptors(files, start):
+    few = 'sh', '-c', 'ulimit -n 400; exec "$@"', 'sh'
+    one, two = (int(start(*files.node, *more, prefix=few).wait_line(r'too few file descriptors.* needed=(\d+)')[1]) for more in ((), SECOND))
+    assert two > one
+
+
+@needs('mount namespace')
+def test_the_name_of_the_second_port_is_an_allowed_host(files, start, tmp_path):
+    (tmp_path / 'hosts').write_text('127.0.0.1 secure.example\n')
+    named = 'unshare', '--mount', 'sh', '-c', f'mount --bind {tmp_path}/hosts /etc/hosts && exec "$@"', 'sh'
+    node = start(*files.node, '--tls-listen', 'secure.example:0', '--access', 'open', prefix=named)
+    api = Client(tls_port(node), tls=files.client())
+    assert [api.get('/', headers={'Host': host}).status == 200 for host in ('secure.example', 'other.example')] == [True, False]
+
+
 def test_a_stopping_node_serves_those_that_have_connected_to_the_second_port(files, start):
     node = start(*files.node, *SECOND)
     port, context = tls_port(node), files.client()
@@ -173,6 +198,8 @@ def test_the_ports_share_the_limits_and_the_log_names_the_option(files, start, t
     assert all(client.hello() for client in held)
     for _ in range(3):
         assert_turned_away(*((port, files.client()) if uses_tls else (node.port,)), source='127.0.0.7')
+    for client in api, *held:
+        client.close()
     [line] = [line for line in warnings(node) if 'client=127.0.0.7 ' in line]
     assert f'action="raise {option}' in line
 
@@ -190,6 +217,7 @@ def test_probes_and_http_clients_above_a_limit_are_not_logged(start):
     finally:
         node.process.send_signal(signal.SIGCONT)
     assert late.recv(12) == b'HTTP/1.1 503'
+    api.close()
     assert not [line for line in warnings(node) if '127.0.0.7' in line]
 
 
@@ -221,7 +249,7 @@ def test_with_want_each_kind_of_wrong_certificate_is_logged_once(files, start):
     make_client(files.directory / 'foreign', 'web', 'CN=web', 'tls_www_client')
     make_client(files.directory, 'server', 'CN=web', 'tls_www_server')
     make_client(files.directory, 'old', 'CN=web', 'activation_date = "2020-01-01 00:00:00"\nexpiration_date = "2020-01-02 00:00:00"')
-    make_client(files.directory, 'long', ','.join(['OU=' + '\\\\=' * 60] * 5))
+    make_client(files.directory, 'long', ','.join(['OU=' + '=' * 60] * 5))  # Java escapes each of them
     node = start(*files.authority, '--tls-client-auth', 'want')
     for _ in range(2):
         for name in 'foreign/web', 'old', 'server':
@@ -232,6 +260,18 @@ def test_with_want_each_kind_of_wrong_certificate_is_logged_once(files, start):
     assert len(lines) == 4, lines
     for line, pattern in zip(lines, ('add its authority', 'expired.*renew', 'purpose.*tls_www_client', '500 bytes.*--tls-client-auth')):
         assert re.search(f'=127.0.0.1 .*{pattern}', line)
+
+
+@pytest.mark.parametrize('name', ['dn = "EMAIL=web@shop.example,surName=Müller,CN=web"', 'cn = " a+b,c=d"'])
+def test_a_user_has_the_subject_that_certtool_prints(files, start, name):
+    (files.directory / 'odd.cfg').write_text(f'{name}\ntls_www_client\nsigning_key\n', encoding='utf-8')
+    sign(files.directory, 'odd')
+    printed = subprocess.run(['certtool', '-i', '--infile', files.directory / 'odd.pem'], capture_output=True, encoding='utf-8', check=True).stdout
+    node = start(*files.authority, '--access', 'closed')
+    user = {'grants': {'/': 'read'}, 'certificate': re.search('\tSubject: (.*)', printed)[1]}
+    expect(Closed(node).root.request('PUT', '/v1/users/odd', json.dumps(user).encode()), 201)
+    told = expect(Client(node.port, tls=files.client('odd')).request('GET', '/v1/whoami'), 200).json
+    assert (told['user'], told['certificate']) == ('odd', user['certificate'])
 
 
 def test_tls_at_a_node_without_a_certificate_is_logged(files, start):
