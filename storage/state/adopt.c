@@ -345,21 +345,19 @@ static enum error renew_reserved(struct adoption *adoption)
     return tree_make_reserved(adoption->tree);
 }
 
-static enum error add_writer(struct adoption *adoption, const struct adopted_start *start)
+static enum error add_user(struct adoption *adoption, const struct adopted_start *start,
+                           struct access_op user, uint8_t level, uint64_t id)
 {
-    struct stamp stamp = {.principal = &root, .zxid = start->zxid, .time_ms = start->wall_ms};
-    const char *name = start->writer != NULL ? start->writer : USER_ANONYMOUS;
-    struct grant all = {.path = "/", .path_length = 1, .level = LEVEL_WRITE};
+    struct stamp stamp = {.principal = &root, .zxid = id, .time_ms = start->wall_ms};
+    struct grant all = {.path = "/", .path_length = 1, .level = level};
+    struct op op = {.type = OP_USER_PUT, .flags = OP_MUST_NOT_EXIST, .access = user};
     struct op_result result = {0};
     struct buffer grants = {0};
     const char *reason;
 
     grants_write(&grants, &all, 1, &reason);
-    struct op op = {.type = OP_USER_PUT,
-                    .access = {.user = name,
-                               .user_length = strlen(name),
-                               .grants = grants.data,
-                               .grants_length = grants.length}};
+    op.access.grants = grants.data;
+    op.access.grants_length = grants.length;
     enum error error = access_execute(adoption->tree, &op, &stamp, &result);
     buffer_deinit(&grants);
     return error;
@@ -368,12 +366,17 @@ static enum error add_writer(struct adoption *adoption, const struct adopted_sta
 enum error adoption_complete(struct adoption *adoption, struct adopted_start *start)
 {
     struct state_position *position = &adoption->state->position;
+    const char *name = start->writer != NULL ? start->writer : USER_ANONYMOUS;
+    const struct access_op writer = {.user = name, .user_length = strlen(name)};
     enum error error = renew_reserved(adoption);
 
     if (error == ERROR_OK)
         error = count_ephemerals(adoption, start);
+    // The id of a user is the zxid that creates it, so each needs its own.
+    if (error == ERROR_OK && start->admin.user != NULL)
+        error = add_user(adoption, start, start->admin, LEVEL_ADMIN, start->zxid - 1);
     if (error == ERROR_OK)
-        error = add_writer(adoption, start);
+        error = add_user(adoption, start, writer, LEVEL_WRITE, start->zxid);
     position->applied = 1; // a checkpoint needs a slot
     position->members = start->members;
     position->zxid = position->bootstrapped = position->history_start = start->zxid;

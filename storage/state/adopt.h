@@ -63,13 +63,15 @@ struct adopted_start {
     uint64_t zxid; // higher than every zxid in the state
     uint64_t wall_ms;
     uint32_t format;
-    const char *writer; // a valid user name; NULL: `anonymous`
+    const char *writer;     // a valid user name; NULL: `anonymous`
+    struct access_op admin; // a further user, without its grants; `user` NULL: none
     struct paxos_members members;
     uint64_t orphans; // result: ephemerals that were deleted because they had no session
 };
 // Turns the state into the first state of a cluster; call it after all other changes. Replaces
 // /zookeeper with that of a new cluster, deletes the ephemerals that have no session, and adds the
-// user `writer` with `write` on the root.
+// user `writer` with `write` on the root, and `admin` with that level. Errors:
+// PRECONDITION_FAILED if both have the same name.
 enum error adoption_complete(struct adoption *adoption, struct adopted_start *start);
 
 // Flushes the state and leaves it as the file `name` in its directory. Only state_close may follow.

@@ -7,6 +7,7 @@
 
 #include "storage/command/acl.h"
 #include "storage/command/format.h"
+#include "storage/state/adopt.h"
 #include "storage/view/access.h"
 
 static const struct requester root = {.kind = REQUESTER_ROOT},
@@ -163,6 +164,30 @@ static void the_largest_list_survives_a_checkpoint(void **context)
     fixture_teardown(&loaded);
 }
 
+static void an_adoption_keeps_its_two_users_apart(void **context)
+{
+    struct fixture *fixture = *context;
+    struct adopted_start start = {.zxid = 1000,
+                                  .wall_ms = 1,
+                                  .format = FORMAT_20,
+                                  .writer = "apps",
+                                  .admin = user_put("ops", "sasl:super").access,
+                                  .members = {.epoch = 1, .count = 1, .node = {1}}};
+    struct adoption *adoption;
+    struct user apps, ops;
+    struct view *view;
+
+    assert_int_equal(adoption_begin(fixture->state, &adoption), ERROR_OK);
+    assert_int_equal(adoption_end(adoption, adoption_complete(adoption, &start)), ERROR_OK);
+    assert_owner(fixture, "sasl:super", "ops");
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    assert_int_equal(view_user(view, "apps", 4, &apps), ERROR_OK);
+    assert_int_equal(view_user(view, "ops", 3, &ops), ERROR_OK);
+    assert_int_equal(grants_level(apps.grants, "/", 1, NULL), LEVEL_WRITE);
+    assert_int_equal(grants_level(ops.grants, "/", 1, NULL), LEVEL_ADMIN);
+    view_close(view);
+}
+
 static void logins_need_format_20_and_a_valid_form(void **context)
 {
     static const char *const bad[] = {"super",  "sasl:",      "jwt:a:b",      "x509:CN=a",
@@ -291,6 +316,7 @@ int main(void)
         TEST(a_login_belongs_to_one_user),
         TEST(logins_stay_until_they_are_replaced_and_leave_no_rows),
         TEST(the_largest_list_survives_a_checkpoint),
+        TEST(an_adoption_keeps_its_two_users_apart),
         TEST(logins_need_format_20_and_a_valid_form),
         TEST(proven_names_need_format_20_and_a_valid_form),
         TEST(lists_see_what_was_proven_and_the_user_only_of_a_token),
