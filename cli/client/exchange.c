@@ -354,6 +354,14 @@ static void note_end(struct transfer *transfer, CURLcode code)
                  "its certificate is not accepted; for a private CA, set CURLEW_AUTHORITY to its "
                  "PEM file (%s)",
                  exchange->error);
+    // With TLS 1.3, the alert arrives after the request was sent.
+    else if ((code == CURLE_SSL_CONNECT_ERROR || code == CURLE_RECV_ERROR) &&
+             strstr(exchange->error, " alert ") != NULL)
+        snprintf(
+            reply->trouble, TROUBLE_MAX,
+            "it has refused the TLS handshake, and its log says why; for a client certificate, "
+            "set CURLEW_CERTIFICATE and CURLEW_KEY (%s)",
+            exchange->error);
     else if (code != CURLE_OK)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",
                  exchange->error[0] != '\0' ? exchange->error : curl_easy_strerror(code));
