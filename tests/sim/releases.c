@@ -40,6 +40,11 @@ static uint32_t new_format(const struct world *world)
     return FORMAT_NEWEST - (uint32_t)(world->seed / SCENARIOS / 4 % (FORMAT_NEWEST - FORMAT_FIRST));
 }
 
+bool releases_reach(const struct world *world, uint32_t format)
+{
+    return scenario_of(world) != NEVER && new_format(world) >= format;
+}
+
 static uint32_t newest_of(const struct node *node)
 {
     // Healing upgrades the nodes that a switch has locked out.

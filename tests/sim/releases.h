@@ -17,6 +17,9 @@ void releases_tick(struct node *node);
 // Call after each executed entry. Fails the run if the format decreased, or increased without a
 // leader's decision.
 void releases_executed(struct node *node, uint32_t before, uint32_t after);
+// Returns whether the cluster is meant to switch to `format` in this run. If not, requests that
+// need it would be wasted.
+bool releases_reach(const struct world *world, uint32_t format);
 // Returns whether the node's release supports `format`. If not, the process must end.
 bool releases_knows(const struct node *node, uint32_t format);
 struct release_hello releases_hello(const struct node *node);

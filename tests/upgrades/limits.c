@@ -60,7 +60,9 @@
     X(NAME_PIECE_BYTES)                                                                            \
     X(PAST_DEFAULT_FACTOR)                                                                         \
     X(LOCK_ENTRY_NUMBER_MAX)                                                                       \
-    X(MEMBER_NUMBER_MAX)
+    X(MEMBER_NUMBER_MAX)                                                                           \
+    X(LOGINS_MAX)                                                                                  \
+    X(LOGIN_MAX)
 
 // Returns the last operation that a format has.
 static int last_operation(uint32_t format)

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "storage/view/access.h"
 #include "tests/sim/checks/oracle.h"
+#include "tests/sim/clients/user_client.h"
 
 enum { GRANTS = 2, PATH_BYTES = 16 };
 
@@ -46,6 +47,7 @@ struct access_model {
     size_t token_count;
     struct model_grants *grants; // sorted by zxid
     size_t grants_count;
+    uint64_t owners[USER_LOGINS]; // the user that has each of user_logins; 0: none
 };
 
 #define DIFFERS(model, ...) world_fail((model)->world, SIM_CORRECTNESS, "access", __VA_ARGS__)
@@ -93,6 +95,12 @@ static struct model_token *token_of(const struct access_model *model, uint64_t i
             return &model->tokens[i];
     }
     return NULL;
+}
+
+static bool names_login(const struct access_op *op, size_t index)
+{
+    return logins_contain(op->logins,
+                          (struct login){user_logins[index], strlen(user_logins[index])});
 }
 
 // ---- Permissions --------------------------------------------------------------------------------
@@ -164,23 +172,50 @@ static void check_write(const struct access_model *model, const struct model_use
                 error_entry((enum error)result->error)->slug);
 }
 
+static void check_taken(const struct access_model *model, const struct access_op *op,
+                        const struct result *result)
+{
+    const struct model_user *user = named(model, op);
+    bool taken = false;
+
+    for (size_t i = 0; i < USER_LOGINS; i++)
+        taken |= names_login(op, i) && model->owners[i] != 0 &&
+                 (user == NULL || model->owners[i] != user->id);
+    if (taken != (result->error == ERROR_CREDENTIAL_TAKEN))
+        DIFFERS(model, "%s login is taken, but the answer at zxid %" PRIu64 " is %s",
+                taken ? "a" : "no", result->zxid, error_entry((enum error)result->error)->slug);
+}
+
+static bool has_credential(const struct access_model *model, const struct requester *requester)
+{
+    if (requester->token != 0)
+        return token_of(model, requester->token)->ended == 0;
+    for (size_t i = 0; i < USER_LOGINS; i++) {
+        if (requester->credential == requester_credential(user_logins[i], strlen(user_logins[i])))
+            return model->owners[i] == requester->user;
+    }
+    return false;
+}
+
 void access_model_check(const struct access_model *model, struct command command,
                         const struct result *result)
 {
     const struct requester *requester = &command.requester;
     struct op op;
 
+    command_next_op(&command, &op);
+    if (op.type == OP_USER_PUT)
+        check_taken(model, &op.access, result);
     if (requester->kind != REQUESTER_USER)
         return;
     const struct model_user *user = user_of(model, requester->user);
-    const struct model_token *token = token_of(model, requester->token);
-    bool good = token->ended == 0 && user->ended == 0;
+    bool good = has_credential(model, requester) && user->ended == 0;
     if (good == (result->error == ERROR_UNAUTHENTICATED))
-        DIFFERS(
-            model,
-            "token %" PRIu64 ", which ended at zxid %" PRIu64 ", was answered at %" PRIu64 ": %s",
-            token->id, token->ended, result->zxid, error_entry((enum error)result->error)->slug);
-    command_next_op(&command, &op);
+        DIFFERS(model,
+                "the credential of user %" PRIu64 " (token %" PRIu64
+                ") %s, but the answer at zxid %" PRIu64 " is %s",
+                user->id, requester->token, good ? "is valid" : "has ended", result->zxid,
+                error_entry((enum error)result->error)->slug);
     if (good && op.type == OP_PUT)
         check_write(model, user, &op, result);
 }
@@ -202,6 +237,16 @@ static void put_grants(struct access_model *model, const struct access_op *op, u
     model->grants[model->grants_count++] = grants;
 }
 
+static void put_logins(struct access_model *model, const struct access_op *op, uint64_t user)
+{
+    for (size_t i = 0; i < USER_LOGINS; i++) {
+        if (names_login(op, i))
+            model->owners[i] = user;
+        else if (model->owners[i] == user)
+            model->owners[i] = 0;
+    }
+}
+
 static void put_user(struct access_model *model, const struct access_op *op,
                      const struct access_result *left, uint64_t zxid)
 {
@@ -216,6 +261,8 @@ static void put_user(struct access_model *model, const struct access_op *op,
     if (user->id != left->user)
         DIFFERS(model, "%s is user %" PRIu64 ", not %" PRIu64, user->name, user->id, left->user);
     put_grants(model, op, user->id, zxid);
+    if (op->sets_logins)
+        put_logins(model, op, user->id);
 }
 
 static void add_token(struct access_model *model, const struct entry *entry,
@@ -256,6 +303,7 @@ static void end_user(struct access_model *model, const struct access_op *op, uin
     struct model_user *user = named(model, op);
 
     user->ended = zxid;
+    put_logins(model, op, user->id); // the op names none
     for (size_t i = 0; i < model->token_count; i++) {
         if (model->tokens[i].user == user->id && model->tokens[i].ended == 0)
             model->tokens[i].ended = zxid;
@@ -330,4 +378,11 @@ void access_model_compare(const struct access_model *model, struct view *view)
         found.users != expected.users || found.tokens != expected.tokens)
         DIFFERS(model, "there are %zu users with %zu tokens instead of %zu with %zu", found.users,
                 found.tokens, expected.users, expected.tokens);
+    for (size_t i = 0; i < USER_LOGINS; i++) {
+        struct user user = {0};
+        view_user_of_login(view, user_logins[i], strlen(user_logins[i]), &user);
+        if (user.id != model->owners[i])
+            DIFFERS(model, "%s belongs to user %" PRIu64 ", not %" PRIu64, user_logins[i], user.id,
+                    model->owners[i]);
+    }
 }

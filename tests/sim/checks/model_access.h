@@ -28,5 +28,5 @@ bool access_model_grants_set(const struct access_model *model, const struct requ
                              uint64_t after, uint64_t until);
 bool access_model_has_changed(const struct access_model *model, const struct requester *requester,
                               uint64_t after, uint64_t until);
-// Fails the run if the state has the wrong number of users or tokens.
+// Fails the run if the state has the wrong number of users or tokens, or a wrong login.
 void access_model_compare(const struct access_model *model, struct view *view);

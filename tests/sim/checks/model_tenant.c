@@ -141,8 +141,17 @@ static bool is_too_long(const struct trial *trial)
 
 // ---- Permissions --------------------------------------------------------------------------------
 
+static bool has_id(const struct acl_entry *entry, const char *id, size_t length)
+{
+    return length == entry->id_length && memcmp(id, entry->id, length) == 0;
+}
+
 static bool entry_matches(const struct requester *requester, const struct acl_entry *entry)
 {
+    if (entry->scheme == SCHEME_SASL)
+        return has_id(entry, requester->sasl, requester->sasl_length);
+    if (entry->scheme == SCHEME_X509)
+        return has_id(entry, requester->subject, requester->subject_length);
     if (entry->scheme == SCHEME_DIGEST)
         return requester->digests_length == entry->id_length + 2 &&
                memcmp(requester->digests + 2, entry->id, entry->id_length) == 0;

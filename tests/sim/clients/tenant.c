@@ -10,6 +10,7 @@
 #include "storage/command/acl.h"
 #include "storage/state/lock_entries.h"
 #include "storage/view/sessions.h"
+#include "tests/sim/releases.h"
 
 enum {
     DATA_USUAL = 60,
@@ -90,14 +91,17 @@ static struct acl make_list(struct world *world, struct text *text)
         {PERMISSIONS_ALL, "digest", "t0:x"},
         {PERMISSION_READ | PERMISSION_WRITE | PERMISSION_CREATE, "digest", "t1:x"},
         {PERMISSION_DELETE | PERMISSION_ADMIN, "ip", "10.0.0.0/8"},
+        {PERMISSION_WRITE | PERMISSION_CREATE | PERMISSION_DELETE, "sasl", "k0"},
+        {PERMISSION_READ | PERMISSION_WRITE | PERMISSION_ADMIN, "x509", "CN=k1"},
     };
-    enum { ENTRIES = sizeof entries / sizeof entries[0] };
-    uint32_t chosen = choose(&world->choices, 2u << ENTRIES);
+    enum { ENTRIES = sizeof entries / sizeof entries[0], FOR_PROVEN_NAMES = 2 };
+    size_t count = releases_reach(world, FORMAT_20) ? ENTRIES : ENTRIES - FOR_PROVEN_NAMES;
+    uint32_t chosen = choose(&world->choices, 2u << count);
     const char *reason;
 
-    if (chosen >> ENTRIES != 0)
+    if (chosen >> count != 0)
         return (struct acl){0};
-    for (size_t i = 0; i < ENTRIES; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct acl_words words = {entries[i].permissions, entries[i].scheme,
                                         strlen(entries[i].scheme), entries[i].id,
                                         strlen(entries[i].id)};
@@ -303,7 +307,7 @@ static struct op make_alone(struct world *world, struct text *text)
 // ---- Commands -----------------------------------------------------------------------------------
 
 // Root bypasses access lists. The other two identities have a digest, and one also has an IP
-// address.
+// address. They sometimes prove names too, which nodes refuse before format 20.
 static struct requester principal(struct world *world, uint32_t client, uint8_t digest[6])
 {
     struct requester requester = {.kind = REQUESTER_OPEN, .digests = digest, .digests_length = 6};
@@ -314,6 +318,15 @@ static struct requester principal(struct world *world, uint32_t client, uint8_t 
     if (client % 2 == 1) {
         requester.address_length = 4;
         memcpy(requester.address, (const uint8_t[]){10, 1, 2, 3}, 4);
+    }
+    uint32_t proves = releases_reach(world, FORMAT_20) ? choose(&world->choices, 16) : 0;
+    if (proves == 13 || proves == 15) {
+        requester.sasl = client % 2 == 0 ? "k0" : "k1";
+        requester.sasl_length = strlen(requester.sasl);
+    }
+    if (proves >= 14) {
+        requester.subject = client % 2 == 0 ? "CN=k0" : "CN=k1";
+        requester.subject_length = strlen(requester.subject);
     }
     return requester;
 }

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "storage/state/access.h"
+#include "tests/sim/releases.h"
 
 enum { USERS = 3, ZNODES = 3, NAME_BYTES = 16, TTL_MAX = 400 };
 
@@ -18,6 +19,8 @@ struct text {
 };
 
 static const struct requester root = {.kind = REQUESTER_ROOT};
+
+const char *const user_logins[USER_LOGINS] = {"sasl:l", "sasl:l0", "sasl:l/1@R"};
 
 static void encode(struct operation *operation, struct requester requester, const struct op *op)
 {
@@ -45,12 +48,13 @@ static struct op access_op(struct world *world, const struct user_client *user_c
 }
 
 // Creates or changes the user, with random grants for some of the znodes that these clients write.
+// A change can also set logins, which nodes refuse before format 20.
 static void put_user(struct world *world, const struct user_client *user_client,
                      struct operation *operation, bool with_token)
 {
     static const char *const paths[] = {"/g0", "/g1", "/"};
     struct grant grants[2];
-    struct buffer list = {0};
+    struct buffer list = {0}, logins = {0};
     const char *reason;
     struct text text;
     struct op op = access_op(world, user_client, OP_USER_PUT, &text);
@@ -66,8 +70,28 @@ static void put_user(struct world *world, const struct user_client *user_client,
     op.access.grants_length = list.length;
     op.access.chosen = with_token;
     op.access.hash = with_token ? text.hash : NULL;
+    op.access.sets_logins =
+        !with_token && releases_reach(world, FORMAT_20) && choose(&world->choices, 2) == 1;
+    for (size_t i = 0; i < USER_LOGINS && op.access.sets_logins; i++) {
+        if (choose(&world->choices, 2) == 1)
+            buffer_string(&logins, user_logins[i], strlen(user_logins[i]));
+    }
+    op.access.logins = (struct logins){logins.data, logins.length};
     encode(operation, root, &op);
     buffer_deinit(&list);
+    buffer_deinit(&logins);
+}
+
+// Acts like a node that may lag: it does not know whether the user has this login.
+static struct requester with_login(struct world *world, const struct user_client *user_client)
+{
+    const char *login = user_logins[choose(&world->choices, USER_LOGINS)];
+
+    return (struct requester){.kind = REQUESTER_USER,
+                              .user = user_client->user,
+                              .sasl = login + strlen(LOGIN_SASL),
+                              .sasl_length = strlen(login) - strlen(LOGIN_SASL),
+                              .credential = requester_credential(login, strlen(login))};
 }
 
 static void write(struct world *world, struct requester requester, struct operation *operation)
@@ -129,8 +153,12 @@ bool user_client_begin(struct world *world, struct user_client *user_client,
         return true;
     }
     uint32_t kind = choose(&world->choices, 32);
-    if (kind < 20)
+    if (kind < (releases_reach(world, FORMAT_20) ? 16 : 20))
         write(world, requester, operation);
+    else if (kind < 18)
+        write(world, with_login(world, user_client), operation);
+    else if (kind < 20)
+        put_user(world, user_client, operation, false);
     else if (kind < 24)
         ask_about_tokens(world, user_client, requester, OP_TOKEN_MAKE, operation);
     else if (kind < 26)

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // A client that acts as a user with a token. Root creates the user. The client sends permitted and
 // forbidden writes, and creates and deletes tokens. Its user may be deleted while writes are in
-// flight.
+// flight. Some writes use a login instead of the token, and users compete for the logins.
 #pragma once
 
 #include "tests/sim/clients/workload.h"
+
+enum { USER_LOGINS = 3 };
+extern const char *const user_logins[USER_LOGINS];
 
 struct user_client {
     uint32_t number; // number in the user's name; several clients share a user
