@@ -4,6 +4,7 @@ passed tests, and fixtures for single nodes."""
 import contextlib
 import shutil
 import signal
+import threading
 import zlib
 
 import pytest
@@ -15,9 +16,11 @@ from harness.needs import need
 from harness.node import Daemon
 
 # Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
-signal.signal(signal.SIGHUP, signal.SIG_DFL)
-signal.signal(signal.SIGQUIT, signal.SIG_DFL)
-signal.signal(signal.SIGINT, signal.default_int_handler)
+# A worker of xdist has inherited the repair, and sometimes runs outside the main thread, where it could not repeat it.
+if threading.current_thread() is threading.main_thread():
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 SLICE_S = 160  # total duration of the tests in a slice; several of them run in parallel
