@@ -112,8 +112,8 @@ struct zk_client {
     uint64_t zxid;      // the highest zxid sent to it
     struct zk_identity identity;
     struct zk_login login;
-    bool is_anonymous;           // it has had no rights so far
-    bool is_counted;             // in the limit on anonymous clients
+    bool is_anonymous; // it has neither authenticated as a user nor used the rights of one
+    bool is_counted;   // in the limit on anonymous clients
     uint64_t anonymous_until_ns; // it must have rights by then
     bool is_new;      // if the client is anonymous, its session ends with this connection
     bool has_bound;   // its takeover of the session has succeeded

@@ -483,6 +483,8 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
         return answer(client, &call, error, error == ZK_UNIMPLEMENTED);
     if (view != NULL)
         view_read_for(view, &client->identity.principal);
+    if (client->is_anonymous && call.type != ZK_PING) // it may use a user that was created since
+        zk_join_count(client);
     switch (call.type) {
     case ZK_PING:
         return ping(client, &call);

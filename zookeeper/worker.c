@@ -497,8 +497,7 @@ static void renew_identities(struct zk_worker *worker, struct view *view)
     worker->format = position->format;
     LIST_FOREACH (client, &worker->clients, link) {
         if (client->phase != ZK_CONNECTING &&
-            (zk_identity_renew(&client->identity, view) != ERROR_OK || has_lost_user(client) ||
-             !zk_join_count(client)))
+            (zk_identity_renew(&client->identity, view) != ERROR_OK || has_lost_user(client)))
             lose(worker, client);
     }
 }

@@ -10,6 +10,7 @@ from kazoo.security import CREATOR_ALL_ACL
 from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, CREATE, GET, Raw, create, integer, text, watch
 from harness.zookeeper.secured import DIGEST, Site
@@ -123,6 +124,15 @@ def test_connection_closes_when_its_user_is_deleted(daemon, users):
     expect(users.delete('of-login'), 204)
     assert ann.ended()
     assert user_of(Login(daemon.port, ANN, ann).finish()) == 'proven'
+
+
+@pytest.mark.takes_turns
+def test_client_that_uses_a_user_created_after_its_login_keeps_its_session(daemon, users):
+    ann, stranger = Login(daemon.port, ANN).finish(), Login(daemon.port, ANN)
+    users.put('proven')
+    assert ann.ask(CREATE, create('/proven/lock', mode=1)).error == 0
+    stranger.socket.settimeout(patience(30))
+    assert stranger.ended() and ann.ask(GET, watch('/proven/lock')).error == 0
 
 
 def test_login_user_closes_the_node_to_all_that_prove_nothing(daemon, site, users):

@@ -12,6 +12,7 @@ import pytest
 from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
+from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper import kerberos
 from harness.zookeeper.raw import AUTH, CREATE, GET, PING, Raw, create, integer, text, watch
@@ -155,7 +156,7 @@ def test_wait_for_the_keytab_does_not_count_as_time_without_rights(daemon, site,
     with hanging(site.keytab):
         back, stranger = Login(daemon.port, hbase, held).send_token(), Raw(daemon.port)
         stranger.hello()
-        stranger.socket.settimeout(None)
+        stranger.socket.settimeout(patience(30))
         assert stranger.ended()
     warning(daemon, 'has not authenticated', 'a token or a login')
     assert back.finish(is_sent=True).ask(PING).error == 0
