@@ -1,10 +1,12 @@
 # server/: the daemon, with its options, the core loop, the driver and their threads.
 noinst_LIBRARIES += server/libserver.a
 server_libserver_a_SOURCES = \
+	server/adopt/admission.c server/adopt/admission.h \
 	server/adopt/adopt.c server/adopt/adopt.h \
 	server/adopt/digest.c server/adopt/digest.h \
 	server/adopt/draft.c server/adopt/draft.h \
 	server/adopt/files.c server/adopt/files.h \
+	server/adopt/identities.c server/adopt/identities.h \
 	server/adopt/input.c server/adopt/input.h \
 	server/adopt/others.c server/adopt/others.h \
 	server/adopt/ports.c server/adopt/ports.h \
@@ -16,6 +18,7 @@ server_libserver_a_SOURCES = \
 	server/adopt/running.c server/adopt/running.h \
 	server/adopt/snapshot.c server/adopt/snapshot.h \
 	server/adopt/stale.c server/adopt/stale.h \
+	server/adopt/supers.c server/adopt/supers.h \
 	server/adopt/survey.c server/adopt/survey.h \
 	server/adopt/txn_log.c server/adopt/txn_log.h \
 	server/adopt/zoo_cfg.c server/adopt/zoo_cfg.h \
@@ -127,6 +130,7 @@ server_libserver_a_SOURCES = \
 	server/takeover/command.c server/takeover/command.h \
 	server/takeover/defaults.c server/takeover/defaults.h \
 	server/takeover/host.c server/takeover/host.h \
+	server/takeover/key_files.c server/takeover/key_files.h \
 	server/takeover/keys.c server/takeover/keys.h \
 	server/takeover/order.c server/takeover/order.h \
 	server/takeover/pact.c server/takeover/pact.h \

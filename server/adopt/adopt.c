@@ -20,6 +20,7 @@
 #include "server/backup/new_cluster.h"
 #include "server/backup/scratch.h"
 #include "server/config/own_number.h"
+#include "storage/command/principal.h"
 #include "storage/state/restart.h"
 #include "storage/view/sessions.h"
 
@@ -42,7 +43,9 @@ struct adopt {
     struct progress progress;
     struct survey survey;
     struct buffer others; // the report's lines about the other servers
+    struct buffer ids;    // and those about the ids in access lists
     struct adopted_start start;
+    struct buffer admin_logins; // of `start`
     struct state_position position;
     struct failure failure;
 };
@@ -52,7 +55,70 @@ static const char *plural(uint64_t count)
     return count == 1 ? "" : "s";
 }
 
+// Returns the user that gets `write` on the root, or NULL for anonymous.
+static const char *login_user(const struct options *options)
+{
+    return options->zookeeper_login_user[0] != '\0' ? options->zookeeper_login_user : NULL;
+}
+
+static uint32_t first_format(const struct options *options)
+{
+    return options_prove_names(options) && format_frozen() < FORMAT_20 ? FORMAT_20
+                                                                       : format_frozen();
+}
+
 // ---- Refusals ----------------------------------------------------------------------------------
+
+static enum error require_usable_login(struct adopt *adopt)
+{
+    const struct options *options = adopt->options;
+
+    if (login_user(options) != NULL && strcmp(options->access, "open") == 0)
+        return failure_set(&adopt->failure, ERROR_USAGE,
+                           "--zookeeper-login-user requires a login, but --access open lets "
+                           "everybody write: remove one of them");
+    if (login_user(options) != NULL && !options_prove_names(options))
+        return failure_set(&adopt->failure, ERROR_USAGE,
+                           "--zookeeper-login-user requires a login, but no client could log in: "
+                           "add --sasl-passwords, --sasl-keytab or --tls-client-auth");
+    return ERROR_OK;
+}
+
+// The chosen server may be a copy, whose settings are on another machine. One server that requires
+// a login decides.
+static void find_admission(struct adopt *adopt)
+{
+    struct admission *admission = &adopt->progress.admission;
+
+    for (size_t i = 0; i < adopt->request->count && admission->key[0] == '\0'; i++) {
+        struct properties flags = {0};
+        struct zoo_cfg cfg = {0};
+        char *path = server_find_zoo_cfg(&adopt->servers[i], &flags);
+        if (path != NULL)
+            zoo_cfg_read(path, &cfg, &(struct failure){0});
+        struct admission seen = admission_read(&cfg, &flags, "");
+        // The zoo.cfg of a stopped server does not show that its flags required nothing.
+        if (seen.key[0] != '\0' || flags.count > 0)
+            *admission = seen;
+        free(path);
+        zoo_cfg_deinit(&cfg);
+        properties_deinit(&flags);
+    }
+}
+
+static enum error require_as_closed(struct adopt *adopt)
+{
+    const struct admission *admission = &adopt->progress.admission;
+    const char *gap = admission_gap(admission, adopt->options);
+
+    if (gap == NULL || adopt->request->is_judged ||
+        admission_matches(adopt->request->without, admission->key, 0))
+        return ERROR_OK;
+    return failure_set(
+        &adopt->failure, ERROR_FOREIGN,
+        "ZooKeeper's %s cannot be kept: %s. If you can do without it, add --without %s",
+        admission->key, gap, admission->key);
+}
 
 // Requires that the options settle the new node's directory and number. A node that later starts in
 // another directory, or with another number, would end all sessions.
@@ -215,6 +281,11 @@ static enum error judge(struct adopt *adopt)
     bool whole = !adopt->final && !adopt->in_node;
     enum error error = survey_run(adopt->cluster.state, whole, &adopt->survey);
 
+    if (error == ERROR_OK)
+        error = require_as_closed(adopt);
+    if (error == ERROR_OK && whole)
+        error = identities_check(&adopt->survey.identities, adopt->options, &adopt->ids,
+                                 &adopt->failure);
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt, &adopt->failure);
     if (error == ERROR_OK && adopt->final)
@@ -280,7 +351,9 @@ static enum error complete(struct adopt *adopt)
     start->wall_ms = clock_wall_ms();
     start->zxid = restart_zxid(adopt->progress.zxid, start->wall_ms);
     start->members = new_cluster_members(adopt->options);
-    start->format = format_frozen();
+    start->format = first_format(adopt->options);
+    start->writer = login_user(adopt->options);
+    start->admin = supers_user(&adopt->request->supers, &adopt->admin_logins);
     enum error error = view_open(adopt->cluster.state, &view);
     if (error != ERROR_OK)
         return error;
@@ -366,7 +439,11 @@ static enum error run(struct adopt *adopt)
     enum error error = adopt->in_node ? ERROR_OK : require_target(adopt);
 
     if (error == ERROR_OK)
+        error = require_usable_login(adopt);
+    if (error == ERROR_OK)
         error = find_servers(adopt);
+    if (error == ERROR_OK && !adopt->request->is_judged)
+        find_admission(adopt);
     if (error == ERROR_OK)
         error = open_state(adopt);
     if (error == ERROR_OK)
@@ -467,6 +544,43 @@ static void report_replacement(const struct adopt *adopt, FILE *to, const char *
                 prefix, adopt->replaced_zxid);
 }
 
+static void report_access(const struct adopt *adopt)
+{
+    const char *user = login_user(adopt->options);
+    uint32_t format = first_format(adopt->options);
+
+    if (format > format_frozen())
+        printf("logins need format %" PRIu32
+               ", so the cluster begins with it. It is a preview: no release promises to open its "
+               "data\n",
+               format);
+    if (user != NULL)
+        printf("the user %s %s write permission on /, so clients need a login or a token\n", user,
+               adopt->final ? "has" : "will have");
+    else if (adopt->final)
+        puts(
+            "the user anonymous has write permission on /, so clients need no token, even over "
+            "HTTP");
+    if (supers_exist(&adopt->request->supers))
+        puts("ZooKeeper's super users become the user " SUPERS_USER ", with admin permission on /");
+    if (adopt->ids.length > 0)
+        fwrite(adopt->ids.data, 1, adopt->ids.length, stdout);
+}
+
+static void report_sizes(const struct survey *survey, const struct options *options)
+{
+    if (survey->largest_request > options->zookeeper_request_bytes)
+        printf(
+            "to write the largest value again, a ZooKeeper client needs --zookeeper-request-bytes "
+            "%" PRIu64 "%s\n",
+            survey->largest_request,
+            survey->largest_request > DATA_MAX ? ", which is above the limit of 2MiB" : " or more");
+    if (survey->largest_value > options->max_body_bytes)
+        printf("to write the largest value again, an HTTP client needs --max-body-bytes %" PRIu32
+               " or more\n",
+               survey->largest_value);
+}
+
 static void report(const struct adopt *adopt)
 {
     const struct survey *survey = &adopt->survey;
@@ -475,25 +589,14 @@ static void report(const struct adopt *adopt)
     report_proof(&adopt->progress);
     report_assumptions(adopt);
     report_replacement(adopt, stdout, "");
-    if (adopt->final)
-        puts(
-            "the user anonymous has write permission on /, so clients need no token, even over "
-            "HTTP");
+    report_access(adopt);
     if (survey->odd > 0)
         printf("left out or changed: %" PRIu64 " znode%s:%s\n", survey->odd, plural(survey->odd),
                (const char *)survey->faults.data);
     if (adopt->start.orphans > 0)
         printf("deleted: %" PRIu64 " ephemeral znode%s without a session\n", adopt->start.orphans,
                plural(adopt->start.orphans));
-    if (survey->sasl_lists > 0)
-        printf("sasl or x509 is in the access list of %" PRIu64
-               " znode%s; such clients need a token\n",
-               survey->sasl_lists, plural(survey->sasl_lists));
-    if (survey->largest_value > adopt->options->max_body_bytes)
-        printf("the largest value has %" PRIu32
-               " bytes; to write such values, start the nodes "
-               "with a higher --max-body-bytes\n",
-               survey->largest_value);
+    report_sizes(survey, adopt->options);
     if (survey->quotas.length > 1)
         printf("quotas are not set, because Curlew would enforce them; to set them, run:\n%s",
                (const char *)survey->quotas.data);
@@ -523,6 +626,8 @@ static void adopt_deinit(struct adopt *adopt)
 {
     survey_deinit(&adopt->survey);
     buffer_deinit(&adopt->others);
+    buffer_deinit(&adopt->ids);
+    buffer_deinit(&adopt->admin_logins);
     for (size_t i = 0; i < adopt->request->count; i++)
         server_files_deinit(&adopt->servers[i]);
 }
@@ -556,9 +661,10 @@ enum error adopt_in_node(const struct options *options, const struct adopt_reque
     } else if (adopt.final) {
         log_write(LOG_INFO, "adopted ZooKeeper's data",
                   "zxid=0x%" PRIx64 " digest_matched_at=0x%" PRIx64 " sessions=%" PRIu64
-                  " left_out=%" PRIu64,
+                  " left_out=%" PRIu64 " format=%" PRIu32 " writer=%s",
                   adopt.progress.zxid, adopt.progress.proven,
-                  (uint64_t)adopt.position.session_count, adopt.survey.odd);
+                  (uint64_t)adopt.position.session_count, adopt.survey.odd, adopt.start.format,
+                  adopt.start.writer != NULL ? adopt.start.writer : USER_ANONYMOUS);
     }
     adopt_deinit(&adopt);
     return error;

@@ -6,10 +6,11 @@
 
 #include <stdatomic.h>
 
+#include "server/adopt/supers.h"
 #include "server/config/options.h"
 #include "storage/durable/identity.h"
 
-enum { ADOPT_SERVERS_MAX = 16 };
+enum { ADOPT_SERVERS_MAX = 16, ADOPT_WITHOUT_MAX = 4096 };
 
 struct adopt_request {
     const char *directories[ADOPT_SERVERS_MAX]; // the dataDir of each server, or its version-2
@@ -21,6 +22,9 @@ struct adopt_request {
     bool leave_out;    // continue without the znodes that cannot be kept
     bool stopped_last; // the operator asserts that a directory has every acknowledged write
     bool by_nodes;     // the nodes of a takeover compare their servers, so one directory suffices
+    bool is_judged;    // take-over has compared ZooKeeper's settings with the options
+    struct supers supers;            // which take-over has found
+    char without[ADOPT_WITHOUT_MAX]; // keys that the operator gives up, separated by commas
     // For a final run `by_nodes`: it fails with NO_LEADER if this is false at its end.
     const atomic_bool *agreed;
 };

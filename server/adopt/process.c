@@ -52,6 +52,30 @@ static void add_flag(const char *argument, struct properties *flags)
     free(copy);
 }
 
+// Java also takes options from variables. `assignment` is the name of one, with its equals sign.
+static void add_flags_of(long process, const char *assignment, struct properties *flags)
+{
+    size_t length;
+    char *all = read_entry(process, "environ", &length), *rest = NULL;
+
+    for (char *at = all; all != NULL && at < all + length && rest == NULL; at += strlen(at) + 1)
+        rest = after(at, assignment);
+    while (rest != NULL)
+        add_flag(strsep(&rest, " \t\n"), flags);
+    free(all);
+}
+
+// In Java's order of precedence.
+static void add_flags(long process, const char *arguments, const char *end,
+                      struct properties *flags)
+{
+    add_flags_of(process, "JAVA_TOOL_OPTIONS=", flags);
+    add_flags_of(process, "JDK_JAVA_OPTIONS=", flags);
+    for (const char *at = arguments; at < end; at += strlen(at) + 1)
+        add_flag(at, flags);
+    add_flags_of(process, "_JAVA_OPTIONS=", flags);
+}
+
 // Java's own arguments come before the main class, and zoo.cfg follows it.
 char *process_zoo_cfg(long process, struct properties *flags)
 {
@@ -66,8 +90,8 @@ char *process_zoo_cfg(long process, struct properties *flags)
         const char *end = class + strlen(class);
         path = process_path(process, end < line + length ? end + 1 : "");
     }
-    for (const char *at = line; path != NULL && flags != NULL && at < class; at += strlen(at) + 1)
-        add_flag(at, flags);
+    if (path != NULL && flags != NULL)
+        add_flags(process, line, class, flags);
     free(line);
     return path;
 }

@@ -236,7 +236,8 @@ static enum error finish(struct reading *reading, enum error error)
 
 static enum error read_from_snapshot(struct reading *reading)
 {
-    *reading->progress = (struct progress){.program = PACKAGE_VERSION};
+    *reading->progress =
+        (struct progress){.program = PACKAGE_VERSION, .admission = reading->progress->admission};
     reading->anchored = true;
     reading->earlier = NULL;
     enum error error = load_newest_snapshot(reading);
@@ -282,7 +283,10 @@ static enum error read_rest(struct reading *reading)
     if (error != ERROR_OK || stored->length != sizeof *progress ||
         memcmp(stored->data, own.program, sizeof own.program) != 0)
         return end(reading, ERROR_FOREIGN);
+    const struct admission seen = progress->admission;
     memcpy(progress, stored->data, sizeof *progress);
+    if (seen.is_known)
+        progress->admission = seen;
     reading->draft.sums = progress->sums;
     reading->earlier = "the prepared data";
     error = read_logs(reading, progress->last_zxid);

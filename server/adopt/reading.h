@@ -4,6 +4,7 @@
 // records.
 #pragma once
 
+#include "server/adopt/admission.h"
 #include "server/adopt/draft.h"
 #include "server/adopt/files.h"
 
@@ -22,6 +23,9 @@ struct progress {
     bool differs; // the draft has differed from ZooKeeper's digests since `proven`
     bool excused; // a known ZooKeeper bug explains that; see compare_digest
     struct draft_sums sums;
+    // Of the server, whose settings may be visible only while it runs. The caller sets it. If it is
+    // not known, reading_run takes that of a prepared draft.
+    struct admission admission;
 };
 
 // Reads the files, and compares the result with ZooKeeper's digest if the log has one. `prepared`:

@@ -53,9 +53,10 @@ static bool has_open(long process, const char *log)
     return found;
 }
 
+// `process` is 0 for a server that does not run.
 static bool names(long process, const char *data_dir, const char *directory)
 {
-    char *path = process_path(process, data_dir);
+    char *path = process != 0 ? process_path(process, data_dir) : memory_string(data_dir);
     bool same = path != NULL && is_same_file(AT_FDCWD, path, directory);
 
     free(path);
@@ -114,4 +115,38 @@ enum error server_require_stopped(const struct server_files *files, struct failu
     }
     closedir(processes);
     return error;
+}
+
+static char *find_at_usual_place(const char *directory)
+{
+    const char *own = getenv("ZOOCFGDIR");
+    char *beside = memory_format("%s/../conf", directory), *found = NULL;
+    const char *const places[] = {
+        own, beside, "/etc/zookeeper/conf", "/etc/zookeeper", "/opt/zookeeper/conf", "/conf"};
+
+    for (size_t i = own == NULL; i < sizeof places / sizeof *places && found == NULL; i++) {
+        char *path = memory_format("%s/zoo.cfg", places[i]);
+        if (configures(0, path, directory))
+            found = path;
+        else
+            free(path);
+    }
+    free(beside);
+    return found;
+}
+
+char *server_find_zoo_cfg(const struct server_files *files, struct properties *flags)
+{
+    DIR *processes = opendir("/proc");
+    struct dirent *entry;
+    long found = 0;
+
+    while (processes != NULL && (entry = readdir(processes)) != NULL) {
+        long process = strtol(entry->d_name, NULL, 10);
+        if (process > 0 && serves(process, files->directory))
+            found = process;
+    }
+    if (processes != NULL)
+        closedir(processes);
+    return found != 0 ? process_zoo_cfg(found, flags) : find_at_usual_place(files->directory);
 }

@@ -10,7 +10,6 @@
 #include "api/wire/percent.h"
 #include "base/memory.h"
 #include "server/adopt/zoo_cfg.h"
-#include "storage/command/acl.h"
 #include "storage/command/path.h"
 #include "storage/view/view.h"
 
@@ -150,21 +149,15 @@ static void take_reserved(struct survey *survey, const struct znode *node)
 
 // ---- Walking the tree --------------------------------------------------------------------------
 
-static bool names_users(struct acl acl)
-{
-    struct acl_entry entry;
-
-    while (acl_next(&acl, &entry)) {
-        if (entry.scheme == SCHEME_SASL || entry.scheme == SCHEME_X509)
-            return true;
-    }
-    return false;
-}
-
 static void take_znode(struct survey *survey, const struct znode *node)
 {
+    enum { SET_DATA_BYTES = 20 }; // the header, two lengths and the version
+    uint64_t request = SET_DATA_BYTES + node->name_length + node->stat.data_length;
+
     survey->znodes += !path_is_special(node->name, node->name_length);
-    survey->sasl_lists += names_users(node->acl);
+    identities_count(&survey->identities, node->acl);
+    if (request > survey->largest_request)
+        survey->largest_request = request;
     if (node->stat.data_length > survey->largest_value)
         survey->largest_value = node->stat.data_length;
 }
@@ -214,4 +207,5 @@ void survey_deinit(struct survey *survey)
 {
     buffer_deinit(&survey->faults);
     buffer_deinit(&survey->quotas);
+    identities_deinit(&survey->identities);
 }

@@ -4,6 +4,7 @@
 
 #include "base/host_port.h"
 #include "server/adopt/draft.h"
+#include "server/adopt/identities.h"
 
 enum { SURVEY_SERVERS_MAX = 255 };
 
@@ -23,9 +24,10 @@ struct survey {
     struct listed_server servers[SURVEY_SERVERS_MAX];
     bool has_groups; // a majority of the voters may not be a quorum
     // Complete only after a survey of the whole tree:
-    uint64_t znodes;     // without the root and /zookeeper
-    uint64_t sasl_lists; // znodes whose access list uses the scheme sasl or x509
+    uint64_t znodes; // without the root and /zookeeper
+    struct identities identities;
     uint32_t largest_value;
+    uint64_t largest_request; // with which a ZooKeeper client would write a value again
 };
 
 // With `whole`, inspects every znode, which takes time. Ownership: survey_deinit, even after an

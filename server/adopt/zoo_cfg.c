@@ -198,21 +198,19 @@ static bool read_port(const struct zoo_cfg *cfg, const char *key, struct host_po
 
 static enum error find_client(const char *path, struct zoo_cfg *cfg, struct failure *failure)
 {
-    struct host_port secure = {0};
-
     if (!read_port(cfg, "clientPort", &cfg->client))
         return failure_set(failure, ERROR_USAGE, "clientPort or clientPortAddress of %s is invalid",
                            path);
-    if (!read_port(cfg, "secureClientPort", &secure))
+    if (!read_port(cfg, ZOO_SECURE, &cfg->secure))
         return failure_set(failure, ERROR_USAGE,
                            "secureClientPort or secureClientPortAddress of %s is invalid", path);
     if (cfg->self != NULL && cfg->self->client.port != 0)
         cfg->client = cfg->self->client;
     if (cfg->self != NULL && cfg->self->secure.port != 0)
-        secure = cfg->self->secure;
-    cfg->secure_port = secure.port;
-    if (cfg->client.port == 0)
-        cfg->client = secure;
+        cfg->secure = cfg->self->secure;
+    cfg->has_plain = cfg->client.port != 0;
+    if (!cfg->has_plain)
+        cfg->client = cfg->secure;
     if (cfg->client.port == 0)
         return failure_set(failure, ERROR_USAGE, "%s has no clientPort", path);
     return ERROR_OK;
@@ -242,6 +240,14 @@ enum error zoo_cfg_read(const char *path, struct zoo_cfg *cfg, struct failure *f
         cfg->self = NULL;
     }
     return error;
+}
+
+const char *zoo_cfg_property(const struct zoo_cfg *cfg, const struct properties *flags,
+                             const char *key)
+{
+    const char *value = properties_get(&cfg->properties, key);
+
+    return value != NULL ? value : properties_get(flags, key);
 }
 
 void zoo_cfg_deinit(struct zoo_cfg *cfg)

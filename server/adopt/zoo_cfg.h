@@ -8,6 +8,9 @@
 
 enum { ZOO_SERVERS_MAX = 32 };
 
+#define ZOO_SECURE  "secureClientPort"
+#define ZOO_UNIFIED "client.portUnification"
+
 struct zoo_server {
     int64_t number;
     bool votes;
@@ -23,7 +26,8 @@ struct zoo_cfg {
     // Where this server listens for clients; an empty host means all addresses. This is the
     // port for TLS if the server has no other.
     struct host_port client;
-    uint16_t secure_port;                       // for TLS; 0: none
+    bool has_plain;                             // `client` is not the port for TLS
+    struct host_port secure;                    // for TLS; port 0: none
     size_t server_count;                        // 0: ZooKeeper runs standalone
     struct zoo_server servers[ZOO_SERVERS_MAX]; // in ascending order of number
     const struct zoo_server *self;              // by myid; NULL if ZooKeeper runs standalone
@@ -34,5 +38,9 @@ struct zoo_cfg {
 bool zoo_server_parse(const char *text, struct zoo_server *server);
 // Errors: MISSING, IO, USAGE, with a message. Ownership: zoo_cfg_deinit, even after an error.
 enum error zoo_cfg_read(const char *path, struct zoo_cfg *cfg, struct failure *failure);
+// Returns a system property of the server, or NULL. zoo.cfg overrides the `flags` of the command
+// line (process.h).
+const char *zoo_cfg_property(const struct zoo_cfg *cfg, const struct properties *flags,
+                             const char *key);
 // Accepts a zeroed struct.
 void zoo_cfg_deinit(struct zoo_cfg *cfg);

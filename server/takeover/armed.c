@@ -46,8 +46,8 @@ struct armed {
     bool finished;
 
     struct host host;
-    const struct addrinfo *listen; // from `host`, once it is known
-    bool is_replaced;              // as above
+    struct host_ports ports; // from `host`, once they are known
+    bool is_replaced;        // as above
     uv_work_t work;
     enum job job;
     bool job_holds; // the node held the port when the job began
@@ -80,6 +80,7 @@ static uint64_t new_round(void)
 static void release(struct armed *armed)
 {
     listener_release(&armed->result->client);
+    listener_release(&armed->result->secure);
     armed->ranked = false;
     armed->own->round = new_round();
 }
@@ -93,11 +94,16 @@ static void note_trouble(struct armed *armed, const char *text)
 
 static void hold(struct armed *armed)
 {
+    const struct options *options = armed->settings->options;
     struct failure failure;
 
-    if (listener_bind(armed->settings->options->listen, &armed->result->client, &failure) !=
-            ERROR_OK &&
-        !host_port_is_taken(armed->listen))
+    enum error error = listener_bind(options->listen, &armed->result->client, &failure);
+    if (error == ERROR_OK && options->tls_listen[0] != '\0')
+        error = listener_bind(options->tls_listen, &armed->result->secure, &failure);
+    if (error == ERROR_OK)
+        return;
+    listener_release(&armed->result->client);
+    if (!host_port_is_taken(&armed->ports))
         note_trouble(armed, failure.text);
 }
 
@@ -183,7 +189,7 @@ static void end_job(uv_work_t *work, int status)
     armed->job = JOB_NONE;
     if (armed->finished)
         return;
-    armed->listen = armed->host.listen;
+    armed->ports = armed->host.ports;
     armed->is_replaced = armed->host.is_replaced;
     armed->pact.epoch = armed->host.epoch;
     armed->own->server = armed->host.server;
@@ -224,19 +230,19 @@ static enum pact_phase find_phase(const struct armed *armed)
         return PACT_CHECKING;
     if (holds(armed))
         return armed->ranked ? PACT_RANKED : PACT_HOLDS;
-    return host_port_is_taken(armed->listen) ? PACT_RUNS : PACT_STOPPED;
+    return host_port_is_taken(&armed->ports) ? PACT_RUNS : PACT_STOPPED;
 }
 
 static void observe(struct armed *armed)
 {
     struct peer_state state;
 
-    if (armed->refused && host_port_is_taken(armed->listen))
+    if (armed->refused && host_port_is_taken(&armed->ports))
         armed->refused = false;
     armed->own->phase = find_phase(armed);
     armed->own->is_stopped = armed->own->phase >= PACT_STOPPED ||
-                             (armed->own->phase == PACT_TROUBLE && armed->listen != NULL &&
-                              !armed->is_replaced && !host_port_is_taken(armed->listen));
+                             (armed->own->phase == PACT_TROUBLE && armed->ports.client != NULL &&
+                              !armed->is_replaced && !host_port_is_taken(&armed->ports));
     armed->own->hears_all = true;
     for (size_t i = 0; i < armed->pact.count; i++) {
         struct pact_node *node = &armed->pact.nodes[i];
@@ -337,8 +343,10 @@ static void on_tick(uv_timer_t *timer)
 {
     struct armed *armed = timer->data;
 
-    if (armed->job != JOB_ADOPT)
+    if (armed->job != JOB_ADOPT) {
         turn_clients_away(&armed->result->client);
+        turn_clients_away(&armed->result->secure);
+    }
     advance(armed);
 }
 
@@ -470,6 +478,7 @@ static enum error begin_pact(struct armed *armed, struct failure *failure)
     pact->nodes[pact->self].heard = true;
     armed->own = &pact->nodes[pact->self].state;
     armed->own->round = new_round();
+    armed->own->logins = order_logins_hash(&armed->settings->order);
     armed->host = (struct host){.options = armed->settings->options,
                                 .order = armed->settings->order,
                                 .node_count = pact->count};

@@ -91,7 +91,8 @@ static enum error translate(struct takeover *takeover, const struct options *opt
                                       .flags = &takeover->flags,
                                       .own = &takeover->own,
                                       .audit = takeover->is_service ? SERVICE_AUDIT : "-",
-                                      .notes = stderr};
+                                      .notes = stderr,
+                                      .without = takeover->request->without};
     struct option_given given = {0};
     enum error error = zoo_cfg_read(takeover->order.zoo_cfg, &takeover->cfg, &takeover->failure);
 
@@ -130,20 +131,41 @@ static enum error require_current(struct takeover *takeover)
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
+// The node sees only zoo.cfg, so it must know what it may accept there. The flags of a stopped
+// server are not visible, and a repeated command must not drop what they required.
+static enum error complete_order(struct takeover *takeover)
+{
+    struct admission admission = admission_read(&takeover->cfg, &(struct properties){0}, "");
+    struct order *order = &takeover->order, stored;
+
+    admission_logins(&takeover->node, order->logins);
+    if (admission_gap(&admission, &takeover->node) != NULL)
+        snprintf(order->accepted, sizeof order->accepted, "%s", admission.key);
+    if (takeover->service.zookeeper != 0 ||
+        order_read(takeover->data_dir, &stored, &(struct failure){0}) != ERROR_OK ||
+        stored.logins[0] == '\0' || order_logins_hash(&stored) == order_logins_hash(order))
+        return ERROR_OK;
+    return failure_set(
+        &takeover->failure, ERROR_FOREIGN,
+        "%s is armed with \"%s\", which may come from ZooKeeper's command line: start ZooKeeper, "
+        "or give the same options. To begin again, stop the node and move that directory away",
+        takeover->data_dir, stored.logins);
+}
+
 static enum error judge(struct takeover *takeover)
 {
     const struct options *node = &takeover->node;
     struct keys_case given = {.cfg = &takeover->cfg,
                               .flags = &takeover->flags,
                               .options = node,
-                              .without = takeover->request->without};
+                              .without = takeover->request->without,
+                              .sees_flags = takeover->service.zookeeper != 0,
+                              .supers = &takeover->order.supers};
 
-    if (takeover->service.zookeeper == 0)
-        fputs(
-            "curlewd: no ZooKeeper with this zoo.cfg is visible, so the -D settings of its "
-            "command line are not checked\n",
-            stderr);
+    supers_read(&takeover->cfg, &takeover->flags, node, given.without, &takeover->order.supers);
     enum error error = keys_judge(&given, stderr, &takeover->failure);
+    if (error == ERROR_OK)
+        error = complete_order(takeover);
     if (error == ERROR_OK)
         error = target_check(node, &takeover->failure);
     if (error == ERROR_OK)
@@ -151,6 +173,8 @@ static enum error judge(struct takeover *takeover)
     if (error == ERROR_OK && takeover->is_service)
         error = reach_plan(takeover->order.zoo_cfg, &takeover->cfg, &takeover->service.reach,
                            &takeover->failure);
+    if (error == ERROR_OK && takeover->is_service)
+        error = service_check_files(node, &takeover->failure);
     if (error == ERROR_OK && node->peers[0] != '\0' && node->peer_secret[0] == '\0' &&
         node->peer_certificate[0] == '\0')
         fputs(
@@ -169,7 +193,9 @@ static int try_adopting(const struct takeover *takeover)
                                     .log_count = 1,
                                     .dry_run = true,
                                     .leave_out = takeover->order.leave_out,
-                                    .by_nodes = true};
+                                    .by_nodes = true,
+                                    .is_judged = true,
+                                    .supers = takeover->order.supers};
     int output = dup(STDOUT_FILENO);
 
     dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -238,6 +264,11 @@ static int run(struct takeover *takeover, const struct options *options)
     if ((takeover->is_service && open_service(takeover) != ERROR_OK) ||
         translate(takeover, options) != ERROR_OK)
         return refuse(takeover);
+    if (takeover->service.zookeeper == 0)
+        fputs(
+            "curlewd: no ZooKeeper with this zoo.cfg is visible, so the -D settings of its "
+            "command line are not checked\n",
+            stderr);
     if (fenced) {
         print_settings(takeover);
         return say_fenced(takeover);

@@ -3,15 +3,14 @@
 // its settings, and arms the node that will replace it (order.h).
 #pragma once
 
+#include "server/adopt/adopt.h"
 #include "server/config/options.h"
-
-enum { TAKEOVER_WITHOUT_MAX = 4096 };
 
 struct takeover_request {
     const char *zoo_cfg;
     bool dry_run;
-    bool leave_out;                     // as in struct adopt_request
-    char without[TAKEOVER_WITHOUT_MAX]; // keys that the operator gives up, separated by commas
+    bool leave_out;                  // as in struct adopt_request
+    char without[ADOPT_WITHOUT_MAX]; // keys that the operator gives up, separated by commas
 };
 
 // Runs the subcommand and returns its exit status. Changes the environment of the process.

@@ -38,7 +38,7 @@ static int try_bind(const struct addrinfo *info)
     return number;
 }
 
-bool host_port_is_taken(const struct addrinfo *listen)
+static bool is_taken(const struct addrinfo *listen)
 {
     for (const struct addrinfo *info = listen; info != NULL; info = info->ai_next) {
         if (try_bind(info) == EADDRINUSE)
@@ -47,8 +47,13 @@ bool host_port_is_taken(const struct addrinfo *listen)
     return false;
 }
 
-// A wrong --listen must show while ZooKeeper still serves.
-static enum error find_listen(struct host *host)
+bool host_port_is_taken(const struct host_ports *ports)
+{
+    return is_taken(ports->client) || is_taken(ports->secure);
+}
+
+// A wrong address must show while ZooKeeper still serves.
+static enum error find_listen(struct host *host, const char *listen, struct addrinfo **into)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
                                    .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
@@ -56,21 +61,23 @@ static enum error find_listen(struct host *host)
     struct addrinfo *found;
     int number = 0;
 
-    listen_address_parse(host->options->listen, &address);
+    if (*into != NULL || listen[0] == '\0')
+        return ERROR_OK;
+    listen_address_parse(listen, &address);
     int wrong =
         getaddrinfo(address.host[0] != '\0' ? address.host : NULL, address.port, &hints, &found);
     if (wrong != 0)
-        return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s",
-                           host->options->listen, gai_strerror(wrong));
+        return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s", listen,
+                           gai_strerror(wrong));
     for (const struct addrinfo *info = found; info != NULL; info = info->ai_next) {
         number = try_bind(info);
         if (number == 0 || number == EADDRINUSE) {
-            host->listen = found;
+            *into = found;
             return ERROR_OK;
         }
     }
     freeaddrinfo(found);
-    return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s", host->options->listen,
+    return failure_set(&host->failure, ERROR_IO, "cannot listen on %s: %s", listen,
                        failure_of_listening(number));
 }
 
@@ -116,7 +123,16 @@ static enum error read_cfg(struct host *host, struct zoo_cfg *cfg)
         return failure_set(&host->failure, ERROR_USAGE,
                            "--listen %s lacks the client port or address of %s: %s",
                            host->options->listen, path, again);
-    return host->listen == NULL ? find_listen(host) : ERROR_OK;
+    if (host->options->tls_listen[0] != '\0' && cfg->has_plain && cfg->secure.port != 0 &&
+        !settings_listen_covers(host->options->tls_listen, &cfg->secure))
+        return failure_set(&host->failure, ERROR_USAGE,
+                           "--tls-listen %s lacks the secure port or address of %s: %s",
+                           host->options->tls_listen, path, again);
+    error = order_check_logins(&host->order, cfg, host->options, "", &host->failure);
+    if (error == ERROR_OK)
+        error = find_listen(host, host->options->listen, &host->ports.client);
+    return error == ERROR_OK ? find_listen(host, host->options->tls_listen, &host->ports.secure)
+                             : error;
 }
 
 // ---- The server --------------------------------------------------------------------------------
@@ -142,7 +158,7 @@ static enum error require_port_or_end(struct host *host, const struct zoo_cfg *c
     enum error error = server_files_list(cfg->data_dir, cfg->log_dir, &files, &host->failure);
     if (error == ERROR_OK)
         host->epoch = files.epoch;
-    while (error == ERROR_OK && (holds || !host_port_is_taken(host->listen)) &&
+    while (error == ERROR_OK && (holds || !host_port_is_taken(&host->ports)) &&
            shows_life(cfg, &files)) {
         usleep(ENDING_POLL_US);
         if (clock_monotonic_ns() > deadline_ns)
@@ -153,6 +169,22 @@ static enum error require_port_or_end(struct host *host, const struct zoo_cfg *c
     }
     server_files_deinit(&files);
     return error;
+}
+
+// Another program at the second port would look like a ZooKeeper that never stops.
+static enum error require_own_second_port(struct host *host, const struct zoo_cfg *cfg)
+{
+    uint64_t deadline_ns = clock_monotonic_ns() + ENDING_MS * 1000000ull;
+
+    while (is_taken(host->ports.secure) &&
+           (cfg->secure.port == 0 || !is_taken(host->ports.client))) {
+        if (clock_monotonic_ns() > deadline_ns)
+            return failure_set(&host->failure, ERROR_LOCKED,
+                               "another program than ZooKeeper listens on %s: stop it",
+                               host->options->tls_listen);
+        usleep(ENDING_POLL_US);
+    }
+    return ERROR_OK;
 }
 
 // Only a running server can show that the files are stale, so the result holds after its stop.
@@ -175,7 +207,9 @@ static struct adopt_request request_for(const struct host *host, const struct zo
                                   .log_directories = {cfg->log_dir},
                                   .log_count = 1,
                                   .leave_out = host->order.leave_out,
-                                  .by_nodes = true};
+                                  .by_nodes = true,
+                                  .is_judged = true,
+                                  .supers = host->order.supers};
 }
 
 enum error host_prepare(struct host *host, bool holds)
@@ -185,6 +219,8 @@ enum error host_prepare(struct host *host, bool holds)
     enum error error = read_cfg(host, &cfg);
     if (error == ERROR_OK)
         error = require_port_or_end(host, &cfg, holds);
+    if (error == ERROR_OK && !holds)
+        error = require_own_second_port(host, &cfg);
     if (error == ERROR_OK)
         error = require_current(host, &cfg);
     struct adopt_request request = request_for(host, &cfg);
@@ -227,6 +263,8 @@ enum error host_adopt(struct host *host, const atomic_bool *agreed)
 
 void host_deinit(struct host *host)
 {
-    if (host->listen != NULL)
-        freeaddrinfo(host->listen);
+    if (host->ports.client != NULL)
+        freeaddrinfo(host->ports.client);
+    if (host->ports.secure != NULL)
+        freeaddrinfo(host->ports.secure);
 }

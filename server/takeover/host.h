@@ -9,12 +9,17 @@
 #include "server/config/options.h"
 #include "server/takeover/order.h"
 
+// The addresses of --listen and --tls-listen; NULL until a check has found them.
+struct host_ports {
+    struct addrinfo *client, *secure;
+};
+
 struct host {
     const struct options *options;
     struct order order;
-    size_t node_count;       // nodes that take part
-    struct addrinfo *listen; // the addresses of --listen; NULL until a check has found them
-    struct failure stale;    // why the files are not those of the server; empty: they may be
+    size_t node_count; // nodes that take part
+    struct host_ports ports;
+    struct failure stale; // why the files are not those of the server; empty: they may be
     // Results:
     uint64_t server;   // myid
     uint64_t ensemble; // hash of the voters; 0: not known yet
@@ -37,5 +42,5 @@ enum error host_adopt(struct host *host, const atomic_bool *agreed);
 
 // Returns whether a program listens at one of these addresses. Does not block, and does not keep a
 // program from binding them.
-bool host_port_is_taken(const struct addrinfo *listen);
+bool host_port_is_taken(const struct host_ports *ports);
 void host_deinit(struct host *host);

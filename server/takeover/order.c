@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order is text: a line "leave-out" or "keep-all", and then the path of zoo.cfg. The status is
-// one struct order_status, which a single write replaces. A lock on it shows that the node runs.
+// The order is text: a line "leave-out" or "keep-all", a line with a label for each further member
+// that is not empty, and then the path of zoo.cfg. The status is one struct order_status, which a
+// single write replaces. A lock on it shows that the node runs.
 #include "server/takeover/order.h"
 
 #include <errno.h>
@@ -12,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/hash.h"
 #include "base/memory.h"
 
 #define STATUS ORDER_FILE ".status"
@@ -92,17 +94,43 @@ static enum error load(const char *data_dir, const char *name, char *text, size_
 
 // ---- The order ---------------------------------------------------------------------------------
 
+static void put_line(struct buffer *text, const char *label, const char *value)
+{
+    if (value[0] != '\0')
+        buffer_printf(text, "%s%s\n", label, value);
+}
+
 enum error order_write(const char *data_dir, const struct order *order, struct failure *failure)
 {
     if (mkdir(data_dir, 0700) != 0 && errno != EEXIST)
         return refuse(data_dir, ORDER_FILE, errno, failure);
-    return store(data_dir, ORDER_FILE,
-                 memory_format("%s%s\n", modes[order->leave_out], order->zoo_cfg), failure);
+    struct buffer text = {0};
+    buffer_text(&text, modes[order->leave_out]);
+    put_line(&text, "accepted ", order->accepted);
+    put_line(&text, "logins ", order->logins);
+    put_line(&text, "super-logins ", order->supers.logins);
+    put_line(&text, "super-subject ", order->supers.subject);
+    char *whole =
+        memory_format("%.*s%s\n", (int)text.length, (const char *)text.data, order->zoo_cfg);
+    buffer_deinit(&text);
+    return store(data_dir, ORDER_FILE, whole, failure);
+}
+
+// Copies the rest of the line if it begins with `label`. Returns the text after what was taken.
+static const char *take_line(const char *text, const char *label, char *into, size_t size)
+{
+    into[0] = '\0';
+    if (strncmp(text, label, strlen(label)) != 0)
+        return text;
+    text += strlen(label);
+    size_t length = strcspn(text, "\n");
+    snprintf(into, size, "%.*s", (int)length, text);
+    return text + length + (text[length] != '\0');
 }
 
 enum error order_read(const char *data_dir, struct order *order, struct failure *failure)
 {
-    char text[sizeof order->zoo_cfg + 16];
+    char text[sizeof *order + 64] = "";
 
     enum error error = load(data_dir, ORDER_FILE, text, sizeof text, failure);
     if (error != ERROR_OK)
@@ -110,11 +138,47 @@ enum error order_read(const char *data_dir, struct order *order, struct failure 
     size_t length = strlen(text);
     order->leave_out = strncmp(text, modes[true], strlen(modes[true])) == 0;
     const char *mode = modes[order->leave_out], *path = text + strlen(mode);
+    path = take_line(path, "accepted ", order->accepted, sizeof order->accepted);
+    path = take_line(path, "logins ", order->logins, sizeof order->logins);
+    path = take_line(path, "super-logins ", order->supers.logins, sizeof order->supers.logins);
+    path = take_line(path, "super-subject ", order->supers.subject, sizeof order->supers.subject);
     if (strncmp(text, mode, strlen(mode)) != 0 || path[0] != '/' || text[length - 1] != '\n')
         return failure_set(failure, ERROR_CORRUPT,
                            "%s/" ORDER_FILE " is damaged: run curlewd take-over again", data_dir);
     snprintf(order->zoo_cfg, sizeof order->zoo_cfg, "%.*s", (int)(text + length - 1 - path), path);
     return ERROR_OK;
+}
+
+uint64_t order_logins_hash(const struct order *order)
+{
+    const char *const parts[] = {order->logins, order->supers.logins, order->supers.subject};
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        hash = hash64(parts[i], strlen(parts[i]), hash);
+    return order->logins[0] != '\0' ? hash | 1 : 0;
+}
+
+enum error order_check_logins(const struct order *order, const struct zoo_cfg *cfg,
+                              const struct options *options, const char *without,
+                              struct failure *failure)
+{
+    struct admission admission = admission_read(cfg, &(struct properties){0}, "");
+    char logins[ADMISSION_LOGINS_MAX];
+
+    admission_logins(options, logins);
+    if (strcmp(logins, order->logins) != 0)
+        return failure_set(failure, ERROR_FOREIGN,
+                           "take-over has checked the options for logins \"%s\", but these are "
+                           "\"%s\": use the variables that it gave, or run curlewd take-over again",
+                           order->logins, logins);
+    if (admission_gap(&admission, options) == NULL || strcmp(admission.key, order->accepted) == 0 ||
+        admission_matches(without, admission.key, 0))
+        return ERROR_OK;
+    return failure_set(
+        failure, ERROR_FOREIGN,
+        "%s of %s requires a login that these options do not keep: run curlewd take-over again",
+        admission.key, order->zoo_cfg);
 }
 
 void order_remove(const char *data_dir)

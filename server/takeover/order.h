@@ -9,14 +9,19 @@
 #include <stdint.h>
 
 #include "base/failure.h"
+#include "server/adopt/admission.h"
+#include "server/adopt/supers.h"
 
 #define ORDER_FILE  "take-over"
 // While this file exists, ZooKeeper must not start on this host (server/takeover/pact.h).
 #define ORDER_FENCE "zookeeper-replaced"
 
 struct order {
-    char zoo_cfg[PATH_MAX]; // absolute
-    bool leave_out;         // as in struct adopt_request
+    char zoo_cfg[PATH_MAX];           // absolute
+    bool leave_out;                   // as in struct adopt_request
+    char accepted[ADMISSION_KEY_MAX]; // a key of zoo.cfg whose admission_gap was accepted, or empty
+    char logins[ADMISSION_LOGINS_MAX]; // admission_logins of the options that were checked
+    struct supers supers;
 };
 
 // Creates the directory if it is absent, and stores the order durably. Errors: IO, DISK_FULL, with
@@ -24,6 +29,13 @@ struct order {
 enum error order_write(const char *data_dir, const struct order *order, struct failure *failure);
 // Errors: MISSING if the directory is not armed; CORRUPT, IO, with a message.
 enum error order_read(const char *data_dir, struct order *order, struct failure *failure);
+// Returns a hash of `logins` and `supers`, or 0 if no client can log in.
+uint64_t order_logins_hash(const struct order *order);
+// Checks that a cluster with these options is as closed as the command has found it, and as `cfg`
+// requires now. `without` has more keys to accept. Errors: FOREIGN, with a message.
+enum error order_check_logins(const struct order *order, const struct zoo_cfg *cfg,
+                              const struct options *options, const char *without,
+                              struct failure *failure);
 // Removes the order and the status.
 void order_remove(const char *data_dir);
 

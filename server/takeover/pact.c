@@ -30,7 +30,8 @@ static const struct pact_node *twin_of(const struct pact *pact, const struct pac
 static bool takes_part(const struct pact *pact, const struct pact_node *node)
 {
     return node->heard && node->state.hears_all && node->state.phase >= PACT_RUNS &&
-           node->state.ensemble == own_state(pact)->ensemble && twin_of(pact, node) == NULL;
+           node->state.ensemble == own_state(pact)->ensemble &&
+           node->state.logins == own_state(pact)->logins && twin_of(pact, node) == NULL;
 }
 
 static bool all_have_reached(const struct pact *pact, enum pact_phase phase)
@@ -133,6 +134,8 @@ void pact_encode(const struct pact_state *state, struct buffer *into)
     buffer_u64(into, state->pledge.server);
     buffer_u64(into, state->pledge.round);
     buffer_string(into, state->trouble, strlen(state->trouble));
+    if (state->logins != 0) // 0.3.0 sends none
+        buffer_u64(into, state->logins);
 }
 
 bool pact_decode(const void *data, size_t length, struct pact_state *state)
@@ -154,6 +157,8 @@ bool pact_decode(const void *data, size_t length, struct pact_state *state)
     state->pledge.server = reader_u64(&reader);
     state->pledge.round = reader_u64(&reader);
     const uint8_t *trouble = reader_string(&reader, sizeof state->trouble - 1, &trouble_length);
+    if (reader_left(&reader) >= sizeof state->logins)
+        state->logins = reader_u64(&reader);
     if (reader.failed || kind != FRAME_TAKEOVER || phase > PACT_ADOPTED || state->round == 0)
         return false;
     for (size_t i = 0; i < trouble_length; i++)
@@ -209,6 +214,10 @@ static void explain_absence(const struct pact *pact, const struct pact_node *nod
         buffer_text(into, " is not connected to all other nodes: run curlewd health there");
     else if (node->state.ensemble != own_state(pact)->ensemble)
         buffer_text(into, " has other servers in its zoo.cfg than this node");
+    else if (node->state.logins != own_state(pact)->logins)
+        buffer_text(into,
+                    " has other options for logins than this node: give curlewd take-over the same "
+                    "ones everywhere, while ZooKeeper runs");
     else
         buffer_printf(into, " has the same myid as another node, %" PRIu64, node->state.server);
 }

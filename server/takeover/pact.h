@@ -40,6 +40,8 @@ struct pact_state {
     struct server_rank rank;
     struct order_pledge pledge;
     char trouble[sizeof(struct failure)];
+    // See order_logins_hash. All nodes must agree, because any of them may adopt.
+    uint64_t logins;
 };
 
 struct pact_node {

@@ -52,8 +52,7 @@ static enum error allow(struct reach *reach, const char *path, mode_t bits, cons
                        path, all, tree, all, mode, tree);
 }
 
-// Returns the directory that the unit hides from the service and that holds `path`, or NULL.
-static const char *hidden_by(const char *path)
+const char *reach_hidden_by(const char *path)
 {
     static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"};
 
@@ -68,7 +67,7 @@ static const char *hidden_by(const char *path)
 // ZooKeeper and editors replace files. systemd creates what is above a bound directory.
 static enum error approach(struct reach *reach, const char *path, bool is_directory)
 {
-    const char *hidden = hidden_by(path);
+    const char *hidden = reach_hidden_by(path);
     char *part = memory_string(path), *last = strrchr(part, '/');
     enum error error = ERROR_OK;
 

@@ -14,11 +14,13 @@
 #include "server/adopt/process.h"
 #include "server/backup/new_cluster.h"
 #include "server/config/text_file.h"
+#include "server/takeover/key_files.h"
+#include "server/takeover/reach.h"
 #include "server/takeover/systemctl.h"
 #include "server/takeover/target.h"
 
 #define UNIT    "curlewd.service"
-#define DROP_IN "/etc/systemd/system/%s.d/curlew-take-over.conf"
+#define DROP_IN "/etc/systemd/system/%s.d/" REACH_DROP_IN
 
 enum {
     POLL_MS = 100,
@@ -75,6 +77,20 @@ enum error service_read(struct service *service, struct properties *own, struct 
         read_unit(own);
     properties_set_all(own, &service->defaults.given);
     properties_set_all(own, &service->defaults.own);
+    return error;
+}
+
+// A unit in /etc is the operator's own, and may have another user.
+enum error service_check_files(const struct options *node, struct failure *failure)
+{
+    if (!systemctl_is_usable())
+        return ERROR_OK;
+    char *unit = systemctl_show(UNIT, "FragmentPath"),
+         *drop_ins = systemctl_show(UNIT, "DropInPaths");
+    enum error error =
+        strncmp(unit, "/etc/", 5) == 0 ? ERROR_OK : key_files_check(node, drop_ins, failure);
+    free(drop_ins);
+    free(unit);
     return error;
 }
 

@@ -20,6 +20,8 @@ enum error service_require(struct failure *failure);
 // Reads `defaults`, and adds the operator's variables in it and in the unit to `own`. Errors: those
 // of defaults_read.
 enum error service_read(struct service *service, struct properties *own, struct failure *failure);
+// Errors: those of key_files_check.
+enum error service_check_files(const struct options *node, struct failure *failure);
 // Arms and starts the service. Errors: those of target_arm, which change nothing; IO; with a
 // message. It may be interrupted at any point, and repeated.
 enum error service_arm(const struct service *service, const struct options *node,

@@ -9,11 +9,14 @@
 
 #include "base/bytes.h"
 #include "edge/door/listen_address.h"
+#include "server/adopt/admission.h"
 #include "server/config/peer_list.h"
 #include "server/takeover/keys.h"
 #include "storage/state/session.h"
 
-enum { DEFAULT_TICK_MS = 3000, CONNECTIONS_MAX = 1000000 };
+enum { DEFAULT_TICK_MS = 3000, CONNECTIONS_MAX = 1000000, DEFAULT_REQUEST_BYTES = 0xfffff };
+
+#define LOGIN_USER "zookeeper"
 
 struct work {
     const struct translation *from;
@@ -70,13 +73,18 @@ bool settings_listen_covers(const char *listen, const struct host_port *client)
            covers(address.host, client->host);
 }
 
+static void listen_text(const struct host_port *address, char into[HOST_PORT_MAX])
+{
+    host_port_text(address->host[0] != '\0' ? address->host : "*", address->port, into);
+}
+
 static enum error translate_listen(const struct work *work)
 {
     const struct host_port *client = &work->from->cfg->client;
     const char *own = properties_get(work->from->own, "CURLEW_LISTEN");
     char text[HOST_PORT_MAX];
 
-    host_port_text(client->host[0] != '\0' ? client->host : "*", client->port, text);
+    listen_text(client, text);
     set(work, "CURLEW_LISTEN", text);
     if (own == NULL || settings_listen_covers(own, client))
         return ERROR_OK;
@@ -213,12 +221,9 @@ static void translate_timeout(const struct work *work, const char *key, int64_t 
     set_number(work, variable, ms % 1000 == 0 ? ms / 1000 : ms, ms % 1000 == 0 ? "s" : "ms");
 }
 
-// For a system property, zoo.cfg overrides the command line.
 static const char *system_property(const struct work *work, const char *key)
 {
-    const char *value = properties_get(&work->from->cfg->properties, key);
-
-    return value != NULL ? value : properties_get(work->from->flags, key);
+    return zoo_cfg_property(work->from->cfg, work->from->flags, key);
 }
 
 static void raise_limit(const struct work *work, const char *variable, int64_t limit)
@@ -236,6 +241,79 @@ static void translate_connections(const struct work *work)
     raise_limit(work, "CURLEW_MAX_CONNECTIONS", all);
     if (each != NULL)
         raise_limit(work, "CURLEW_MAX_CONNECTIONS_PER_ADDRESS", number_of(each, all));
+}
+
+// ZooKeeper itself ignores this key in zoo.cfg.
+static void translate_request_bytes(const struct work *work)
+{
+    const char *text = properties_get(work->from->flags, "jute.maxbuffer");
+
+    if (text == NULL)
+        text = system_property(work, "jute.maxbuffer");
+    int64_t bytes = text != NULL ? strtoll(text, NULL, 0) : 0;
+    if (bytes > DEFAULT_REQUEST_BYTES)
+        set_number(work, "CURLEW_ZOOKEEPER_REQUEST_BYTES", bytes < DATA_MAX ? bytes : DATA_MAX, "");
+}
+
+// ---- TLS and logins ----------------------------------------------------------------------------
+
+// These go as far as the operator's files allow. keys.c judges the result.
+
+static bool has_own(const struct work *work, const char *variable)
+{
+    const char *value = properties_get(work->from->own, variable);
+
+    return value != NULL && value[0] != '\0';
+}
+
+bool settings_give_up_plain(const char *without)
+{
+    return admission_matches(without, "clientPort", 0) ||
+           admission_matches(without, ZOO_SECURE, 0) || admission_matches(without, ZOO_UNIFIED, 0);
+}
+
+bool settings_removes(const struct zoo_cfg *cfg, const struct properties *flags, const char *key)
+{
+    const char *value = zoo_cfg_property(cfg, flags, key);
+
+    return value != NULL && strcmp(value, "true") == 0;
+}
+
+static void translate_tls(const struct work *work, const struct admission *admission)
+{
+    const struct zoo_cfg *cfg = work->from->cfg;
+    char text[HOST_PORT_MAX];
+
+    if (!has_own(work, "CURLEW_TLS_CERTIFICATE"))
+        return;
+    listen_text(&cfg->secure, text);
+    if (cfg->has_plain && cfg->secure.port != 0 &&
+        !admission_matches(work->from->without, ZOO_SECURE, 0))
+        set(work, "CURLEW_TLS_LISTEN", text);
+    if (cfg->has_plain && !host_is_loopback(cfg->client.host) &&
+        !settings_give_up_plain(work->from->without))
+        set(work, "CURLEW_ZOOKEEPER_PLAIN", "all");
+    if (admission->client_auth != CLIENT_AUTH_NONE && has_own(work, "CURLEW_TLS_AUTHORITY"))
+        set(work, "CURLEW_TLS_CLIENT_AUTH", admission_client_auth(admission->client_auth));
+}
+
+static void translate_logins(const struct work *work, const struct admission *admission)
+{
+    const struct translation *from = work->from;
+    const char *access = properties_get(from->own, "CURLEW_ACCESS");
+    bool host = settings_removes(from->cfg, from->flags, SETTINGS_REMOVES_HOST);
+    bool realm = settings_removes(from->cfg, from->flags, SETTINGS_REMOVES_REALM);
+    bool by_sasl = has_own(work, "CURLEW_SASL_PASSWORDS") || has_own(work, "CURLEW_SASL_KEYTAB");
+    bool by_certificate = (has_own(work, "CURLEW_TLS_CLIENT_AUTH") ||
+                           properties_get(work->into, "CURLEW_TLS_CLIENT_AUTH") != NULL) &&
+                          admission->certificate_suffices &&
+                          !admission_matches(from->without, admission->key, 0);
+
+    if (has_own(work, "CURLEW_SASL_KEYTAB") && (host || realm))
+        set(work, "CURLEW_SASL_REMOVE", !realm ? "host" : host ? "host,realm" : "realm");
+    if (admission->key[0] != '\0' && !admission->other_suffices && (by_sasl || by_certificate) &&
+        (access == NULL || strcmp(access, "open") != 0))
+        set(work, "CURLEW_ZOOKEEPER_LOGIN_USER", LOGIN_USER);
 }
 
 enum error settings_translate(const struct translation *from, struct properties *into,
@@ -263,5 +341,9 @@ enum error settings_translate(const struct translation *from, struct properties 
     set(&work, "CURLEW_MAX_BODY_BYTES", "1MiB");
     if (audits != NULL && strcasecmp(audits, "true") == 0)
         set(&work, "CURLEW_AUDIT", from->audit);
+    translate_request_bytes(&work);
+    struct admission admission = admission_read(from->cfg, from->flags, from->without);
+    translate_tls(&work, &admission);
+    translate_logins(&work, &admission);
     return ERROR_OK;
 }

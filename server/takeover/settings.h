@@ -12,11 +12,18 @@ struct translation {
     const struct properties *own;   // the operator's variables, such as CURLEW_LISTEN
     const char *audit;              // the value of CURLEW_AUDIT if ZooKeeper has an audit log
     FILE *notes;
+    const char *without; // keys that the operator gives up, separated by commas
 };
 
 // Adds the variables that the node needs besides `own` to `into`. Errors: USAGE, with a message, if
 // this server cannot be taken over, or not with `own`.
 enum error settings_translate(const struct translation *from, struct properties *into,
                               struct failure *failure);
+// Returns whether the operator has given up that clients on other machines need no TLS.
+bool settings_give_up_plain(const char *without);
+// Returns whether ZooKeeper removes this part from Kerberos names. `key` is one of these two.
+#define SETTINGS_REMOVES_HOST  "kerberos.removeHostFromPrincipal"
+#define SETTINGS_REMOVES_REALM "kerberos.removeRealmFromPrincipal"
+bool settings_removes(const struct zoo_cfg *cfg, const struct properties *flags, const char *key);
 // Returns whether a node with this --listen gets every client that connects to `client`.
 bool settings_listen_covers(const char *listen, const struct host_port *client);

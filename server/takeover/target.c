@@ -114,7 +114,7 @@ static enum error require_voters_stopped(const struct zoo_cfg *cfg, struct failu
     return ERROR_OK;
 }
 
-enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
+enum error target_check_adopt(const struct options *node, struct adopt_request *request,
                               struct failure *failure)
 {
     struct failure ignored;
@@ -129,9 +129,13 @@ enum error target_check_adopt(const struct options *node, const struct adopt_req
                            "the nodes, and follow what curlewd health says. To give those writes "
                            "up, move the directory away",
                            node->data_dir);
-    if (order_read(node->data_dir, &order, &ignored) == ERROR_OK &&
-        zoo_cfg_read(order.zoo_cfg, &cfg, &ignored) == ERROR_OK)
+    request->is_judged = order_read(node->data_dir, &order, &ignored) == ERROR_OK;
+    if (request->is_judged && zoo_cfg_read(order.zoo_cfg, &cfg, &ignored) == ERROR_OK)
         error = require_own_server(node->data_dir, request, &cfg, failure);
+    if (error == ERROR_OK && request->is_judged) {
+        error = order_check_logins(&order, &cfg, node, request->without, failure);
+        request->supers = order.supers;
+    }
     if (error == ERROR_OK && !request->prepare && !request->dry_run)
         error = require_voters_stopped(&cfg, failure);
     zoo_cfg_deinit(&cfg);
@@ -144,6 +148,8 @@ bool target_is_armed(const struct options *node, const struct order *order)
 
     return (order_read(node->data_dir, &stored, &(struct failure){0}) == ERROR_OK &&
             stored.leave_out == order->leave_out && strcmp(stored.zoo_cfg, order->zoo_cfg) == 0 &&
+            strcmp(stored.accepted, order->accepted) == 0 &&
+            order_logins_hash(&stored) == order_logins_hash(order) &&
             !new_cluster_has_node(node->data_dir)) ||
            order_is_fenced(node->data_dir);
 }

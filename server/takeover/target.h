@@ -11,8 +11,9 @@
 enum error target_check(const struct options *node, struct failure *failure);
 // For `curlewd adopt` in the directory of a takeover. Refuses it if the nodes may have taken over,
 // if the request lacks the server for which the node is armed, or if a voter still runs. Copies
-// alone would hide later writes. Errors: FOREIGN, with a message.
-enum error target_check_adopt(const struct options *node, const struct adopt_request *request,
+// alone would hide later writes. Also refuses other options for logins than the node was armed
+// with, and sets `is_judged` and `supers`. Errors: FOREIGN, with a message.
+enum error target_check_adopt(const struct options *node, struct adopt_request *request,
                               struct failure *failure);
 // Returns whether target_arm has nothing to do.
 bool target_is_armed(const struct options *node, const struct order *order);

@@ -96,10 +96,11 @@ static int run_restore(const struct task *task, const struct options *options)
 
 static int run_adopt(const struct task *task, const struct options *options)
 {
+    struct adopt_request request = task->adopt;
     struct failure failure = {0};
 
-    if (target_check_adopt(options, &task->adopt, &failure) == ERROR_OK)
-        return adopt_run(options, &task->adopt);
+    if (target_check_adopt(options, &request, &failure) == ERROR_OK)
+        return adopt_run(options, &request);
     fprintf(stderr, "curlewd: %s\n", failure.text);
     return EXIT_FAILURE;
 }
@@ -207,6 +208,21 @@ static enum error take_more(int *argc, char ***argv, struct restore_source *sour
     return ERROR_OK;
 }
 
+static enum error take_without(int *argc, char **argv, char without[ADOPT_WITHOUT_MAX],
+                               struct failure *failure)
+{
+    const char *keys;
+
+    while ((keys = take_value(argc, argv, "--without")) != NULL) {
+        size_t used = strlen(without), room = ADOPT_WITHOUT_MAX - used;
+        if (keys[0] == '\0' || is_option(keys) || strlen(keys) + 1 >= room)
+            return failure_set(failure, ERROR_USAGE,
+                               "--without takes keys of zoo.cfg, as in --without skipACL");
+        snprintf(without + used, room, "%s%s", used > 0 ? "," : "", keys);
+    }
+    return ERROR_OK;
+}
+
 static enum error take_adoption(int *argc, char ***argv, struct adopt_request *request,
                                 struct failure *failure)
 {
@@ -216,6 +232,8 @@ static enum error take_adoption(int *argc, char ***argv, struct adopt_request *r
     request->dry_run = take_flag(argc, *argv, "--dry-run");
     request->leave_out = take_flag(argc, *argv, "--leave-out");
     request->stopped_last = take_flag(argc, *argv, "--stopped-last");
+    if (take_without(argc, *argv, request->without, failure) != ERROR_OK)
+        return ERROR_USAGE;
     while (request->log_count < ADOPT_SERVERS_MAX &&
            (directory = take_value(argc, *argv, "--log-dir")) != NULL) {
         if (directory[0] == '\0' || is_option(directory))
@@ -239,17 +257,10 @@ static enum error take_adoption(int *argc, char ***argv, struct adopt_request *r
 static enum error take_takeover(int *argc, char ***argv, struct takeover_request *request,
                                 struct failure *failure)
 {
-    const char *keys;
-
     request->dry_run = take_flag(argc, *argv, "--dry-run");
     request->leave_out = take_flag(argc, *argv, "--leave-out");
-    while ((keys = take_value(argc, *argv, "--without")) != NULL) {
-        size_t used = strlen(request->without), room = sizeof request->without - used;
-        if (keys[0] == '\0' || is_option(keys) || strlen(keys) + 1 >= room)
-            return failure_set(failure, ERROR_USAGE,
-                               "--without takes keys of zoo.cfg, as in --without skipACL");
-        snprintf(request->without + used, room, "%s%s", used > 0 ? "," : "", keys);
-    }
+    if (take_without(argc, *argv, request->without, failure) != ERROR_OK)
+        return ERROR_USAGE;
     request->zoo_cfg = take(argc, argv);
     if (request->zoo_cfg == NULL || request->zoo_cfg[0] == '\0' || is_option(request->zoo_cfg))
         return failure_set(failure, ERROR_USAGE,

@@ -150,6 +150,8 @@ check_PROGRAMS += tests/unit/server/backup/test_survivors
 tests_unit_server_backup_test_survivors_SOURCES = tests/unit/server/backup/test_survivors.c $(STATE_FIXTURE)
 tests_unit_server_backup_test_survivors_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/takeover/test_admission
+tests_unit_server_takeover_test_admission_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/takeover/test_pact
 tests_unit_server_takeover_test_pact_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/takeover/test_zoo_cfg

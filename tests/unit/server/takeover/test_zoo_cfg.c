@@ -13,6 +13,7 @@
 #include "tests/unit/cmocka_test.h"
 
 #define PORT  "clientPort=2181\n"
+#define LOCAL PORT "clientPortAddress=127.0.0.1\n"
 #define THREE "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
 
 static char directory[] = "/tmp/zoo-cfg-XXXXXX";
@@ -92,7 +93,7 @@ static void servers_come_from_the_dynamic_file(void **state)
     assert_int_equal(cfg.self->quorum_port, 2888);
     assert_int_equal(cfg.self->election.port, 3888);
     assert_string_equal(cfg.client.host, "::1");
-    assert_int_equal(cfg.secure_port, 2281);
+    assert_int_equal(cfg.secure.port, 2281);
     assert_string_equal(cfg.log_dir, directory);
 }
 
@@ -136,7 +137,7 @@ static void assert_translates(const char *lines, const char *myid, const char *o
                               const char *expected)
 {
     struct properties own = {0}, flags = {0}, settings = {0};
-    struct translation from = {&cfg, &flags, &own, "-", tmpfile()};
+    struct translation from = {&cfg, &flags, &own, "-", tmpfile(), ""};
     struct buffer text = {0};
 
     assert_int_equal(read_cfg(lines, myid), ERROR_OK);
@@ -199,15 +200,16 @@ enum verdict { SILENT, NAMED, REFUSED };
 // `file` is the value of the node's options for keys and secrets.
 static enum verdict judge(const char *lines, const char *file, const char *without)
 {
-    const struct options options = {.peers = "a,b",
-                                    .peer_secret = file,
-                                    .peer_certificate = "",
-                                    .root_token_file = file,
-                                    .tls_certificate = file};
-    const struct keys_case given = {&cfg, &(struct properties){0}, &options, without};
+    static const struct supers supers;
+    struct options options;
+    const struct keys_case given = {&cfg,   &(struct properties){0}, &options, without, true,
+                                    &supers};
     char text[2000] = "";
     FILE *notes = fmemopen(text, sizeof text, "w");
 
+    assert_int_equal(options_parse(0, NULL, &options, &failure), ERROR_OK);
+    options.peers = "a,b";
+    options.peer_secret = options.root_token_file = options.tls_certificate = file;
     assert_int_equal(read_cfg(lines, "1"), ERROR_OK);
     enum error error = keys_judge(&given, notes, &failure);
     fclose(notes);
@@ -221,19 +223,19 @@ static void security_is_never_dropped_unasked(void **state)
         const char *lines;
         enum verdict plain, with_counterpart;
     } cases[] = {
-        {PORT THREE "initLimit=5\nautopurge.purgeInterval=1\nhunter2", SILENT, SILENT},
-        {PORT "skipACL=no\nsslQuorum=false\nenforce.auth.enabled=false", SILENT, SILENT},
-        {PORT "colour=hunter2", NAMED, NAMED},
-        {PORT "oraclePath=/a\nmaxClientCnxns=60", NAMED, NAMED},
-        {PORT "skipACL=yes", REFUSED, REFUSED},
-        {PORT "authProvider.1=hunter2", REFUSED, REFUSED},
-        {PORT "sessionRequireClientSASLAuth=true", REFUSED, REFUSED},
-        {PORT "my.SecureThing=hunter2", REFUSED, REFUSED},
-        {PORT "metricsProvider.ssl.keyStore.password=hunter2", REFUSED, REFUSED},
-        {PORT "DigestAuthenticationProvider.digestAlg=SHA3-256", REFUSED, REFUSED},
-        {PORT "DigestAuthenticationProvider.superDigest=hunter2", REFUSED, SILENT},
-        {PORT "sslQuorum=true\nssl.quorum.keyStore.password=hunter2", REFUSED, SILENT},
-        {PORT "secureClientPort=2281\nssl.clientAuth=none", REFUSED, REFUSED},
+        {LOCAL THREE "initLimit=5\nautopurge.purgeInterval=1\nhunter2", SILENT, SILENT},
+        {LOCAL "skipACL=no\nsslQuorum=false\nenforce.auth.enabled=false", SILENT, SILENT},
+        {LOCAL "colour=hunter2", NAMED, NAMED},
+        {LOCAL "oraclePath=/a\nmaxClientCnxns=60", NAMED, NAMED},
+        {LOCAL "skipACL=yes", REFUSED, REFUSED},
+        {LOCAL "authProvider.1=hunter2", REFUSED, REFUSED},
+        {LOCAL "sessionRequireClientSASLAuth=true", REFUSED, REFUSED},
+        {LOCAL "my.SecureThing=hunter2", REFUSED, REFUSED},
+        {LOCAL "metricsProvider.ssl.keyStore.password=hunter2", REFUSED, REFUSED},
+        {LOCAL "DigestAuthenticationProvider.digestAlg=SHA3-256", REFUSED, REFUSED},
+        {LOCAL "DigestAuthenticationProvider.superDigest=hunter2", REFUSED, SILENT},
+        {LOCAL "sslQuorum=true\nssl.quorum.keyStore.password=hunter2", REFUSED, SILENT},
+        {LOCAL "secureClientPort=2281\nssl.clientAuth=none", REFUSED, REFUSED},
         {THREE "server.1=a:1:2;2181;2281", REFUSED, REFUSED},
         {"secureClientPort=2281", REFUSED, REFUSED},
         {"secureClientPort=2281\nssl.clientAuth=none", REFUSED, SILENT},
@@ -245,9 +247,9 @@ static void security_is_never_dropped_unasked(void **state)
             judge(cases[i].lines, "/file", "") != cases[i].with_counterpart)
             fail_msg("wrong verdict on %s", cases[i].lines);
     }
-    assert_int_equal(judge(PORT "skipACL=yes\nssl.a=b", "", "skipACL"), REFUSED);
+    assert_int_equal(judge(LOCAL "skipACL=yes\nssl.a=b", "", "skipACL"), REFUSED);
     assert_has(failure.text, "--without ssl.a");
-    assert_int_equal(judge(PORT "skipACL=yes\nssl.a=b", "", "skipACL,ssl.*"), NAMED);
+    assert_int_equal(judge(LOCAL "skipACL=yes\nssl.a=b", "", "skipACL,ssl.*"), NAMED);
 }
 
 static int setup(void **state)
