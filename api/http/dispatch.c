@@ -209,8 +209,7 @@ void dispatch_touch_session(struct request *request)
                              backend->touch(backend->context, session->id, session->proof);
 }
 
-// Returns whether the request renews a session, or an entry of a lock or group.
-static bool is_renewal(const struct request *request)
+bool dispatch_is_renewal(const struct request *request)
 {
     const char *pattern = request->route != NULL ? request->route->pattern : "";
 
@@ -223,7 +222,7 @@ bool dispatch_is_urgent(const struct request *request)
 {
     const char *pattern = request->route != NULL ? request->route->pattern : "";
 
-    return is_renewal(request) || strncmp(pattern, "/v1/", 4) != 0 ||
+    return dispatch_is_renewal(request) || strncmp(pattern, "/v1/", 4) != 0 ||
            strncmp(pattern, "/v1/sessions", 12) == 0;
 }
 

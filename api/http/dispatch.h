@@ -13,6 +13,8 @@ bool dispatch_head(struct request *request, const char *method, const char *http
 // Keeps the request's session alive, if it has one. Call it as soon as the body is complete,
 // because dispatch_run may be delayed.
 void dispatch_touch_session(struct request *request);
+// Returns whether the request renews a session, or an entry of a lock or group.
+bool dispatch_is_renewal(const struct request *request);
 // Returns whether a late reply could do harm: true for sessions, renewals of lock and group
 // entries, and routes outside /v1/, such as probes.
 bool dispatch_is_urgent(const struct request *request);

@@ -197,15 +197,16 @@ static bool is_short(const struct request *request)
 
 // With HTTP/1.1, a client at the limit still has the connection on which it renews and frees its
 // locks, one request at a time. So here a connection may have one short request beyond the limit.
-// /livez is always served, because a supervisor that is refused kills the process.
+// Renewals need not wait for that one. Nor does /livez, because a supervisor that is refused kills
+// the process.
 static void refuse_above_limit(struct h2_stream *stream)
 {
     struct request *request = &stream->request;
     struct problem problem = {0};
 
     request_hold(request, stream->head.length + request->target.length);
-    if (request->method == METHOD_GET && request->route != NULL &&
-        strcmp(request->route->pattern, "/livez") == 0)
+    if (dispatch_is_renewal(request) || (request->method == METHOD_GET && request->route != NULL &&
+                                         strcmp(request->route->pattern, "/livez") == 0))
         return;
     if (stream->connection->extra == NULL && is_short(request)) {
         stream->connection->extra = stream;

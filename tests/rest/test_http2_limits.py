@@ -136,10 +136,13 @@ def test_at_the_limit_a_connection_still_renews_and_frees_its_locks(full):
     expect(connection.request('GET', POLL), *refusal)
     expect(connection.request('POST', '/v1/locks/a', b''), *refusal)
     expect(connection.request('GET', '/readyz'), 200)
+    upload = connection.begin('PUT', '/v1/znodes/short', b'half', end=False)
     for kind, token in tokens.items():
         assert connection.request('PUT', f'/v1/{kind}/{kind}?token={token}', b'').status in (200, 204)
-        assert connection.request('DELETE', f'/v1/{kind}/{kind}?token={token}').status in (200, 204)
     expect(connection.request('PUT', f'/v1/sessions/{session["id"]}', headers={'Curlew-Session': session['credential']}), 200)
+    upload.cancel()
+    for kind, token in tokens.items():
+        assert connection.request('DELETE', f'/v1/{kind}/{kind}?token={token}').status in (200, 204)
     assert metric(api, 'curlew_connections_refused_total') == 2
 
 
