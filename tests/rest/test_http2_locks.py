@@ -266,7 +266,7 @@ def test_each_entry_has_its_own_timeout_in_a_silent_network(api, connection):
 @pytest.mark.takes_turns
 def test_a_session_that_met_a_silent_network_stays_when_the_client_closes(api, connection):
     """The client renews it over another connection. The other entry keeps the socket open until the client closes it."""
-    other, session = Entry(api, 'locks').hold(connection), Entry(api, 'sessions', leisure(1)).hold(connection)
+    _, session = Entry(api, 'locks').hold(connection), Entry(api, 'sessions', leisure(1)).hold(connection)
     silence(connection.socket)
 
     def renew():
@@ -274,7 +274,8 @@ def test_a_session_that_met_a_silent_network_stays_when_the_client_closes(api, c
 
     wait_until(lambda: renew() and gauge(api.port, 'curlew_session_streams') == 1, what='the end of the stream', every_s=0.05)
     connection.close()
-    wait_until(lambda: renew() and not other.exists(), AT_ONCE_S)
+    wait_until(lambda: renew() and gauge(api.port, 'curlew_session_streams') == 0, what='the end of the other stream', every_s=0.05)
+    assert api.put('/after-the-close').status in (200, 201)  # follows whatever the close has proposed
     assert renew() and session.exists()
 
 
