@@ -101,7 +101,7 @@ static enum error refuse_unauthenticated(const struct request *request, struct p
                        "this node needs a token; send one (%s). `curlewd token` on "
                        "the node's machine prints the root token%s",
                        how_to_send(request),
-                       access_mode->by_default
+                       access_mode->opens_if_local
                            ? ". If this is a container that is published only on 127.0.0.1, it "
                              "needs no tokens with -e CURLEW_PUBLISHED=127.0.0.1:2181"
                            : "");

@@ -18,6 +18,8 @@ struct access_mode {
     // still lets in other machines on the same network. They arrive with their own addresses,
     // whereas clients on this machine arrive with the gateway's.
     bool only_near;
+    // The node is closed by default, and would be open if it were published only for this machine.
+    bool opens_if_local;
     struct root_token *root;
 };
 

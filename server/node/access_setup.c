@@ -33,11 +33,16 @@ static bool has_remote_peer(const struct options *options, const struct peer_lis
            !host_is_loopback(own.host);
 }
 
+static bool has_remote_tls_port(const struct options *options)
+{
+    return options->tls_listen[0] != '\0' && !is_local_address(options->tls_listen);
+}
+
 // Returns the option that makes the node reachable from other machines, or NULL if there is none.
 // --published says nothing about where the port for TLS is published.
 static const char *exposing_option(const struct options *options, const struct peer_list *list)
 {
-    if (options->tls_listen[0] != '\0' && !is_local_address(options->tls_listen))
+    if (has_remote_tls_port(options))
         return "--tls-listen";
     if (options->published[0] != '\0')
         return is_local_address(options->published) ? NULL : "--published";
@@ -108,6 +113,8 @@ static void decide(const struct options *options, const struct peer_list *list,
         access_mode->by_default ? way_in != NULL : strcmp(options->access, "closed") == 0;
     access_mode->only_near = access_mode->by_default && !access_mode->closed &&
                              options->published[0] != '\0' && address_shows_local_clients();
+    access_mode->opens_if_local = access_mode->by_default && !has_remote_tls_port(options) &&
+                                  options->zookeeper_login_user[0] == '\0';
     if (!access_mode->by_default)
         way_in = "--access";
     else if (way_in == NULL && options->published[0] != '\0')

@@ -7,9 +7,9 @@ import pytest
 
 from harness.needs import need
 from harness.zookeeper import kerberos
-from harness.zookeeper.raw import Raw, integer, text
+from harness.zookeeper.raw import SASL, Raw, integer, text
 
-SASL, WHO_AM_I = 102, 107
+WHO_AM_I = 107
 NO_AUTH, AUTH_FAILED = -102, -115
 CREATOR_ACL = integer(1) + integer(31) + text('auth') + text('')
 

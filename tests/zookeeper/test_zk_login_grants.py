@@ -140,7 +140,7 @@ def test_login_user_closes_the_node_to_all_that_prove_nothing(daemon, site, user
     stranger, encrypted = Login(daemon.port, ANN), site.connect(daemon.port, site.tls())
     assert stranger.ask(AUTH, integer(0) + text('digest') + text('proven:any')).error == 0
     assert user_of(stranger) == '' and user_of(encrypted) == ''
-    expect(users.asker().put('/proven/by-http', ''), 401)
+    assert 'CURLEW_PUBLISHED' not in expect(users.asker().put('/proven/by-http', ''), 401).json['detail']
     encrypted.stop()
 
 

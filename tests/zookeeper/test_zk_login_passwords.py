@@ -11,10 +11,10 @@ from harness.client import Client, expect
 from harness.exposition import gauge
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
-from harness.zookeeper.raw import CREATE, GET, PING, Raw, integer, text, watch
+from harness.zookeeper.raw import CREATE, GET, PING, SASL, Raw, integer, text, watch
 from harness.zookeeper.secured import DIGEST, PASSWORDS, Identity, Site
 
-from .logins import CREATOR_ACL, NO_AUTH, SASL, Login, assert_cannot_log_in, assert_refused, names_of, warning
+from .logins import CREATOR_ACL, NO_AUTH, Login, assert_cannot_log_in, assert_refused, names_of, warning
 
 ANN = Site.password('ann')
 
