@@ -3133,8 +3133,8 @@ paths:
       tags: [access]
       summary: Create or replace a user
       description: |
-        The body replaces the user's settings: any grant, certificate or rate limit that it omits is removed. The user's
-        logins change only if the body has `logins`.
+        The body replaces the whole user: any grant, certificate, login or rate limit that it omits is removed. Only with
+        an entity tag in `If-Match` does a body without `logins` keep them, for clients that do not know this member.
 
         A new user gets a token, which appears only in this reply. You can supply your own `token` in the body instead;
         then you can safely repeat the request. The node refuses an `Idempotency-Key` here, as in every request whose
@@ -4677,7 +4677,7 @@ components:
         token: {$ref: '#/components/schemas/TokenText', description: 'A token text that you supply. It is added to the user''s tokens, unless the user already has it.'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
-        logins: {$ref: '#/components/schemas/Logins', description: 'Replaces the user''s logins; `[]` removes them. If you omit it, they stay. Needs format 20.'}
+        logins: {$ref: '#/components/schemas/Logins', description: 'Replaces the user''s logins; `[]` removes them. If you omit it, they stay only with an entity tag in `If-Match`. Needs format 20.'}
     MadeUser:
       type: object
       required: [user, grants]

@@ -86,8 +86,8 @@ static bool sets_logins(const struct user_options *options)
     return options->logins.count > 0 || options->no_logins;
 }
 
-// A PUT removes the members that it omits, so the body repeats them. Logins stay without that, and
-// are sent only if necessary, because they need format 20.
+// A PUT removes the members that it omits, so the body repeats them. With If-Match, logins stay
+// without that. They are sent only if necessary, because they need format 20.
 static struct json_object *new_body(struct json_object *grants, struct json_object *user,
                                     const struct user_options *options)
 {

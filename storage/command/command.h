@@ -153,7 +153,9 @@ struct access_op {
     const uint8_t *grants; // USER_PUT, TOKEN_MAKE: an encoded list (grants.h)
     size_t grants_length;
     uint32_t requests_per_s; // USER_PUT: rate limit on each node; 0: no limit
-    bool sets_logins; // USER_PUT, format 20: `logins` replaces the user's; otherwise they stay
+    // USER_PUT, format 20: `logins` replaces the user's. Without it they are removed, unless the op
+    // has a `match`: that is how clients that do not know logins change the other settings.
+    bool sets_logins;
     struct logins logins;
     bool narrowed; // TOKEN_MAKE: `grants` is set; otherwise the token has its user's grants
     // The token that TOKEN_MAKE creates, or that USER_PUT creates together with a new user:

@@ -373,7 +373,7 @@ static enum error put_user(const struct step *step)
         error = drop_certificate_tokens(step, &user);
     if (error == ERROR_OK)
         error = user_write(step->transaction, &user);
-    if (error == ERROR_OK && access->sets_logins)
+    if (error == ERROR_OK && (access->sets_logins || step->op->match_count == 0))
         error = logins_write(step->transaction, user.id, access->logins);
     if (created) {
         step->result->flags |= RESULT_CREATED;

@@ -29,16 +29,19 @@ def logins_of(root, name):
     return listed[name].get('logins')
 
 
-def test_only_a_body_with_logins_changes_them(root):
+def test_a_body_without_logins_keeps_them_only_with_if_match(root):
     logins = ['sasl:super', 'sasl:hbase/rs1@EXAMPLE.COM', 'sasl:Zoë']
     assert expect(put(root, 'ops', grants=WRITE, logins=logins), 201).json['logins'] == logins
-    expect(put(root, 'ops', grants={}), 200)  # as a client of 0.3.0 does
+    tag = root.request('GET', '/v1/users/ops').headers['ETag']
+    expect(root.request('PUT', '/v1/users/ops', b'{"grants":{}}', {'If-Match': tag}), 200)  # as the command of 0.3.0 does
     expect(root.request('POST', '/v1/tokens', b'{"user":"ops"}'), 201)
     assert logins_of(root, 'ops') == logins
     expect(put(root, 'ops', logins=['sasl:other']), 200)
     assert logins_of(root, 'ops') == ['sasl:other']
-    expect(put(root, 'ops', logins=[]), 200)
-    assert logins_of(root, 'ops') is None
+    for body in {'logins': []}, {}:
+        expect(put(root, 'ops', logins=logins), 200)
+        expect(put(root, 'ops', **body), 200)
+        assert logins_of(root, 'ops') is None
 
 
 def test_a_login_is_taken_until_its_user_is_deleted(root):

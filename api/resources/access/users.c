@@ -104,7 +104,6 @@ static enum error take_rate(struct json_object *body, struct op *op, struct prob
     return error;
 }
 
-// A body without "logins" keeps them, because a client that does not know them would remove them.
 static enum error take_logins(struct json_object *body, struct buffer *list, struct op *op,
                               struct problem *problem)
 {

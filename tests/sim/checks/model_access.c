@@ -261,8 +261,7 @@ static void put_user(struct access_model *model, const struct access_op *op,
     if (user->id != left->user)
         DIFFERS(model, "%s is user %" PRIu64 ", not %" PRIu64, user->name, user->id, left->user);
     put_grants(model, op, user->id, zxid);
-    if (op->sets_logins)
-        put_logins(model, op, user->id);
+    put_logins(model, op, user->id);
 }
 
 static void add_token(struct access_model *model, const struct entry *entry,

@@ -131,7 +131,7 @@ static void a_login_belongs_to_one_user(void **context)
     put(fixture, user_put("anonymous", ""));
 }
 
-static void logins_stay_until_they_are_replaced_and_leave_no_rows(void **context)
+static void removed_logins_leave_no_rows(void **context)
 {
     struct fixture *fixture = *context;
     struct op delete = {.type = OP_USER_DELETE, .access = {.user = "ops", .user_length = 3}};
@@ -142,7 +142,8 @@ static void logins_stay_until_they_are_replaced_and_leave_no_rows(void **context
     uint64_t plain = bytes_of(fixture);
     put(fixture, user_put("ops", "sasl:a sasl:b"));
     put(fixture, user_put("ops", NULL));
-    assert_owner(fixture, "sasl:b", "ops");
+    assert_int_equal(bytes_of(fixture), plain);
+    put(fixture, user_put("ops", "sasl:a sasl:b"));
     put(fixture, user_put("ops", ""));
     assert_int_equal(bytes_of(fixture), plain);
     put(fixture, user_put("ops", "sasl:a sasl:b"));
@@ -314,7 +315,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_login_belongs_to_one_user),
-        TEST(logins_stay_until_they_are_replaced_and_leave_no_rows),
+        TEST(removed_logins_leave_no_rows),
         TEST(the_largest_list_survives_a_checkpoint),
         TEST(an_adoption_keeps_its_two_users_apart),
         TEST(logins_need_format_20_and_a_valid_form),
