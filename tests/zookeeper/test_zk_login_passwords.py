@@ -11,7 +11,7 @@ from harness.client import Client, expect
 from harness.exposition import gauge
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
-from harness.zookeeper.raw import CREATE, GET, PING, SASL, Raw, integer, text, watch
+from harness.zookeeper.raw import CREATE, GET, MULTI, PING, SASL, Raw, integer, text, watch
 from harness.zookeeper.secured import DIGEST, PASSWORDS, Identity, Site
 
 from .logins import CREATOR_ACL, NO_AUTH, Login, assert_cannot_log_in, assert_refused, names_of, warning
@@ -113,6 +113,7 @@ def test_file_is_read_again_and_an_unusable_one_changes_nothing(start, tmp_path)
     node = start('--sasl-passwords', file)
     node.expected_errors = True
     ann, *_ = (Login(node.port, Identity(*pair)).finish() for pair in (('ann', '1'), ('Bob@SHOP', ' a:"b" '), ('kafka/host', '3')))
+    assert node.wait_line('may not be the one that was meant.*line=4.*a blank')
     assert_cannot_log_in(node.port, Identity('# old', '2'))
     write(file, b'eve:4\n')
     assert node.wait_line('new SASL passwords are in use')
@@ -132,6 +133,7 @@ def test_file_is_read_again_and_an_unusable_one_changes_nothing(start, tmp_path)
     ('--sasl-passwords', b'ann:1\nhush\n', 0o600, 'line 2 is not NAME:PASSWORD'),
     ('--sasl-passwords', b':hush\n', 0o600, 'line 1 is not NAME:PASSWORD'),
     ('--sasl-passwords', b'  user_ann="hush:hush"\n', 0o600, 'line 1 is in the form of JAAS'),
+    ('--sasl-passwords', b'ann:hush\rbob:hush\r', 0o600, 'line 1 has a carriage return'),
     ('--sasl-passwords', b'ann : hush\n', 0o600, 'line 1 has a blank'),
     ('--sasl-passwords', b'ann:hush\nbob:1\nann:hush2\n', 0o600, 'line 3 repeats a name'),
     ('--sasl-passwords', b'a' * 501 + b':hush\n', 0o600, 'more than 500 bytes'),
@@ -160,6 +162,16 @@ def test_stopping_node_finishes_an_exchange(start, tmp_path):
     assert ann.finish().ended()
     ann.close()
     assert node.finish() == 0
+
+
+def test_transaction_whose_lists_grow_beyond_a_command_is_refused(start, tmp_path):
+    """Each `auth:` becomes the whole name, so the command is several times larger than the request."""
+    name = 'n' * 500
+    node = start('--sasl-passwords', write(tmp_path / 'passwords', f'{name}:1'.encode()), '--zookeeper-request-bytes', '2MiB')
+    client = Login(node.port, Identity(name, '1')).finish()
+    creates = (integer(CREATE) + b'\0' + integer(-1) + text(f'/{number}') + text(bytes(150)) + CREATOR_ACL + integer(0) for number in range(9000))
+    assert client.ask(MULTI, b''.join(creates) + integer(-1) + b'\1' + integer(-1)).error == -8
+    assert client.ask(CREATE, text('/large') + text(bytes((2 << 20) - 100)) + CREATOR_ACL + integer(0)).error == 0
 
 
 def test_older_format_refuses_logins_until_the_upgrade(start, tmp_path):

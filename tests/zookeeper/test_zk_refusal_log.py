@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """A client that ZooKeeper's protocol cannot tell why it is refused appears in the log, with what would help."""
+import contextlib
 import json
 
 import pytest
 
 from harness.client import expect
 from harness.closed import Closed
-from harness.zookeeper.raw import AUTH, CREATE, GET, Raw, create, integer, text, watch
+from harness.zookeeper.raw import AUTH, CREATE, EXISTS, GET, Raw, create, integer, text, watch
 
 from .logins import AUTH_FAILED, assert_refused, warning
+
+OPERATION_TIMEOUT = -7
 
 
 def session(node):
@@ -37,6 +40,16 @@ def test_request_above_the_limit(start, options, most):
     raw.socket.sendall(integer(most + 1))
     assert raw.ended()
     warning(node, f'{most + 1} bytes', str(most), '--zookeeper-request-bytes')
+
+
+def test_memory_for_requests_and_watches(start):
+    node = start('--zookeeper-request-bytes', '2MiB', '--max-bodies-bytes', '1MiB')
+    raw = session(node)
+    assert any(raw.ask(EXISTS, watch(f'/{number}' + 'n' * 400)).error == OPERATION_TIMEOUT for number in range(5000))
+    warning(node, 'watches', '--max-bodies-bytes')
+    with contextlib.suppress(ConnectionError):
+        raw.socket.sendall(integer(2 << 20) + bytes((2 << 20) - 1))
+    warning(node, 'memory for requests', '--max-bodies-bytes')
 
 
 def test_unknown_request_and_scheme(daemon):

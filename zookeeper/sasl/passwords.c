@@ -66,6 +66,8 @@ static const char *add_line(struct table *table, char *line, unsigned number)
 
     if (length > 0 && line[length - 1] == '\r')
         line[length - 1] = '\0';
+    if (strchr(line, '\r') != NULL)
+        return "has a carriage return; end each line with a line feed";
     char first = line[strspn(line, " \t")], *colon = strchr(line, ':');
     if (first == '\0' || first == '#')
         return NULL;
@@ -118,6 +120,18 @@ static const char *parse(const struct small_file *file, struct table *table, uns
     return problem != NULL ? problem : sort(table, line);
 }
 
+// Returns why the password may not be the one that was meant, or NULL.
+static const char *doubt_about(const char *password)
+{
+    if (password[0] == '\0')
+        return "it is empty";
+    char last = password[strlen(password) - 1];
+    if (strchr(" \t", password[0]) != NULL || strchr(" \t", last) != NULL)
+        return "it begins or ends with a blank, which counts";
+    return last == password[0] && strchr("\"'", last) != NULL ? "it is in quotes, which count"
+                                                              : NULL;
+}
+
 static void announce(const struct table *table, const char *path, bool replaces)
 {
     const struct account *all = (const struct account *)(const void *)table->accounts.data;
@@ -128,9 +142,11 @@ static void announce(const struct table *table, const char *path, bool replaces)
         log_write(LOG_INFO, "new SASL passwords are in use", "file=%s names=%zu", quoted,
                   count_of(table));
     for (size_t i = 0; i < count_of(table); i++) {
-        if (all[i].password[0] != '\0')
+        const char *doubt = doubt_about(all[i].password);
+        if (doubt == NULL)
             continue;
-        log_write(LOG_WARNING, "a SASL password is empty", "file=%s line=%u", quoted, all[i].line);
+        log_write(LOG_WARNING, "a SASL password may not be the one that was meant",
+                  "file=%s line=%u reason=\"%s\"", quoted, all[i].line, doubt);
         return;
     }
 }
