@@ -80,7 +80,7 @@ static void read_requester(struct reader *reader, struct requester *requester)
     }
 }
 
-static const char *read_id(struct reader *reader, enum acl_scheme scheme, size_t *length)
+static const char *read_id(struct reader *reader, uint8_t scheme, size_t *length)
 {
     const char *id = (const char *)reader_string(reader, ACL_ID_MAX, length);
 
