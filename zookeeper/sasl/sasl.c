@@ -206,6 +206,13 @@ bool sasl_may_prove(struct sasl *sasl, const char *name, size_t length)
     return may;
 }
 
+// The rest of exit() would destroy the state of GSSAPI, which the thread may still be using.
+static void end_process(int status, void *unused)
+{
+    (void)unused;
+    _exit(status);
+}
+
 void sasl_close(struct sasl *sasl)
 {
     if (sasl == NULL)
@@ -218,6 +225,7 @@ void sasl_close(struct sasl *sasl)
     pthread_mutex_unlock(&sasl->lock);
     if (is_busy) {
         pthread_detach(thread);
+        on_exit(end_process, NULL);
         return;
     }
     if (sasl->kerberos.keytab != NULL)
