@@ -21,6 +21,7 @@ from harness.zookeeper import ensemble, kerberos
 
 DIGEST, KERBEROS = 'DIGEST-MD5', 'GSSAPI'
 PASSWORDS = {'ann': 'secret-of-ann', 'bob': 'secret:of bob', 'super': 'secret-of-super'}
+WITH_DIGEST = '-Dzookeeper.fips-mode=false'  # without it, ZooKeeper 3.9 and its client refuse DIGEST-MD5
 CREATOR, OPEN = [(31, 'auth', '')], [(31, 'world', 'anyone')]  # access lists for Java
 
 
@@ -156,7 +157,7 @@ class Site(contextlib.ExitStack):
             server.options += (f'-Djute.maxbuffer={request_bytes}',)
         if mechanism:
             (directory / 'jaas.conf').write_text(f'Server {{ {self._login_module(mechanism)}; }};\n')
-            server.options += (f'-Djava.security.auth.login.config={directory}/jaas.conf',
+            server.options += (WITH_DIGEST, f'-Djava.security.auth.login.config={directory}/jaas.conf',
                                f'-Djava.security.krb5.conf={self.directory}/kdc/krb5.conf')
         self.callback(lambda: server.process and server.stop())
         return server
@@ -206,8 +207,8 @@ class Site(contextlib.ExitStack):
         need('zookeeper')
         with open(self.directory / 'java.log', 'wb') as log:
             process = self.enter_context(subprocess.Popen(
-                ['java', *ensemble.QUICK, f'-Djava.security.krb5.conf={self.directory}/kdc/krb5.conf', f'-Dzookeeper.server.realm={kerberos.REALM}',
-                 '-cp', ensemble.class_path(), pathlib.Path(__file__).with_name('SecuredClient.java')],
+                ['java', *ensemble.QUICK, WITH_DIGEST, f'-Djava.security.krb5.conf={self.directory}/kdc/krb5.conf',
+                 f'-Dzookeeper.server.realm={kerberos.REALM}', '-cp', ensemble.class_path(), pathlib.Path(__file__).with_name('SecuredClient.java')],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True, bufsize=1, env={'PATH': os.environ['PATH']}))
         self.callback(process.kill)
         return process
