@@ -2,6 +2,7 @@
 """Logins with DIGEST-MD5, and the file of --sasl-passwords."""
 import base64
 import hashlib
+import itertools
 import signal
 import subprocess
 
@@ -14,7 +15,7 @@ from harness.pace import patience
 from harness.zookeeper.raw import CREATE, GET, MULTI, PING, SASL, Raw, integer, text, watch
 from harness.zookeeper.secured import DIGEST, PASSWORDS, Identity, Site
 
-from .logins import CREATOR_ACL, NO_AUTH, Login, assert_cannot_log_in, assert_refused, names_of, warning
+from .logins import AUTH_FAILED, CREATOR_ACL, NO_AUTH, Login, assert_cannot_log_in, assert_refused, names_of, warning
 
 ANN = Site.password('ann')
 
@@ -82,17 +83,34 @@ def test_refusals_look_the_same_and_the_log_has_their_reasons(daemon):
     assert daemon.log().count('is wrong') == 1
 
 
+def challenged(node):
+    login = Login(node.port, ANN)
+    login.send_token().take_reply()
+    return login
+
+
+def test_responses_with_missing_or_empty_fields_do_not_crash_the_library(daemon):
+    """Each pair of fields is damaged. A response without realm and charset is the known case."""
+    count = len(challenged(daemon).token.split(b','))
+    damages = (lambda field: b'x=1', lambda field: field.partition(b'=')[0], lambda field: b'x="' + field + b'"', lambda field: b'x=\0,' + field)
+    for places, damage in itertools.product(itertools.combinations_with_replacement(range(count), 2), damages):
+        login = challenged(daemon)
+        fields = [damage(field) if place in places else field for place, field in enumerate(login.token.split(b','))]
+        reply = login.ask(SASL, text(b','.join(fields)))
+        assert reply.error == AUTH_FAILED or {login.token.split(b',')[place] for place in places} == {b'qop=auth'}, fields
+        login.close()
+    login = challenged(daemon)
+    others = [field for field in login.token.split(b',') if not field.startswith(b'realm=')]
+    assert_refused(login, text(b','.join([b' realm="zk-sasl-md5"', *others])))  # the library skips blanks only after a comma
+
+
 def test_damaged_responses_are_refused(daemon):
-    def challenged():
-        login = Login(daemon.port, ANN)
-        login.send_token().take_reply()
-        return login
-    earlier = challenged().token
+    earlier = challenged(daemon).token
     for length in range(0, len(earlier) - 1, 9):
-        login = challenged()
+        login = challenged(daemon)
         assert_refused(login, text(login.token[:length]))
     for body in text(earlier), text(b'x' * 5000), text(b'x' * 70000), text(None), integer(10) + b'short', b'':
-        assert_refused(challenged(), body)
+        assert_refused(challenged(daemon), body)
 
 
 def test_no_password_is_in_a_log_journal_or_backup(daemon, module_path):

@@ -7,10 +7,14 @@
 
 #include <gsasl.h>
 #include <stdio.h>
+#include <string.h>
 
 #define REALM "zk-sasl-md5" // clients of ZooKeeper expect it
 
-enum { RESPONSE_MAX = 4096 }; // bytes, by the RFC
+enum {
+    RESPONSE_MAX = 4096, // bytes, by the RFC
+    FIELD_NAME_MAX = 16,
+};
 
 static int find_password(Gsasl *library, Gsasl_session *session, Gsasl_property wanted)
 {
@@ -72,15 +76,38 @@ static void conclude(Gsasl_session *session, int status, struct login_result *re
     }
 }
 
+// Any client could otherwise crash the node. GNU SASL 2.2 follows a null pointer if a response has
+// neither realm nor charset, and without patches also if a field has no value. It compares a long
+// name beyond the end of its own. So this splits the fields exactly as the library does.
+static bool is_safe_response(const char *at, size_t length)
+{
+    bool has_realm = false;
+
+    if (length == 0 || length > RESPONSE_MAX || memchr(at, '\0', length) != NULL)
+        return false;
+    for (const char *end = at + length; at < end;) {
+        const char *field = at;
+        for (bool quoted = false; at < end && (quoted || *at != ','); at++)
+            quoted ^= *at == '"';
+        const char *equals = memchr(field, '=', (size_t)(at - field));
+        if (equals == NULL || equals - field > FIELD_NAME_MAX)
+            return false;
+        has_realm |= equals - field == 5 && memcmp(field, "realm", 5) == 0;
+        at += at < end;
+        while (at < end && strchr(" \t\r\n", *at) != NULL)
+            at++;
+    }
+    return has_realm;
+}
+
 void digest_step(struct digest *digest, struct digest_exchange **exchange, const void *token,
                  size_t length, struct login_result *result)
 {
     char *answer = NULL;
     size_t answer_length = 0;
 
-    // The library takes a length of 0 for a NUL-terminated response.
-    if (*exchange != NULL && (length == 0 || length > RESPONSE_MAX)) {
-        login_fail(result, LOGIN_MALFORMED, "the response of DIGEST-MD5 has %zu bytes", length);
+    if (*exchange != NULL && !is_safe_response(token, length)) {
+        login_fail(result, LOGIN_MALFORMED, "its response of DIGEST-MD5 is malformed");
         return;
     }
     int status = *exchange == NULL ? begin(digest, exchange) : GSASL_OK;
