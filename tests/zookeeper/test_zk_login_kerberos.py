@@ -81,6 +81,12 @@ def test_damaged_tokens_are_refused(daemon, hbase):
     assert_refused(login, text(login.token[:-1]))
 
 
+def test_log_says_what_is_wrong_with_a_token(site, hbase, start):
+    node = start(*site.options(KERBEROS))
+    assert_refused(Login(node.port, hbase), text(Login(node.port, hbase).token.replace(b'\x01\x00', b'\x07\x00', 1)))
+    warning(node, 'token', '--sasl-keytab')
+
+
 def test_ticket_cannot_be_used_again_after_a_restart(site, hbase, tmp_path):
     node = start_closed(tmp_path / 'data', site)
     try:

@@ -23,18 +23,21 @@ struct kerberos_exchange {
     bool has_offered;
 };
 
+// The minor status says more, unless the mechanism has set none.
 static void fail(struct login_result *result, enum login_outcome outcome, OM_uint32 major,
                  OM_uint32 minor)
 {
-    gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
-    OM_uint32 ignored, more = 0;
-    bool detailed = minor != 0 && (major == GSS_S_FAILURE || major == GSS_S_NO_CRED);
-
-    gss_display_status(&ignored, detailed ? minor : major,
-                       detailed ? GSS_C_MECH_CODE : GSS_C_GSS_CODE, GSS_C_NO_OID, &more, &text);
-    login_fail(result, outcome, "%.*s", (int)text.length,
-               text.length > 0 ? (const char *)text.value : "");
-    gss_release_buffer(&ignored, &text);
+    for (int detailed = 1; detailed >= 0; detailed--) {
+        gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
+        OM_uint32 ignored, more = 0;
+        gss_display_status(&ignored, detailed ? minor : major,
+                           detailed ? GSS_C_MECH_CODE : GSS_C_GSS_CODE, GSS_C_NO_OID, &more, &text);
+        login_fail(result, outcome, "%.*s", (int)text.length,
+                   text.length > 0 ? (const char *)text.value : "");
+        gss_release_buffer(&ignored, &text);
+        if (minor != 0 && result->reason[0] != '\0' && strcmp(result->reason, strerror(0)) != 0)
+            return;
+    }
 }
 
 // Java's client answers no fresh challenge. So without the replay cache, a recording of its tokens
