@@ -72,15 +72,6 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
     return 0;
 }
 
-bool node_awaits_first_switch(void *context)
-{
-    struct node *node = context;
-    uint32_t format = replica_format(node->replica);
-
-    return format < FORMAT_20 && format < format_frozen() && options_prove_names(node->options) &&
-           !atomic_load(&node->first_switch_unlikely);
-}
-
 // Only the leader knows for certain that the cluster is new, so each node judges by its own data.
 static void check_first_switch(struct node *node)
 {
