@@ -17,7 +17,8 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
 	zookeeper/refusals.c zookeeper/refusals.h \
-	zookeeper/sasl/digest.c zookeeper/sasl/kerberos.c zookeeper/sasl/login.h zookeeper/sasl/mechanisms.h \
+	zookeeper/sasl/digest.c zookeeper/sasl/kerberos.c zookeeper/sasl/login.h \
+	zookeeper/sasl/mechanisms.c zookeeper/sasl/mechanisms.h \
 	zookeeper/sasl/passwords.c zookeeper/sasl/passwords.h \
 	zookeeper/sasl/sasl.c zookeeper/sasl/sasl.h \
 	zookeeper/service.h zookeeper/settings.h \

@@ -83,8 +83,12 @@ def test_damaged_tokens_are_refused(daemon, hbase):
 
 def test_log_says_what_is_wrong_with_a_token(site, hbase, start):
     node = start(*site.options(KERBEROS))
-    assert_refused(Login(node.port, hbase), text(Login(node.port, hbase).token.replace(b'\x01\x00', b'\x07\x00', 1)))
-    warning(node, 'token', '--sasl-keytab')
+    ticket = Login(node.port, hbase).token
+    mechanism, kind = b'\x12\x01\x02\x02', b'\x01\x00'
+    assert_refused(Login(node.port, hbase), text(ticket.replace(mechanism + kind, mechanism + b'\x07\x00')))
+    warning(node, 'not a Kerberos ticket')
+    assert_refused(Login(node.port, hbase), text(ticket.replace(mechanism, b'\x12\x01\x02\x09')))
+    warning(node, 'unsupported mechanism', '--sasl-keytab')
 
 
 def test_ticket_cannot_be_used_again_after_a_restart(site, hbase, tmp_path):

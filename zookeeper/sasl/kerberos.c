@@ -164,7 +164,9 @@ void kerberos_accept(const struct kerberos *kerberos, struct kerberos_exchange *
     OM_uint32 major = gss_accept_sec_context(&minor, &made->context, keys, &in, NULL, NULL, NULL,
                                              &out, NULL, NULL, NULL);
     result->outcome = LOGIN_CONTINUES;
-    if (major != GSS_S_COMPLETE)
+    if (major == GSS_S_CONTINUE_NEEDED)
+        login_fail(result, LOGIN_MALFORMED, "its token is not a Kerberos ticket");
+    else if (major != GSS_S_COMPLETE)
         fail(result, is_own_fault(minor) ? LOGIN_UNAVAILABLE : LOGIN_BAD_TICKET, major, minor);
     else if (take_name(kerberos, made->context, result) && out.length == 0)
         offer(made, result);

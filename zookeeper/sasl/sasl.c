@@ -4,8 +4,6 @@
 #include "zookeeper/sasl/sasl.h"
 
 #include <pthread.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -234,16 +232,6 @@ void sasl_close(struct sasl *sasl)
 }
 
 // ---- Logins ------------------------------------------------------------------------------------
-
-void login_fail(struct login_result *result, enum login_outcome outcome, const char *format, ...)
-{
-    va_list arguments;
-
-    result->outcome = outcome;
-    va_start(arguments, format);
-    vsnprintf(result->reason, sizeof result->reason, format, arguments);
-    va_end(arguments);
-}
 
 struct sasl_login *login_new(struct sasl *sasl, void (*done)(void *context), void *context)
 {
