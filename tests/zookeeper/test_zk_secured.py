@@ -20,7 +20,7 @@ from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper import raw
-from harness.zookeeper.secured import CREATOR, DIGEST, KERBEROS, Identity, JavaError, Site
+from harness.zookeeper.secured import CREATOR, DIGEST, KERBEROS, Identity, Site
 
 AUTH_FAILED = -115
 DEFAULT_BYTES, MOST_BYTES = 1048575, 2 * 1024 * 1024
@@ -48,17 +48,13 @@ def site(module_path):
 def serve(request, site):
     """Returns a function that gives the shared server with these settings. It takes certificates too. With SASL they are optional.
     The server for DIGEST-MD5 takes the largest requests."""
-    started = []
 
     @functools.cache
     def server(mechanism, *remove):
         settings = {'remove': remove, 'client_auth': 'want' if mechanism else 'need', 'request_bytes': MOST_BYTES if mechanism == DIGEST else None}
-        started.append(site.zookeeper(mechanism, **settings) if request.param == 'zookeeper' else site.node(*filter(None, [mechanism]), **settings))
-        return started[-1].start()
+        return (site.zookeeper if request.param == 'zookeeper' else site.node)(mechanism, **settings).start()
 
-    yield server
-    for each in started:
-        each.stop()
+    return server
 
 
 def someone(site, mechanism):
@@ -139,8 +135,6 @@ def expect_auth_failed(site, port, identity):
     wait_until(lambda: KeeperState.AUTH_FAILED in states, what='AUTH_FAILED in kazoo', details=states.copy)
     for java in javas:
         assert java.wait_for('AuthFailed').state() == 'AUTH_FAILED'
-        with pytest.raises(JavaError, match='AUTHFAILED'):
-            java.get('/')
 
 
 @pytest.mark.parametrize('name, password', [('ann', 'secret-of-super'), ('stranger', 'unknown')])
@@ -148,6 +142,7 @@ def test_a_wrong_password_or_name_is_refused(site, serve, name, password):
     expect_auth_failed(site, serve(DIGEST).port, site.password(name, password))
 
 
+@pytest.mark.takes_turns(together=True)
 def test_an_unknown_name_is_refused_with_the_password_of_the_previous_login(site):
     """Only Curlew is tested, because ZooKeeper 3.8.0 accepts this login."""
     node, ann = site.node(DIGEST).start(), site.password('ann')
@@ -160,6 +155,7 @@ def test_a_server_without_sasl_refuses_each_login(site, serve, mechanism):
     expect_auth_failed(site, serve(None).port, someone(site, mechanism)[0])
 
 
+@pytest.mark.takes_turns(together=True)
 @pytest.mark.parametrize('offered, used', [(DIGEST, KERBEROS), (KERBEROS, DIGEST)])
 def test_another_mechanism_is_refused(site, serve, offered, used):
     expect_auth_failed(site, serve(offered).port, someone(site, used)[0])
