@@ -5,26 +5,66 @@
 
 #ifdef HAVE_GSASL
 
+#include <gnutls/crypto.h>
 #include <gsasl.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/utf8.h"
 
 #define REALM "zk-sasl-md5" // clients of ZooKeeper expect it
 
 enum {
     RESPONSE_MAX = 4096, // bytes, by the RFC
     FIELD_NAME_MAX = 16,
+    SECRET_BYTES = 16,
 };
+
+// The RFC hashes a text in Latin-1 if that has all its characters.
+static void hash_text(gnutls_hash_hd_t hash, const char *text)
+{
+    const uint8_t *begin = (const uint8_t *)text, *end = begin + strlen(text), *at = begin;
+    uint32_t character = 0;
+
+    while (at < end && utf8_next(&at, end, &character) && character <= 0xff)
+        continue;
+    if (at < end || character > 0xff) {
+        gnutls_hash(hash, begin, (size_t)(end - begin));
+        return;
+    }
+    for (at = begin; at < end && utf8_next(&at, end, &character);)
+        gnutls_hash(hash, &(uint8_t){(uint8_t)character}, 1);
+}
+
+// The library could hash the password itself, but would leave the name in UTF-8.
+static int set_secret(Gsasl_session *session, const char *name, const char *password)
+{
+    uint8_t secret[SECRET_BYTES];
+    char text[2 * SECRET_BYTES + 1];
+    gnutls_hash_hd_t hash;
+
+    if (gnutls_hash_init(&hash, GNUTLS_DIG_MD5) != 0)
+        return GSASL_CRYPTO_ERROR;
+    hash_text(hash, name);
+    hash_text(hash, ":" REALM ":");
+    hash_text(hash, password);
+    gnutls_hash_deinit(hash, secret);
+    for (size_t i = 0; i < SECRET_BYTES; i++)
+        snprintf(text + 2 * i, 3, "%02x", secret[i]);
+    int status = gsasl_property_set(session, GSASL_DIGEST_MD5_HASHED_PASSWORD, text);
+    explicit_bzero(secret, sizeof secret);
+    explicit_bzero(text, sizeof text);
+    return status;
+}
 
 static int find_password(Gsasl *library, Gsasl_session *session, Gsasl_property wanted)
 {
     const char *name = gsasl_property_fast(session, GSASL_AUTHID);
 
-    if (wanted != GSASL_PASSWORD || name == NULL)
+    if (wanted != GSASL_DIGEST_MD5_HASHED_PASSWORD || name == NULL)
         return GSASL_NO_CALLBACK;
     char *password = passwords_find(gsasl_callback_hook_get(library), name);
-    int status =
-        password != NULL ? gsasl_property_set(session, wanted, password) : GSASL_NO_CALLBACK;
+    int status = password != NULL ? set_secret(session, name, password) : GSASL_NO_CALLBACK;
     passwords_forget(password);
     return status;
 }
@@ -76,33 +116,27 @@ static void conclude(Gsasl_session *session, int status, struct login_result *re
     }
 }
 
-// Any client could otherwise crash the node. GNU SASL 2.2 follows a null pointer if a response has
-// neither realm nor charset, and without patches also if a field has no value. It compares a long
-// name beyond the end of its own. So this splits the fields exactly as the library does.
+// Without patches, GNU SASL 2.2 follows a null pointer if a field has no value. It also compares a
+// long name beyond the end of its own. So this splits the fields exactly as the library does.
 static bool is_safe_response(const char *at, size_t length)
 {
-    bool has_realm = false;
-
     if (length == 0 || length > RESPONSE_MAX || memchr(at, '\0', length) != NULL)
         return false;
-    for (const char *end = at + length; at < end;) {
+    for (const char *end = at + length; at < end; at += at < end) {
         const char *field = at;
         for (bool quoted = false; at < end && (quoted || *at != ','); at++)
             quoted ^= *at == '"';
         const char *equals = memchr(field, '=', (size_t)(at - field));
         if (equals == NULL || equals - field > FIELD_NAME_MAX)
             return false;
-        has_realm |= equals - field == 5 && memcmp(field, "realm", 5) == 0;
-        at += at < end;
-        while (at < end && strchr(" \t\r\n", *at) != NULL)
-            at++;
     }
-    return has_realm;
+    return true;
 }
 
 void digest_step(struct digest *digest, struct digest_exchange **exchange, const void *token,
                  size_t length, struct login_result *result)
 {
+    struct buffer response = {0};
     char *answer = NULL;
     size_t answer_length = 0;
 
@@ -116,7 +150,13 @@ void digest_step(struct digest *digest, struct digest_exchange **exchange, const
         return;
     }
     Gsasl_session *session = (Gsasl_session *)*exchange;
-    status = gsasl_step(session, token, length, &answer, &answer_length);
+    // ZooKeeper reads every name as UTF-8, and kazoo relies on that. It also keeps any client from
+    // crashing the node: the library follows a null pointer if there is neither charset nor realm.
+    if (length > 0)
+        buffer_printf(&response, "charset=utf-8,%.*s", (int)length, (const char *)token);
+    status =
+        gsasl_step(session, (const char *)response.data, response.length, &answer, &answer_length);
+    buffer_deinit(&response);
     if (status == GSASL_OK || status == GSASL_NEEDS_MORE) {
         buffer_append(&result->answer, answer, answer_length);
         gsasl_free(answer);
