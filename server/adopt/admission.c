@@ -58,7 +58,7 @@ static void read_ports(const struct zoo_cfg *cfg, const struct properties *flags
 
     into->has_plain =
         !secure || cfg->has_plain || properties_get(&cfg->properties, "clientPort") != NULL;
-    into->has_tls = (secure && !admission_matches(without, ZOO_SECURE, 0)) ||
+    into->has_tls = (secure && !(into->has_plain && admission_matches(without, ZOO_SECURE, 0))) ||
                     (unified && into->has_plain && !admission_matches(without, ZOO_UNIFIED, 0));
     if (!into->has_tls || is(wanted, "none"))
         into->client_auth = CLIENT_AUTH_NONE;

@@ -26,7 +26,7 @@ struct admission {
 };
 
 // `flags` are those of the server's command line (process.h). A port whose key is in `without`
-// counts as absent. `cfg` may be one that zoo_cfg_read has refused.
+// counts as absent, unless it is the only one. `cfg` may be one that zoo_cfg_read has refused.
 struct admission admission_read(const struct zoo_cfg *cfg, const struct properties *flags,
                                 const char *without);
 // Returns why a cluster with these options would admit more than `admission->key` does, or NULL.

@@ -284,8 +284,8 @@ static enum error judge(struct adopt *adopt)
     if (error == ERROR_OK)
         error = require_as_closed(adopt);
     if (error == ERROR_OK && whole)
-        error = identities_check(&adopt->survey.identities, adopt->options, &adopt->ids,
-                                 &adopt->failure);
+        error = identities_check(&adopt->survey.identities, adopt->options, &adopt->request->supers,
+                                 &adopt->ids, &adopt->failure);
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt, &adopt->failure);
     if (error == ERROR_OK && adopt->final)
@@ -557,10 +557,11 @@ static void report_access(const struct adopt *adopt)
     if (user != NULL)
         printf("the user %s %s write permission on /, so clients need a login or a token\n", user,
                adopt->final ? "has" : "will have");
-    else if (adopt->final)
-        puts(
-            "the user anonymous has write permission on /, so clients need no token, even over "
-            "HTTP");
+    else
+        printf(
+            "the user anonymous %s write permission on /, so clients need no token, even over "
+            "HTTP\n",
+            adopt->final ? "has" : "will have");
     if (supers_exist(&adopt->request->supers))
         puts("ZooKeeper's super users become the user " SUPERS_USER ", with admin permission on /");
     if (adopt->ids.length > 0)

@@ -165,7 +165,8 @@ static enum error check_tls(const struct options *options, struct failure *failu
 }
 
 enum error identities_check(struct identities *identities, const struct options *options,
-                            struct buffer *report, struct failure *failure)
+                            const struct supers *supers, struct buffer *report,
+                            struct failure *failure)
 {
     struct sasl_settings settings = options_sasl_settings(options);
     bool is_unknown =
@@ -186,7 +187,7 @@ enum error identities_check(struct identities *identities, const struct options 
                 is_unknown || (sasl != NULL && sasl_may_prove(sasl, id->text, id->length));
     }
     describe_all(identities, report);
-    if (sasl != NULL && settings.keytab == NULL && sasl_may_prove(sasl, "super", strlen("super")))
+    if (sasl != NULL && sasl_has_password(sasl, "super") && !supers_have_login(supers, "super"))
         buffer_text(report,
                     "the SASL name super has no rights of its own; to give it some, add the login "
                     "sasl:super to an administrator\n");

@@ -2,6 +2,7 @@
 // The `sasl` and `x509` ids in a draft's access lists, and whether clients could still prove them.
 #pragma once
 
+#include "server/adopt/supers.h"
 #include "server/config/options.h"
 #include "storage/command/acl.h"
 
@@ -18,6 +19,7 @@ void identities_count(struct identities *identities, struct acl acl);
 // about at most 20 ids to `report`, beginning with those that no client could prove. Reorders the
 // ids. Errors: USAGE, IO, with a message.
 enum error identities_check(struct identities *identities, const struct options *options,
-                            struct buffer *report, struct failure *failure);
+                            const struct supers *supers, struct buffer *report,
+                            struct failure *failure);
 // Accepts a zeroed struct.
 void identities_deinit(struct identities *identities);

@@ -117,7 +117,7 @@ static bool accepts_no_certificate(const struct keys_case *given, const char *va
 static bool is_usual_provider(const struct keys_case *given, const char *value)
 {
     return strcmp(value, "x509") == 0 || is_off(given, value) ||
-           admission_matches(given->without, ZOO_SECURE, 0);
+           (given->cfg->has_plain && admission_matches(given->without, ZOO_SECURE, 0));
 }
 
 static bool is_super_login(const struct keys_case *given, const char *value)
@@ -276,7 +276,7 @@ static void judge_plain(struct verdict *verdict, const struct admission *admissi
     if (options->tls_certificate[0] == '\0')
         return;
     if (!is_all && cfg->has_plain && !host_is_loopback(cfg->client.host))
-        tell(verdict, "clientPort", "", !settings_give_up_plain(verdict->given->without),
+        tell(verdict, "clientPort", "", true,
              "clients on other machines need TLS, unless CURLEW_ZOOKEEPER_PLAIN is all");
     if (is_all && admission->has_tls &&
         (!cfg->has_plain ||
@@ -293,7 +293,8 @@ static void judge_tls(struct verdict *verdict, const struct admission *admission
     const struct options *options = given->options;
     const char *unified = zoo_cfg_property(given->cfg, given->flags, ZOO_UNIFIED);
     const char *loss = options->tls_certificate[0] == '\0' ? SET_TLS : NULL;
-    const char *secure = admission_matches(given->without, ZOO_SECURE, 0) ? given_up : loss;
+    const char *secure =
+        given->cfg->has_plain && admission_matches(given->without, ZOO_SECURE, 0) ? given_up : loss;
     const char *both = admission_matches(given->without, ZOO_UNIFIED, 0) ? given_up : loss;
 
     if (secure == NULL && given->cfg->has_plain &&

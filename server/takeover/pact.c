@@ -134,8 +134,7 @@ void pact_encode(const struct pact_state *state, struct buffer *into)
     buffer_u64(into, state->pledge.server);
     buffer_u64(into, state->pledge.round);
     buffer_string(into, state->trouble, strlen(state->trouble));
-    if (state->logins != 0) // 0.3.0 sends none
-        buffer_u64(into, state->logins);
+    buffer_u64(into, state->logins);
 }
 
 bool pact_decode(const void *data, size_t length, struct pact_state *state)
@@ -157,8 +156,7 @@ bool pact_decode(const void *data, size_t length, struct pact_state *state)
     state->pledge.server = reader_u64(&reader);
     state->pledge.round = reader_u64(&reader);
     const uint8_t *trouble = reader_string(&reader, sizeof state->trouble - 1, &trouble_length);
-    if (reader_left(&reader) >= sizeof state->logins)
-        state->logins = reader_u64(&reader);
+    state->logins = reader_u64(&reader);
     if (reader.failed || kind != FRAME_TAKEOVER || phase > PACT_ADOPTED || state->round == 0)
         return false;
     for (size_t i = 0; i < trouble_length; i++)

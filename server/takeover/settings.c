@@ -266,12 +266,6 @@ static bool has_own(const struct work *work, const char *variable)
     return value != NULL && value[0] != '\0';
 }
 
-bool settings_give_up_plain(const char *without)
-{
-    return admission_matches(without, "clientPort", 0) ||
-           admission_matches(without, ZOO_SECURE, 0) || admission_matches(without, ZOO_UNIFIED, 0);
-}
-
 bool settings_removes(const struct zoo_cfg *cfg, const struct properties *flags, const char *key)
 {
     const char *value = zoo_cfg_property(cfg, flags, key);
@@ -291,7 +285,7 @@ static void translate_tls(const struct work *work, const struct admission *admis
         !admission_matches(work->from->without, ZOO_SECURE, 0))
         set(work, "CURLEW_TLS_LISTEN", text);
     if (cfg->has_plain && !host_is_loopback(cfg->client.host) &&
-        !settings_give_up_plain(work->from->without))
+        !admission_matches(work->from->without, "clientPort", 0))
         set(work, "CURLEW_ZOOKEEPER_PLAIN", "all");
     if (admission->client_auth != CLIENT_AUTH_NONE && has_own(work, "CURLEW_TLS_AUTHORITY"))
         set(work, "CURLEW_TLS_CLIENT_AUTH", admission_client_auth(admission->client_auth));

@@ -19,8 +19,6 @@ struct translation {
 // this server cannot be taken over, or not with `own`.
 enum error settings_translate(const struct translation *from, struct properties *into,
                               struct failure *failure);
-// Returns whether the operator has given up that clients on other machines need no TLS.
-bool settings_give_up_plain(const char *without);
 // Returns whether ZooKeeper removes this part from Kerberos names. `key` is one of these two.
 #define SETTINGS_REMOVES_HOST  "kerberos.removeHostFromPrincipal"
 #define SETTINGS_REMOVES_REALM "kerberos.removeRealmFromPrincipal"

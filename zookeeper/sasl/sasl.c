@@ -190,16 +190,24 @@ bool sasl_is_enabled(const struct sasl *sasl)
     return sasl->passwords != NULL || sasl->kerberos.keytab != NULL;
 }
 
+bool sasl_has_password(struct sasl *sasl, const char *name)
+{
+    char *password = sasl->passwords != NULL ? passwords_find(sasl->passwords, name) : NULL;
+    bool has = password != NULL;
+
+    passwords_forget(password);
+    return has;
+}
+
 // Any realm may be a trusted one, so Kerberos can prove every name that has one.
 bool sasl_may_prove(struct sasl *sasl, const char *name, size_t length)
 {
     const struct kerberos *kerberos = &sasl->kerberos;
     char *text = memory_format("%.*s", (int)length, name);
-    char *password = sasl->passwords != NULL ? passwords_find(sasl->passwords, text) : NULL;
     bool is_short = kerberos->removes_realm && !(kerberos->removes_host && strchr(text, '/'));
-    bool may = password != NULL || (kerberos->keytab != NULL && (is_short || strchr(text, '@')));
+    bool may = sasl_has_password(sasl, text) ||
+               (kerberos->keytab != NULL && (is_short || strchr(text, '@')));
 
-    passwords_forget(password);
     free(text);
     return may;
 }

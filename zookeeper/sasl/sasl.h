@@ -21,6 +21,7 @@ enum error sasl_open(const struct sasl_settings *settings, struct loader *loader
                      struct sasl **sasl, struct failure *failure);
 // Returns whether any mechanism is enabled.
 bool sasl_is_enabled(const struct sasl *sasl);
+bool sasl_has_password(struct sasl *sasl, const char *name);
 // Returns whether some client could log in with this name, as far as the settings and files show.
 bool sasl_may_prove(struct sasl *sasl, const char *name, size_t length);
 // Does not wait for a file that hangs. Requires that all logins were freed. NULL is allowed.

@@ -233,14 +233,16 @@ static void own_variables_that_contradict_are_refused(void **state)
     CHECK(examples);
 }
 
-// Release 0.3.0 asked for these keys, and set none of the variables.
 static void what_is_given_up_is_not_translated(void **state)
 {
     static const struct example examples[] = {
-        {PLAIN SECURE, "", TLS, "secureClientPort", "", ""},
+        {PLAIN SECURE, "", TLS, "secureClientPort", "ZOOKEEPER_PLAIN=all ", ""},
+        {PLAIN SECURE, "", TLS, "secureClientPort,clientPort", "", ""},
         {PLAIN SECURE, "", "", "secureClientPort,ssl.*", "", ""},
-        {SECURE "ssl.crl=true", "", TLS, "secureClientPort", "", ""},
-        {PLAIN UNIFIED, "", TLS, "client.portUnification", "", ""},
+        // The only port cannot be given up, and so it must not become open either.
+        {SECURE, "", TLS, "secureClientPort", "TLS_CLIENT_AUTH=need " LOGIN, ""},
+        {SECURE, "", "", "secureClientPort,ssl.trust*", "", "ssl.clientAuth"},
+        {PLAIN UNIFIED, "", TLS, "client.portUnification", "ZOOKEEPER_PLAIN=all ", ""},
         {PLAIN REQUIRED "=true", JAAS, "", REQUIRED ",java.*", "", ""},
         {SECURE WANT ENFORCE "x509", "", TLS, "enforce.auth.*", "TLS_CLIENT_AUTH=want ", ""},
     };

@@ -308,7 +308,8 @@ static void beside_a_cluster_there_is_no_way_back(void **state)
 
 static void a_state_survives_its_frame_and_a_short_frame_is_refused(void **state)
 {
-    struct pact_state sent = {PACT_RANKED, true, true, 1, 2, 3, {4, 5, 6}, {7, 8}, "two\nlines", 0};
+    const struct pact_state sent = {PACT_RANKED, true,   true,         1, 2, 3,
+                                    {4, 5, 6},   {7, 8}, "two\nlines", 9};
     struct pact_state received;
     struct buffer frame = {0};
 
@@ -322,10 +323,7 @@ static void a_state_survives_its_frame_and_a_short_frame_is_refused(void **state
     assert_memory_equal(&received.server, &sent.server,
                         offsetof(struct pact_state, trouble) - offsetof(struct pact_state, server));
     assert_string_equal(received.trouble, "two?lines");
-    assert_int_equal(received.logins, 0);
-    sent.logins = 9;
-    pact_encode(&sent, &frame);
-    assert_true(pact_decode(frame.data, frame.length, &received) && received.logins == 9);
+    assert_int_equal(received.logins, 9);
     buffer_deinit(&frame);
 }
 
