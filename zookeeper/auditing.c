@@ -20,6 +20,8 @@ static const char *name_of(int32_t type)
         return "zookeeper_check";
     case ZK_MULTI:
         return "zookeeper_multi";
+    case ZK_SASL:
+        return "zookeeper_login";
     case ZK_CREATE_SESSION:
         return "zookeeper_create_session";
     case ZK_CLOSE_SESSION:
@@ -78,7 +80,8 @@ void zk_audit_refusal(const struct zk_client *client, const struct zk_call *call
     struct audit_entry entry = {.operation = name_of(call->type),
                                 .path = (const char *)call->path.data,
                                 .path_length = call->path.length,
-                                .error = ERROR_NO_AUTH};
+                                .error =
+                                    call->type == ZK_SASL ? ERROR_UNAUTHENTICATED : ERROR_NO_AUTH};
 
     note(client, &entry);
 }

@@ -70,7 +70,7 @@ struct zk_login {
     bool waits;                  // for the thread that checks tickets
     bool has_result;             // that thread has finished, and the client has no reply yet
     uint64_t asked_ns;           // when the wait began
-    uint64_t expected_until_ns;  // see zk_login_is_expected
+    uint64_t expected_until_ns;  // see zk_login_is_expected; 0 once it is over or was skipped
 };
 
 struct zk_client {

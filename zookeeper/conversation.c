@@ -618,19 +618,29 @@ enum zk_progress zk_conversation_drain(struct zk_client *client, struct view *vi
     return ZK_WAITS;
 }
 
+// A client with an earlier session may pause before or during its login, for example to collect
+// garbage. That must cost it no more than any other pause.
+static bool may_still_log_in(const struct zk_client *client)
+{
+    return !client->is_new && client->login.expected_until_ns != 0;
+}
+
 // The time for which a client waits for its ticket to be checked does not count against it.
 uint64_t zk_conversation_deadline(const struct zk_client *client)
 {
+    uint64_t timeout_ns = client->timeout_ms * UINT64_C(1000000);
+
     if (client->phase != ZK_SERVED)
         return 0;
-    return client->is_counted ? client->anonymous_until_ns
-                              : client->heard_ns + client->timeout_ms * UINT64_C(1000000);
+    if (!client->is_counted)
+        return client->heard_ns + timeout_ns;
+    return client->anonymous_until_ns + (may_still_log_in(client) ? timeout_ns : 0);
 }
 
 // A session in which a client has found no rights is of no use, so it ends with the connection.
 void zk_conversation_expire(struct zk_client *client)
 {
-    if (client->phase != ZK_SERVED || !client->is_counted)
+    if (client->phase != ZK_SERVED || !client->is_counted || may_still_log_in(client))
         return;
     zk_join_check_grants(client);
     client->is_new = true;

@@ -162,10 +162,15 @@ bool zk_join_count(struct zk_client *client)
 void zk_join_check_grants(const struct zk_client *client)
 {
     const struct zk_identity *identity = &client->identity;
+    const char *login_user = identity->settings->login_user;
+    bool is_proven = identity->login != NULL || identity->principal.requester.subject_length > 0;
 
-    if (client->is_anonymous && identity->login != NULL)
+    if (client->is_anonymous && is_proven && login_user != NULL)
+        zk_refusal_log(client, ZK_REFUSED_NO_LOGIN_USER,
+                       "the user %s of --zookeeper-login-user does not exist", login_user);
+    else if (client->is_anonymous && identity->login != NULL)
         zk_refusal_log(client, ZK_REFUSED_NO_GRANTS, "no user has the login %s", identity->login);
-    else if (client->is_anonymous && identity->java_subject != NULL)
+    else if (client->is_anonymous && is_proven)
         zk_refusal_log(client, ZK_REFUSED_NO_GRANTS, "no user has the certificate %s",
                        identity->subject != NULL ? identity->subject : identity->java_subject);
     else if (client->is_anonymous)

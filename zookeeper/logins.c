@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/exposition.h"
 #include "storage/command/format.h"
+#include "zookeeper/auditing.h"
 #include "zookeeper/handshake.h"
 
 enum { FIRST_TOKEN_NS = 1000000000 }; // after the handshake
@@ -38,6 +39,7 @@ static enum zk_progress refuse(struct zk_client *client, const struct zk_call *c
                                const char *reason)
 {
     zk_refusal_log(client, refusal, "%s", reason);
+    zk_audit_refusal(client, call);
     count(client, mechanism, ZK_LOGINS_REFUSED);
     reply(client, call, ZK_AUTH_FAILED, NULL);
     client->ignores_input = true;

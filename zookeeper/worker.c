@@ -282,7 +282,9 @@ static void joined(void *context, struct zk_client *client)
     zk_client_hear(client, clock_monotonic_ns());
     zk_login_expect(client);
     client->anonymous_until_ns = client->heard_ns + CONNECT_MS * NS_PER_MS;
-    set_deadline(worker, client, zk_conversation_deadline(client));
+    set_deadline(worker, client,
+                 client->is_counted ? client->anonymous_until_ns
+                                    : zk_conversation_deadline(client));
 }
 
 // ---- Sockets -----------------------------------------------------------------------------------

@@ -45,6 +45,9 @@ void risks_log(const struct options *options)
                   "reaches it can act as a node",
                   "action=\"set --peer-secret or --peer-certificate on all nodes, or keep port "
                   "and nodes in a private network\"");
+    if (options->zookeeper_login_user[0] != '\0' && !options_prove_names(options))
+        log_write(LOG_WARNING, "--zookeeper-login-user is set, but no client can log in",
+                  "action=\"set --sasl-passwords, --sasl-keytab or --tls-client-auth\"");
     if (is_switch(options->audit))
         log_write(LOG_WARNING, "--audit names a file and is not a switch",
                   "file=%s action=\"give a path, - for standard output, or nothing\"",

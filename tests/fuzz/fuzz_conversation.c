@@ -223,7 +223,9 @@ static void check_reply(struct harness *harness, const uint8_t *frame, size_t le
         return;
     ASSERT(harness->answered < harness->asked);
     ASSERT(harness->xids[harness->answered++] == xid);
-    ASSERT(int_at(frame + 16) == ZK_OK || length == REPLY_HEADER_BYTES);
+    bool refuses_login = int_at(frame + 16) == ZK_AUTH_FAILED && length == REPLY_HEADER_BYTES + 4 &&
+                         int_at(frame + REPLY_HEADER_BYTES) == -1;
+    ASSERT(int_at(frame + 16) == ZK_OK || length == REPLY_HEADER_BYTES || refuses_login);
 }
 
 // Checks and discards the output. Output to a client without a session is not checked: it is the

@@ -12,7 +12,7 @@ from harness.closed import Closed
 from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
-from harness.zookeeper.raw import AUTH, CREATE, GET, Raw, create, integer, text, watch
+from harness.zookeeper.raw import AUTH, CREATE, GET, PING, Raw, create, integer, text, watch
 from harness.zookeeper.secured import DIGEST, Site
 
 from .logins import CREATOR_ACL, NO_AUTH, Login, names_of, warning
@@ -107,7 +107,13 @@ def test_users_of_the_rules_2_to_4_add_no_name(daemon, site, users, web):
 def test_equal_names_give_no_grants(daemon, users):
     users.put('ann')
     assert user_of(Login(daemon.port, ANN).finish()) == ''
-    warning(daemon, 'no user has the', '--zookeeper-login-user')
+    warning(daemon, 'the user proven of --zookeeper-login-user does not exist', 'curlew user')
+
+
+def test_log_names_the_login_that_has_no_user(start, site):
+    node = start(*site.options(DIGEST), '--access', 'closed')
+    assert user_of(Login(node.port, ANN).finish()) == ''
+    warning(node, 'no user has the login sasl:ann', '--zookeeper-login-user')
 
 
 def test_token_stays_when_a_login_follows(daemon, users):
@@ -127,12 +133,17 @@ def test_connection_closes_when_its_user_is_deleted(daemon, users):
 
 
 @pytest.mark.takes_turns
-def test_client_that_uses_a_user_created_after_its_login_keeps_its_session(daemon, users):
-    ann, stranger = Login(daemon.port, ANN).finish(), Login(daemon.port, ANN)
+def test_only_clients_that_find_no_rights_lose_their_sessions_after_ten_seconds(daemon, users):
+    """One client uses a user that is created after its login. Two pause, before and during the login of a reconnection."""
+    early = Login(daemon.port, ANN).finish()
     users.put('proven')
-    assert ann.ask(CREATE, create('/proven/lock', mode=1)).error == 0
-    stranger.socket.settimeout(patience(30))
-    assert stranger.ended() and ann.ask(GET, watch('/proven/lock')).error == 0
+    assert early.ask(CREATE, create('/proven/lock', mode=1)).error == 0
+    before, during, without = (Login(daemon.port, ANN, Login(daemon.port, ANN).finish()) for _ in range(3))
+    assert during.send_token().take_reply() and without.ask(PING).error == 0
+    without.socket.settimeout(patience(30))
+    assert without.ended()
+    for client in early, before.finish(), during.finish():
+        assert client.ask(GET, watch('/proven/lock')).error == 0
 
 
 def test_login_user_closes_the_node_to_all_that_prove_nothing(daemon, site, users):
