@@ -104,10 +104,11 @@ def make_configuration(site, conf, ports):
         'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n')
     (conf / 'jaas.conf').write_text(
         'QuorumServer {\n  org.apache.zookeeper.server.auth.DigestLoginModule required user_peer="between-servers";\n};\n'
-        f'Server {{\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n  user_kafka="a:b c" user_super="{PASSWORDS["super"]}";\n}};\n')
+        'Server {\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n  // user_former="left"\n  /* user_old="a"\n user_older="b" */\n'
+        f'  user_kafka="a:b c" user_super = "{PASSWORDS["super"]}"\n' r'  user_odd="}// \"a\\" user_bare=word;' '\n};\n')
     shutil.copy(site.keytab, conf / 'zookeeper.keytab')
     for command in (f'openssl pkcs12 -export -in node.pem -inkey node.key -out {conf}/keystore.jks -passout pass:changeit',
-                    f'keytool -importcert -noprompt -file authority.pem -keystore {conf}/truststore.jks -storetype JKS -storepass changeit'):
+                    f'keytool -importcert -noprompt -file authority.pem -keystore {conf}/truststore.jks -storetype JKS -storepass trusting'):
         subprocess.run(command.split(), cwd=site.certificates, check=True, capture_output=True)
 
 
@@ -118,7 +119,8 @@ def test_the_guide_leads_to_a_running_cluster(site, tmp_path):
     ports = ensemble.free_ports(2)
     make_configuration(site, tmp_path / 'conf', ports)
     *preparing, arming, granting = examples(page('docs/secured-zookeeper.md'))
-    shell = Shell(tmp_path, environment(PATH=f'{pathlib.Path(binary()).parent}:{os.environ["PATH"]}', HOME=str(tmp_path), STORE_PASSWORD='changeit'))
+    shell = Shell(tmp_path, environment(PATH=f'{pathlib.Path(binary()).parent}:{os.environ["PATH"]}', HOME=str(tmp_path),
+                                        STORE_PASSWORD='changeit', TRUST_PASSWORD='trusting'))
 
     def there(text):
         text = text.replace('zoo.cfg', f'zoo.cfg --data-dir {tmp_path}/node').replace('2>&1', '2>&1 | tee printed')
@@ -126,7 +128,7 @@ def test_the_guide_leads_to_a_running_cluster(site, tmp_path):
 
     with contextlib.closing(shell), contextlib.ExitStack() as stack:
         execute(shell, [*preparing, arming], there)
-        assert (tmp_path / 'keys/passwords').read_text() == f'kafka:a:b c\nsuper:{PASSWORDS["super"]}\n'
+        assert (tmp_path / 'keys/passwords').read_text() == f'kafka:a:b c\nsuper:{PASSWORDS["super"]}\nodd:}}// "a\\\nbare:word\n'
         node = Daemon(tmp_path / 'node', listen=f'127.0.0.1:{ports[0]}')
         node.environ = dict(line.split('=', 1) for line in (tmp_path / 'keys/printed').read_text().splitlines() if line.startswith('CURLEW_'))
         stack.callback(node.start().stop)
