@@ -17,6 +17,16 @@ enum { NODE_REASON_MAX = 320, NODE_URL_MAX = 280, NODE_VERSION_MAX = 32 };
 // Whether the member requires tokens from its clients (access_mode.h).
 enum member_access { MEMBER_ACCESS_UNKNOWN, MEMBER_OPEN, MEMBER_CLOSED };
 
+// The options for ZooKeeper's logins that a member has. Reports contain these numbers.
+enum member_logins {
+    MEMBER_PASSWORDS = 1,
+    MEMBER_KEYTAB = 2,
+    MEMBER_CLIENT_AUTH = 4,
+    MEMBER_LOGIN_USER = 8,
+    MEMBER_REMOVES_HOST = 16,
+    MEMBER_REMOVES_REALM = 32,
+};
+
 // Which formats a member's program supports (storage/command/format.h).
 struct release {
     uint32_t newest; // newest format it knows; 0: the member has not reported yet
@@ -54,6 +64,7 @@ struct member_status {
     // Time until a spare replaces it as a voter, if it stays silent; UINT64_MAX: no spare will.
     uint64_t replaced_in_ms;
     enum member_access access;
+    uint8_t logins;     // enum member_logins
     uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: never heard
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];

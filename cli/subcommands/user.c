@@ -376,6 +376,10 @@ enum status subcommand_user(struct call *call)
         return complain(
             STATUS_USAGE,
             "--login and --no-logins need the name of a user, and exclude each other and --delete");
+    for (size_t i = 0; i < options.logins.count; i++) {
+        if (strstr(options.logins.at[i], ",sasl:") != NULL)
+            return complain(STATUS_USAGE, "--login takes one login; repeat it for several");
+    }
     if (gone && call->operands.count != 1)
         return complain(STATUS_USAGE, "--delete takes the name of one user, and no grants");
     if (token_file != NULL &&

@@ -230,6 +230,7 @@ static void fill_self(const struct node_facts *facts, const struct core_loop_sta
     member->likeness = LIKENESS_SAME;
     member->disk_full = facts->disk_full;
     member->access = access_of(facts->closed);
+    member->logins = facts->logins;
     member->disk_free_bytes = facts->disk_free_bytes;
     snprintf(member->version, sizeof member->version, "%s", PACKAGE_VERSION);
     snprintf(member->client, sizeof member->client, "%s", facts->client);
@@ -281,6 +282,7 @@ static void fill_peer(const struct node_facts *facts, const struct core_loop_sta
         member->lag_slots = applied > report->applied ? applied - report->applied : 0;
         member->disk_full = report->disk_full;
         member->access = access_of(report->closed);
+        member->logins = report->logins;
         member->disk_free_bytes = report->disk_free_bytes;
         memcpy(member->version, report->version, sizeof member->version);
         memcpy(member->client, report->client, sizeof member->client);

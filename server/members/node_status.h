@@ -19,6 +19,7 @@ struct node_facts {
     bool waits_for_space;      // see server/host/no_space.h
     bool damaged;              // a damaged file was found
     bool closed;               // clients need a token on this node
+    uint8_t logins;            // enum member_logins
     uint64_t disk_free_bytes;  // UINT64_MAX: unknown
     const char *client;        // URL for clients; empty: unknown
     uint64_t replace_after_ms; // a spare replaces a voter that is silent for this long; 0: never

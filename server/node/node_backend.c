@@ -115,6 +115,18 @@ static struct release release_of(const struct node *node)
                             .way_back_ms = way_back_ms == 0 ? UINT64_MAX : left_ms};
 }
 
+static uint8_t logins_of(const struct options *options)
+{
+    struct sasl_settings sasl = options_sasl_settings(options);
+
+    return (uint8_t)((sasl.passwords != NULL ? MEMBER_PASSWORDS : 0) |
+                     (sasl.keytab != NULL ? MEMBER_KEYTAB : 0) |
+                     (options->tls_client_auth[0] != '\0' ? MEMBER_CLIENT_AUTH : 0) |
+                     (options->zookeeper_login_user[0] != '\0' ? MEMBER_LOGIN_USER : 0) |
+                     (sasl.removes_host ? MEMBER_REMOVES_HOST : 0) |
+                     (sasl.removes_realm ? MEMBER_REMOVES_REALM : 0));
+}
+
 struct node_facts node_facts(struct node *node)
 {
     struct node_facts facts = {.identity = &node->identity,
@@ -127,6 +139,7 @@ struct node_facts node_facts(struct node *node)
                                .waits_for_space = no_space_is_stuck(),
                                .damaged = maintenance_has_seen_damage(node->maintenance),
                                .closed = node->access_setup.access_mode.closed,
+                               .logins = logins_of(node->options),
                                .disk_free_bytes = atomic_load(&node->room.disk_free_bytes),
                                .client = node->client,
                                .replace_after_ms = node->options->replace_after_ms,

@@ -212,6 +212,7 @@ static void describe_node(struct node *node, struct report *report)
     report->waits_for_space = facts.waits_for_space;
     report->spare_bytes = node_room_spare_bytes(node);
     report->closed = facts.closed;
+    report->logins = facts.logins;
     report->gate = (uint8_t)replica_gate(node->replica);
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;

@@ -43,6 +43,7 @@ static void write_tail(const struct report *report, struct buffer *into)
         buffer_u16(into, report->links.to[i].node);
         buffer_u8(into, report->links.to[i].up);
     }
+    buffer_u8(into, report->logins);
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -118,6 +119,8 @@ static void read_tail(struct reader *reader, struct report *report)
         return;
     report->has_links = true;
     read_links(reader, &report->links);
+    if (!reader_done(reader))
+        report->logins = reader_u8(reader);
 }
 
 void report_encode(const struct report *report, struct buffer *into)

@@ -61,6 +61,7 @@ struct report {
     bool has_room;        // set by report_decode: the report includes the last three
     struct report_links links;
     bool has_links; // set by report_decode: the report includes `links`
+    uint8_t logins; // enum member_logins
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

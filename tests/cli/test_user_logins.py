@@ -56,7 +56,7 @@ def test_logins_change_only_on_request(root):
 @pytest.mark.parametrize('words, status, message', [
     (['--login', 'sasl:a'], 64, 'need the name'), (['a', '--login', 'sasl:a', '--no-logins'], 64, 'exclude'),
     (['a', '--delete', '--no-logins'], 64, 'exclude'), (['a', '/=read', *['--login', 'sasl:a'] * 17], 64, 'at most 16'),
-    (['nobody', '--login', 'sasl:a'], 1, 'give its grants')])
+    (['a', '--login', 'sasl:a,sasl:b'], 64, 'repeat it'), (['nobody', '--login', 'sasl:a'], 1, 'give its grants')])
 def test_mistakes_are_explained(root, words, status, message):
     ended = root.run('user', *words)
     assert ended.returncode == status and message in ended.stderr

@@ -73,7 +73,7 @@ def test_logins_need_format_20(tmp_path):
     node = Daemon(tmp_path / 'data', '--way-back', '0s').start()
     try:
         root = Closed(node.switch_format(19)).root
-        assert 'curlew upgrade' in expect(put(root, 'ops', logins=['sasl:super']), 409, 'upgrade-unfinished').json['detail']
+        assert 'curlew upgrade 20' in expect(put(root, 'ops', logins=['sasl:super']), 409, 'upgrade-unfinished').json['detail']
         expect(root.request('GET', '/v1/users/ops'), 404)
     finally:
         node.stop()

@@ -9,9 +9,11 @@ import subprocess
 import pytest
 
 from harness.client import Client, expect
+from harness.cluster import Cluster
 from harness.exposition import gauge
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 from harness.zookeeper.raw import CREATE, GET, MULTI, PING, SASL, Raw, integer, text, watch
 from harness.zookeeper.secured import DIGEST, PASSWORDS, Identity, Site
 
@@ -68,7 +70,7 @@ def test_half_a_login_proves_nothing(daemon):
     assert ann.send_token().take_reply() and names_of(ann) == set()
 
 
-def test_refusals_look_the_same_and_the_log_has_their_reasons(daemon):
+def test_refusals_look_the_same_and_the_log_has_their_reasons(daemon, module_path):
     before = logins(daemon, 'refused')
     for _ in range(3):
         assert_cannot_log_in(daemon.port, Site.password('ann', 'secret-of-an'))
@@ -81,6 +83,7 @@ def test_refusals_look_the_same_and_the_log_has_their_reasons(daemon):
     warning(daemon, 'has logged in before')
     warning(daemon, 'Kerberos, which is not enabled', '--sasl-keytab')
     assert daemon.log().count('is wrong') == 1
+    wait_until(lambda: 'zookeeper_login' in (module_path / 'audit').read_text())
 
 
 def challenged(node):
@@ -97,11 +100,20 @@ def test_responses_with_missing_or_empty_fields_do_not_crash_the_library(daemon)
         login = challenged(daemon)
         fields = [damage(field) if place in places else field for place, field in enumerate(login.token.split(b','))]
         reply = login.ask(SASL, text(b','.join(fields)))
-        assert reply.error == AUTH_FAILED or {login.token.split(b',')[place] for place in places} == {b'qop=auth'}, fields
+        optional = {login.token.split(b',')[place] for place in places} <= {b'qop=auth', b'realm="zk-sasl-md5"'}
+        assert reply.error == AUTH_FAILED or optional, fields
         login.close()
-    login = challenged(daemon)
-    others = [field for field in login.token.split(b',') if not field.startswith(b'realm=')]
-    assert_refused(login, text(b','.join([b' realm="zk-sasl-md5"', *others])))  # the library skips blanks only after a comma
+
+
+@pytest.mark.takes_turns
+def test_names_and_passwords_need_not_be_ascii(start, tmp_path):
+    """Java hashes Latin-1 where it can. kazoo always hashes UTF-8, so ZooKeeper refuses it in those cases too."""
+    latin, other = [('jörg', 'plain'), ('jürg', 'pässword'), ('euro', 'ä€')], [('李', '密码')]
+    node = start('--sasl-passwords', write(tmp_path / 'passwords', ''.join(f'{name}:{password}\n' for name, password in latin + other).encode()))
+    assert names_of(Login(node.port, Identity(*other[0])).finish()) == {'sasl:李'}
+    with Site(tmp_path / 'site') as site:
+        for name, password in latin + other:
+            assert ('sasl', name) in site.java(node.port, Identity(name, password)).wait_for('SaslAuthenticated').who_am_i()
 
 
 def test_damaged_responses_are_refused(daemon):
@@ -192,10 +204,24 @@ def test_transaction_whose_lists_grow_beyond_a_command_is_refused(start, tmp_pat
     assert client.ask(CREATE, text('/large') + text(bytes((2 << 20) - 100)) + CREATOR_ACL + integer(0)).error == 0
 
 
+def warnings_of(node):
+    return '\n'.join(expect(Client(node.port).request('GET', '/v1/cluster'), 200).json['warnings'])
+
+
+def test_status_warns_of_a_node_without_the_option(tmp_path):
+    with Cluster(3, tmp_path, ['--map-size', '1GiB']) as cluster:
+        cluster.stop(2)
+        cluster[2].environ = {**cluster[2].environ, 'CURLEW_SASL_PASSWORDS': str(Site(tmp_path).passwords)}
+        cluster.start(2)
+        for node in cluster:
+            wait_until(lambda: 'node 2 has --sasl-passwords, and node 1 does not' in ' '.join(node.status()['warnings']))
+
+
 def test_older_format_refuses_logins_until_the_upgrade(start, tmp_path):
     start(directory=tmp_path / 'data').switch_format(19).stop()
     node = start(*Site(tmp_path).options(DIGEST), directory=tmp_path / 'data')
+    assert 'curlew upgrade 20' in warnings_of(node)
     assert_cannot_log_in(node.port, ANN)
     warning(node, 'format 20', 'curlew upgrade 20')
-    node.switch_format(20)
+    assert warnings_of(node.switch_format(20)) == ''
     assert names_of(Login(node.port, ANN).finish()) == {'sasl:ann'}

@@ -204,6 +204,43 @@ static void write_link_warning(struct json_writer *json, const struct node_statu
     json_string(json, text);
 }
 
+// Returns a member that reports and has this option of enum member_logins, or lacks it; or 0.
+static unsigned find_login_option(const struct node_status *status, unsigned option, bool has)
+{
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        if (member->silent_ms == 0 && ((member->logins & option) != 0) == has)
+            return member->id;
+    }
+    return 0;
+}
+
+// A refused login is final for a client, so these mistakes cost sessions at the next reconnection.
+static void write_login_warnings(struct json_writer *json, const struct node_status *status)
+{
+    static const char *const options[] = {"--sasl-passwords",   "--sasl-keytab",
+                                          "--tls-client-auth",  "--zookeeper-login-user",
+                                          "--sasl-remove host", "--sasl-remove realm"};
+    char text[NODE_REASON_MAX];
+
+    for (unsigned i = 0; i < sizeof options / sizeof options[0]; i++) {
+        unsigned with = find_login_option(status, 1u << i, true);
+        unsigned without = find_login_option(status, 1u << i, false);
+        if (with == 0 || without == 0)
+            continue;
+        snprintf(text, sizeof text,
+                 "node %u has %s, and node %u does not: a ZooKeeper client that moves can lose its "
+                 "rights or its session; give all nodes the same options",
+                 with, options[i], without);
+        json_string(json, text);
+    }
+    if (status->format != 0 && status->format < FORMAT_20 &&
+        find_login_option(status, MEMBER_PASSWORDS | MEMBER_KEYTAB | MEMBER_CLIENT_AUTH, true) != 0)
+        json_string(json,
+                    "ZooKeeper clients cannot log in with SASL or a certificate, because that "
+                    "needs format 20: run `curlew upgrade 20`");
+}
+
 static void write_warnings(struct json_writer *json, const struct node_status *status)
 {
     char difference[UPGRADE_DETAIL_MAX];
@@ -218,6 +255,7 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
         json_string(json,
                     "some nodes are open and others closed (access): any client that reaches an "
                     "open one can write everything; give all nodes the same --access");
+    write_login_warnings(json, status);
     if (names_differ(status))
         write_names(json, status);
     if (status->secret_warning[0] != '\0')
