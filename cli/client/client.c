@@ -135,8 +135,9 @@ static bool is_short(const struct client *client, const struct request *request)
 }
 
 // The last node of a round gets all the time that is left. If another node has answered in this
-// round, it gets that only once it has accepted the connection.
-enum others { OTHERS_LEFT, OTHERS_ANSWERED, OTHERS_NONE };
+// round, it gets that only once it has accepted the connection. If another node is full, it gets
+// half, because that node may soon have room. A cluster that is only slow needs the long attempt.
+enum others { OTHERS_LEFT, OTHERS_FULL, OTHERS_ANSWERED, OTHERS_NONE };
 
 static void attempt_node(struct client *client, const struct request *request, unsigned node,
                          enum others others, uint64_t left_ms, struct reply *reply)
@@ -152,6 +153,8 @@ static void attempt_node(struct client *client, const struct request *request, u
 
     snprintf(reason, sizeof reason, "%s", reply->trouble);
     attempt.connect_ms = at_most(left_ms + 1, others != OTHERS_NONE ? CONNECT_MS : UINT32_MAX);
+    if (others == OTHERS_FULL)
+        left_ms /= 2;
     attempt.hold_s = at_most((left_ms + 999) / 1000, others_left ? HOLD_S : HOLD_MAX_S);
     attempt.silence_ms = attempt.hold_s * 1000 + SLACK_MS;
     if (others_left && client->options.node_ms != 0) {
@@ -298,6 +301,11 @@ static bool is_stored_outcome(const struct request *request, const struct reply 
                         (status == 422 && strcmp(request->method, "DELETE") == 0));
 }
 
+static bool is_unavailable(const struct reply *reply)
+{
+    return reply->status == 0 || reply->status == 503 || reply->status == 504;
+}
+
 // Returns whether the reply is the outcome. A 507 concerns the disk of one node, so another node
 // may accept the write.
 static bool is_settled(const struct client *client, const struct request *request,
@@ -305,7 +313,7 @@ static bool is_settled(const struct client *client, const struct request *reques
 {
     if (reply->delivered)
         return true;
-    if (reply->status == 0 || reply->status == 503 || reply->status == 504 || reply->status == 507)
+    if (is_unavailable(reply) || reply->status == 507)
         return false;
     return !client->in_doubt || is_stored_outcome(request, reply);
 }
@@ -358,7 +366,11 @@ static enum round ask_nodes(struct client *client, const struct request *request
             move_reply(no_space, reply);
         attempt_node(client, request, client->at, i + 1 < count ? OTHERS_LEFT : before_last,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
-        if (reply->status != 0 && reply->foreign == 0)
+        if (reply->status != 0 && reply->node == no_space->node)
+            no_space->status = 0; // the node's newer reply counts
+        if (reply->status == 507)
+            before_last = OTHERS_FULL;
+        else if (reply->status != 0 && reply->foreign == 0 && before_last == OTHERS_NONE)
             before_last = OTHERS_ANSWERED;
         bool other_server = reply->foreign != 0 && reply->foreign < 500;
         if (reply->status != 0 || (reply->arrived && !other_server) ||
@@ -456,7 +468,7 @@ static bool send_until_known(struct client *client, const struct request *reques
         round_ns = clock_monotonic_ns();
         renewed |= renews;
     }
-    if (reply->status == 0 && no_space.status != 0) // it says more than the silence of another node
+    if (no_space.status != 0 && is_unavailable(reply)) // the full node has named the cause
         move_reply(reply, &no_space);
     reply_deinit(&no_space);
     if (round != ROUND_SETTLED)

@@ -7,6 +7,7 @@ import shutil
 import signal
 import socket
 import threading
+import time
 
 import pytest
 
@@ -70,6 +71,31 @@ def test_a_full_node_is_reported_although_the_last_one_accepts_no_connection(dae
     with meddler(daemon, full) as first:
         ended = Curlew(first, hanging.replace('http:', 'https:'), home=tmp_path).run('put', '--wait', f'{leisure(1000):.0f}ms', top, 'x')
     assert ended.returncode == 69 and 'the disk is nearly full' in ended.stderr
+
+
+def refuse(request, status, slug):
+    body = json.dumps({'type': f'/problems/{slug}', 'detail': f'because of {slug}'}).encode()
+    request.wfile.write(b'HTTP/1.1 %d No\r\nX-Zxid: 1\r\nContent-Length: %d\r\n\r\n%s' % (status, len(body), body))
+
+
+def test_the_last_node_may_hold_a_write_for_half_of_the_wait_if_another_is_full(daemon, top, tmp_path):
+    holds = []
+
+    def cut_off(request):
+        holds.append(int(re.search(r'wait=(\d+)', str(request.headers.get_all('Prefer')))[1]))
+        refuse(request, 503, 'no-leader')
+
+    with meddler(daemon, lambda request: refuse(request, 507, 'disk-full') if request.is_new else request.forward()) as first, meddler(daemon, cut_off) as last:
+        Curlew(first, last, home=tmp_path)('put', '--wait', '60s', top, 'x')
+    assert holds[0] <= 30
+
+
+@pytest.mark.parametrize('later', [(507, 'disk-full'), (503, 'no-leader')])
+def test_a_node_that_is_still_full_is_reported_instead_of_one_without_a_leader(daemon, top, tmp_path, later):
+    with meddler(daemon, lambda request: refuse(request, *((507, 'disk-full') if request.is_new else later))) as first, \
+            meddler(daemon, lambda request: time.sleep(0.3) or refuse(request, 503, 'no-leader')) as last:
+        ended = Curlew(first, last, home=tmp_path).run('put', '--wait', f'{leisure(1900):.0f}ms', top, 'x')
+    assert ended.returncode in (69, 75) and ('disk-full' in ended.stderr) == ('disk-full' in later), ended
 
 
 def test_a_busy_node_is_asked_again_although_the_last_one_accepts_no_connection(daemon, hanging, top, tmp_path):
