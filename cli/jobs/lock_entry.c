@@ -57,6 +57,7 @@ struct lock_entry {
     bool displaced;      // this holder cannot reopen its stream
     bool proving;
     bool entered;      // the service has accepted the entry
+    uint64_t began_ns; // before the first request
     uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without a reply
     // With keep_ms: the ttl first started before `taken_ns`, and last started after `ttl_ns`.
     uint64_t ttl_ns, taken_ns;
@@ -65,8 +66,10 @@ struct lock_entry {
     enum status failure;
     bool waiting_reported; // report_waiting has run
     bool replaced;         // a delayed request of this process has replaced the stream
+    bool lost;             // the stream has reported the end of the entry
     sem_t left;            // wakes both threads
     atomic_bool leaving;
+    atomic_bool waits_again;
     atomic_bool asked; // a kept lock was requested, and not refused
     atomic_uint state; // enum lock_entry_state
     _Atomic uint64_t token;
@@ -109,6 +112,11 @@ enum status lock_entry_failure(const struct lock_entry *entry)
 bool lock_entry_may_be_kept(const struct lock_entry *entry)
 {
     return atomic_load(&entry->asked);
+}
+
+bool lock_entry_waits_again(const struct lock_entry *entry)
+{
+    return atomic_load(&entry->waits_again);
 }
 
 static void change_state(struct lock_entry *entry, enum lock_entry_state state)
@@ -306,6 +314,7 @@ static void take_event(struct lock_entry *entry, struct json_object *event)
     uint64_t token = (uint64_t)json_number(event, "token");
     bool held = strcmp(kind, "held") == 0, lost = strcmp(kind, "lost") == 0;
 
+    entry->lost |= lost;
     if (lost && strcmp(json_text(event, "reason"), "replaced") == 0) {
         entry->replaced = true;
     } else if (entry->spec->member) {
@@ -314,10 +323,12 @@ static void take_event(struct lock_entry *entry, struct json_object *event)
             change_state(entry, LOCK_ENTRY_HELD);
         }
     } else if (held) {
+        atomic_store(&entry->waits_again, false);
         take_hold(entry, token);
     } else if (lost) {
         end_entry(entry, LOCK_ENTRY_TAKEN);
     } else if (strcmp(kind, "waiting") == 0) {
+        atomic_store(&entry->waits_again, entry->entered);
         report_waiting(entry);
     }
 }
@@ -434,18 +445,33 @@ static int64_t handle_failure(struct lock_entry *entry, const struct request *re
     return REFUSED_MS;
 }
 
-// Handles the end of the stream, and returns the pause before the next request. A reply that ends
-// normally means that the entry has ended, but a holder trusts only an event or a proof. Only this
-// process knows the key, so a connection that has replaced this one is its own earlier request,
-// which a node has read late.
+static int64_t asked_wait_ms(const struct lock_entry_spec *spec)
+{
+    return spec->wait_ms < WAIT_MAX_MS ? spec->wait_ms : WAIT_MAX_MS;
+}
+
+// Returns whether the stream has ended although its entry may still exist. A proxy such as Caddy
+// 2.6 ends a broken reply normally. A node does that only after `lost`, or when the wait is over.
+static bool has_broken(const struct lock_entry *entry, const struct reply *reply)
+{
+    int64_t wait_ms = asked_wait_ms(entry->spec);
+    bool wait_is_over = wait_ms >= 0 && lock_entry_state(entry) == LOCK_ENTRY_WAITS &&
+                        clock_monotonic_ns() - entry->began_ns >= (uint64_t)wait_ms * MS_NS;
+
+    return reply->status == 200 && !(reply->whole && (entry->lost || wait_is_over));
+}
+
+// Handles the end of the stream, and returns the pause before the next request. Only this process
+// knows the key, so a connection that has replaced this one is its own earlier request, which a
+// node has read late.
 static int64_t handle_stream_end(struct lock_entry *entry, const struct request *request,
                                  const struct reply *reply)
 {
-    bool comes_back =
-        entry->replaced || (reply->status == 200 && (!reply->whole || holds_lock(entry)));
+    bool comes_back = entry->replaced || has_broken(entry, reply);
     bool ended = reply->status >= 200 && reply->status < 300;
 
-    entry->replaced = false;
+    entry->replaced = entry->lost = false;
+    atomic_store(&entry->waits_again, false);
     entry->displaced = entry->stray != 0;
     if (is_over(entry) || comes_back || entry->displaced)
         return PAUSE_MS;
@@ -528,10 +554,10 @@ static void *run_stream(void *context)
         entry->entered |= reply->delivered;
         if (reply->delivered || (reply->status == 0 && entry->spec->outage == NULL))
             entry->heard_ns = clock_monotonic_ns();
-        int64_t pause_ms = handle_stream_end(entry, &request, reply);
         // Only the stream renews a member or a waiting client. If it has broken, the next one must
         // soon find a node that answers.
-        bool urgent = reply->delivered && !reply->whole && !holds_lock(entry);
+        bool urgent = reply->delivered && has_broken(entry, reply) && !holds_lock(entry);
+        int64_t pause_ms = handle_stream_end(entry, &request, reply);
         request.haste_ms = urgent ? (unsigned)heartbeat_window_ms(entry->spec) / 2 : 0;
         request.short_ms =
             short_limit(heartbeat_window_ms(entry->spec) / STREAM_PART, reply->took_ms);
@@ -614,7 +640,7 @@ static void make_target(struct lock_entry *entry)
         add_duration(entry, "?timeout", spec->timeout_ms);
         add_duration(entry, "&grace", spec->member ? 0 : spec->timeout_ms);
         if (spec->wait_ms >= 0)
-            add_duration(entry, "&wait", spec->wait_ms < WAIT_MAX_MS ? spec->wait_ms : WAIT_MAX_MS);
+            add_duration(entry, "&wait", asked_wait_ms(spec));
     }
     if (spec->slots != LOCK_ENTRY_ALONE)
         buffer_printf(&entry->target, "&slots=%" PRId64, spec->slots);
@@ -640,6 +666,7 @@ struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_sp
     entry->call = call;
     entry->spec = spec;
     entry->owner = pthread_self();
+    entry->began_ns = clock_monotonic_ns();
     sem_init(&entry->left, 0, 0);
     make_key(entry);
     make_target(entry);

@@ -58,6 +58,9 @@ struct client *lock_entry_client(struct lock_entry *entry);
 enum status lock_entry_failure(const struct lock_entry *entry);
 // With keep_ms, returns whether a request has taken the lock, or may have.
 bool lock_entry_may_be_kept(const struct lock_entry *entry);
+// Returns whether the entry waits on a reopened stream. Its node counts `wait_ms` from the
+// reopening, because a repeated request cannot differ. So the caller must end the wait in time.
+bool lock_entry_waits_again(const struct lock_entry *entry);
 // Returns the fencing token, which is larger for each new holder. This function and the next two
 // require that the entry has reached LOCK_ENTRY_HELD.
 uint64_t lock_entry_token(const struct lock_entry *entry);

@@ -163,8 +163,11 @@ static bool is_overdue(const struct lock *lock)
 // wait. Nothing may block between the return and the start of the command.
 static enum lock_entry_state wait_for_lock(struct lock *lock, struct lock_entry *entry)
 {
-    while (lock_entry_state(entry) == LOCK_ENTRY_WAITS && lock->ending == 0 && !is_overdue(lock))
+    while (lock_entry_state(entry) == LOCK_ENTRY_WAITS && lock->ending == 0 && !is_overdue(lock)) {
+        if (clock_monotonic_ns() >= lock->until_ns && lock_entry_waits_again(entry))
+            return LOCK_ENTRY_TAKEN;
         take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
+    }
     if (lock_entry_state(entry) == LOCK_ENTRY_WAITS)
         return LOCK_ENTRY_WAITS;
     if (lock->ending == 0 && lock_entry_state(entry) == LOCK_ENTRY_HELD)

@@ -3,7 +3,9 @@
 import contextlib
 import json
 import os
+import re
 import signal
+import socket
 import subprocess
 import threading
 
@@ -14,6 +16,7 @@ from harness.node import binary
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from .entries import holder
+from .meddler import meddler
 from .relay import Relay
 from .terminal import at_terminal
 from .trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
@@ -63,6 +66,48 @@ def test_a_member_soon_repeats_a_reconnect_that_the_only_address_holds(daemon, t
         relay.cut()
         assert passed.wait(leisure(15))  # a usual attempt would take a minute
         process.communicate(b'\n')
+
+
+@pytest.mark.parametrize('words', [['lock'], ['lock', '-w', '10m'], ['elect'], ['join']], ids=' '.join)
+def test_an_entry_is_kept_if_a_proxy_ends_its_stream_normally(daemon, curlew, top, tmp_path, words):
+    """Caddy 2.6 does that when a node stops. The connection to the node stays open, so that the entry stays too."""
+    tokens = []
+
+    def end_the_first_stream(request):
+        reply = request.ask()
+        if request.command == 'POST':
+            tokens.append(reply.headers['X-Zxid'])
+            if len(tokens) == 1:
+                request.head(reply)
+                request.wfile.write(reply.readline())
+                request.connection.shutdown(socket.SHUT_WR)
+                reply.read()
+                return
+        request.forward(reply)
+
+    curlew('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder')
+    with meddler(daemon, end_the_first_stream) as url:
+        process = Curlew(url, home=tmp_path).start(*words, top, 'true')
+        wait_until(lambda: len(tokens) > 1, what='the second stream')
+        process.kill()
+        assert (tokens[1], process.communicate()[1]) == (tokens[0], b'')
+
+
+def test_a_reconnect_does_not_restart_the_longest_wait(daemon, curlew, top, tmp_path):
+    """A node counts the wait from each request. The proxy makes that count much longer."""
+    def break_the_first_stream(request):
+        request.path = re.sub(r'&wait=\w+', '&wait=1h', request.path)
+        reply = request.ask()
+        if request.command == 'POST' and request.is_new:
+            request.head(reply)
+            request.wfile.write(reply.readline() + b'{')
+        else:
+            request.forward(reply)
+
+    curlew('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder')
+    with meddler(daemon, break_the_first_stream) as url:
+        ended = Curlew(url, home=tmp_path).run('lock', '-w', f'{leisure(1500):.0f}ms', top, 'true')
+    assert (ended.returncode, ended.stderr, len(holder(curlew, top))) == (1, '', 1)
 
 
 def test_an_election_waits_for_the_service_and_survives_a_restore(node, tmp_path):
