@@ -13,6 +13,7 @@ enum {
     UNDER_WAY_BYTES = 12 << 20, // writes that were accepted before the limit was reached
     PAGE_BYTES = 4096,
     CHANGED_BYTES = 40 << 20, // a page for each znode, by the default of --max-transaction-nodes
+    WORTH_DROPPING_BYTES = 50000, // less is shown as 0.0 MB
 };
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -98,7 +99,7 @@ void database_usage_describe(const struct database_usage *usage, char text[DATAB
 {
     const char *remedy = "";
 
-    if (usage->recorded > 0)
+    if (usage->recorded > 0 && usage->old_bytes >= WORTH_DROPPING_BYTES)
         remedy = usage->can_erase ? "; `curlew api DELETE /v1/old-changes` drops the old values"
                                   : "; DELETE /v1/history/PATH drops a recorded history";
     snprintf(text, DATABASE_USAGE_TEXT_MAX,

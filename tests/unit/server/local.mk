@@ -137,6 +137,9 @@ tests_unit_server_sessions_test_heard_time_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/replication/test_fitness
 tests_unit_server_replication_test_fitness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/host/test_database_space
+tests_unit_server_host_test_database_space_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/host/test_memory_limit
 tests_unit_server_host_test_memory_limit_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
