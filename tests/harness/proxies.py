@@ -35,7 +35,7 @@ class Proxy:
         self.file.write_text(text, encoding='utf-8')
         self.process = subprocess.Popen(
             [program, *arguments, str(self.file)], cwd=directory, stdin=subprocess.DEVNULL,
-            env={**os.environ, 'PATH': PATH})
+            env={**os.environ, 'PATH': PATH, 'XDG_CONFIG_HOME': str(directory), 'XDG_DATA_HOME': str(directory)})
         wait_until(self._listens, what=f'the start of {program}', details=self.file.read_text)
 
     def _listens(self):
@@ -74,7 +74,7 @@ def haproxy(directory, nodes):
 
 
 def caddy(directory, nodes):
-    text = settings('caddy').replace('http://:8080 {', 'http://:8080 {\n    bind @')
+    text = '{\n    admin off\n}\n' + settings('caddy').replace('http://:8080 {', 'http://:8080 {\n    bind @')
     return Proxy(directory, 'caddy', ['run', '--adapter', 'caddyfile', '--config'], text, nodes)
 
 
