@@ -9,7 +9,7 @@ ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(SASL_LIBS) $(EDGE_LIBS) $(GNUTLS_LIB
 SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(SASL_LIBS) $(API_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
 
 # `make check` runs the test programs, and these files of tests with real nodes. They need no root, git, network, browser
-# or Java. Their tests with the mark `real_time` are left out. The slowest file comes first.
+# or Java. Their tests with the marks `needs` or `real_time` are left out. The slowest file comes first.
 QUICK_TESTS = \
 	tests/rest/test_watch_table.py \
 	tests/cli/test_copies.py \

@@ -9,6 +9,6 @@ fi
 # The longest deadlines, because these tests measure nothing. No plugin or proxy of this machine may interfere.
 export TESTS_SLOWNESS=12 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 no_proxy='*' CURLEWD="$PWD/curlewd"
 files=$(mktemp -d "${TMPDIR:-/tmp}/curlew-failed-XXXX") || exit 99
-"$python" -m pytest -q -rsfE --maxfail 3 --basetemp "$files" -m 'not (long or optimised or real_time)' "$@" ||
+"$python" -m pytest -q -rsfE --maxfail 3 --basetemp "$files" -m 'not (long or needs or optimised or real_time)' "$@" ||
     { echo "The files of these tests are in $files"; exit 1; }
 rm -rf "$files"

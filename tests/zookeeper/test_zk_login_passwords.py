@@ -11,6 +11,7 @@ import pytest
 from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.exposition import gauge
+from harness.needs import needs
 from harness.node import IN_FORMAT, Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
@@ -105,6 +106,7 @@ def test_responses_with_missing_or_empty_fields_do_not_crash_the_library(daemon)
         login.close()
 
 
+@needs('zookeeper')
 @pytest.mark.takes_turns
 def test_names_and_passwords_need_not_be_ascii(start, tmp_path):
     """Java hashes Latin-1 where it can. kazoo always hashes UTF-8, so ZooKeeper refuses it in those cases too."""
