@@ -57,6 +57,7 @@ struct lock_entry {
     bool displaced;      // this holder cannot reopen its stream
     bool proving;
     bool entered;      // the service has accepted the entry
+    bool in_doubt;     // a request without a reply may have created the entry
     uint64_t began_ns; // before the first request
     uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without a reply
     // With keep_ms: the ttl first started before `taken_ns`, and last started after `ttl_ns`.
@@ -417,7 +418,8 @@ static int64_t pause_after(struct lock_entry *entry, const struct reply *reply)
     // If the entry may still exist, reconnect well within its timeout. That timeout restarts when
     // the cluster is back.
     int64_t most_ms = heartbeat_window_ms(spec) / 4;
-    bool may_exist = entry->entered && (trouble || silent_ms < (uint64_t)spec->timeout_ms);
+    bool may_exist =
+        (entry->entered || entry->in_doubt) && (trouble || silent_ms < (uint64_t)spec->timeout_ms);
     return may_exist && pause_ms > most_ms ? most_ms : pause_ms;
 }
 
@@ -552,6 +554,7 @@ static void *run_stream(void *context)
     while (!is_over(entry) && !entry->displaced) {
         client_send(entry->stream, &request, reply);
         entry->entered |= reply->delivered;
+        entry->in_doubt |= entry->stream->in_doubt;
         if (reply->delivered || (reply->status == 0 && entry->spec->outage == NULL))
             entry->heard_ns = clock_monotonic_ns();
         // Only the stream renews a member or a waiting client. If it has broken, the next one must

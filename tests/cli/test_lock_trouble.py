@@ -16,6 +16,7 @@ from harness.node import binary
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from .entries import holder
+from .fake_node import node_that_replies
 from .meddler import meddler
 from .relay import Relay
 from .terminal import at_terminal
@@ -65,6 +66,20 @@ def test_a_member_soon_repeats_a_reconnect_that_the_only_address_holds(daemon, t
         passed = relay.hold(1, b'POST /v1/groups')
         relay.cut()
         assert passed.wait(leisure(15))  # a usual attempt would take a minute
+        process.communicate(b'\n')
+
+
+def test_a_member_whose_first_reply_is_lost_asks_again_within_its_timeout(tmp_path):
+    """Its entry may exist. With the usual pauses, which double, these attempts would take minutes."""
+    targets = []
+
+    def time_out(target):
+        targets.append(target)
+        return 504, {'type': '/problems/outcome-unknown', 'outcome': 'unknown'}
+
+    with node_that_replies(time_out) as url:
+        process = Curlew(url, home=tmp_path).start('join', '--wait', '1ms', '-t', '500ms', '/web', 'a:1', '--', *WAITS)
+        wait_until(lambda: len(targets) >= 30, what='30 attempts')
         process.communicate(b'\n')
 
 
