@@ -149,14 +149,17 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     return size * count;
 }
 
-// Enforces the idle timeout and `stop`. libcurl calls this at least once a second, and ends the
+// Enforces the idle timeout, `due_ns` and `stop`. libcurl calls this at least once a second, and ends the
 // transfer if it returns nonzero.
 static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
                          curl_off_t up)
 {
     struct transfer *transfer = context;
+    const uint64_t *due_ns = transfer->request->due_ns;
 
     (void)down_total, (void)up_total;
+    if (due_ns != NULL && *due_ns != 0 && clock_monotonic_ns() >= *due_ns)
+        return 1;
     if (down + up != transfer->moved) {
         transfer->moved = down + up;
         transfer->heard_ns = clock_monotonic_ns();

@@ -2,7 +2,7 @@
 // An entry in the queue of a lock, or in a group. One thread keeps its connection open, to any
 // node. For a lock, a second thread repeatedly confirms that the entry exists; each confirmation is
 // a proof. Both threads wake the caller of lock_entry_take with LOCK_ENTRY_SIGNAL, which must be
-// blocked in all threads.
+// blocked in all threads. While the entry waits, a third thread renews it.
 #pragma once
 
 #include <signal.h>

@@ -125,6 +125,51 @@ def test_a_reconnect_does_not_restart_the_longest_wait(daemon, curlew, top, tmp_
     assert (ended.returncode, ended.stderr, len(holder(curlew, top))) == (1, '', 1)
 
 
+def test_a_wait_ends_in_time_if_its_stream_hangs(daemon, curlew, top, tmp_path):
+    """The first stream has heartbeats, so that only the end of the wait can make curlew leave it."""
+    def never_end_the_first_stream(request):
+        reply = request.ask()
+        if request.command == 'POST' and request.is_new:
+            request.head(reply)
+            request.wfile.write(reply.readline())
+            while not over.wait(0.2):
+                request.wfile.write(b'{"event":"heartbeat"}\n')
+        else:
+            request.forward(reply)
+
+    over = threading.Event()
+    curlew('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder')
+    with meddler(daemon, never_end_the_first_stream) as url:
+        try:
+            ended = Curlew(url, home=tmp_path).run('lock', '--wait', '10m', '-w', f'{leisure(1000):.0f}ms', top, 'true')
+        finally:
+            over.set()
+    assert (ended.returncode, ended.stderr, len(holder(curlew, top))) == (1, '', 1)
+
+
+@pytest.mark.takes_turns
+def test_waiting_clients_keep_their_entries_when_their_node_hangs(cluster, top, tmp_path):
+    """Their timeout is shorter than the silence after which they leave the node."""
+    urls = [f'{node.host}:{node.port}' for node in cluster]
+    others, timeout_s = Curlew(*urls[1:], home=tmp_path), leisure(5)
+    first = others('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder').strip()
+
+    def queue():
+        return [entry['token'] for entry in json.loads(others('api', f'/v1/locks{top}', '--wait', '60s'))['waiting']]
+
+    waiting = []
+    for word in ('lock', 'elect'):
+        waiting.append(Curlew(*urls, home=tmp_path).start(word, '-t', f'{timeout_s:.0f}s', top, 'printenv', 'CURLEW_FENCE'))
+        wait_until(lambda: len(queue()) == len(waiting))
+    tokens = queue()
+    cluster[0].process.send_signal(signal.SIGSTOP)
+    try:
+        others('api', 'DELETE', f'/v1/locks{top}?token={first}', '--wait', '60s')
+        assert [int(process.communicate(timeout=patience(60))[0]) for process in waiting] == tokens
+    finally:
+        cluster[0].process.send_signal(signal.SIGCONT)
+
+
 def test_an_election_waits_for_the_service_and_survives_a_restore(node, tmp_path):
     curlew = Curlew(node.listen, home=tmp_path)
     process = curlew.start('elect', '/leader', '--', 'sh', '-c', 'echo $CURLEW_LOCK; exec sleep 600')
