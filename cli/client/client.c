@@ -18,7 +18,8 @@ enum {
     CONNECT_MS = 1000, // connect timeout while other nodes remain
     HOLD_S = 2,        // how long a node without a leader may hold a request, if others remain
     HOLD_MAX_S = 60,
-    SLACK_MS = 1000, // added to that time to get the reply timeout
+    SLACK_MS = 1000,      // added to that time to get the reply timeout
+    SHORT_MAX_MS = 15000, // for an attempt of client_hasten
     FENCE_MAX = 512,
     PAUSE_MS = 100,       // between two rounds over all nodes
     LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
@@ -46,6 +47,20 @@ void client_deinit(struct client *client)
 void client_next_node(struct client *client)
 {
     client->at = (client->at + 1) % client->settings->node_count;
+}
+
+static unsigned at_most(uint64_t value, unsigned most)
+{
+    return value < most ? (unsigned)value : most;
+}
+
+void client_hasten(const struct client *client, struct request *request)
+{
+    unsigned least_ms = HOLD_S * 1000 + SLACK_MS;
+    unsigned part_ms = at_most(client->options.wait_ms / 4, SHORT_MAX_MS);
+
+    request->short_ms = part_ms > least_ms ? part_ms : least_ms;
+    request->haste_ms = 3 * part_ms;
 }
 
 bool request_changes(const struct request *request)
@@ -86,12 +101,7 @@ static bool problem_has(const struct reply *reply, const char *member, const cha
 
 // ---- One attempt --------------------------------------------------------------------------------
 
-static unsigned at_most(uint64_t value, unsigned most)
-{
-    return value < most ? (unsigned)value : most;
-}
-
-static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
+static const char about_cluster[] = "/v1/cluster"; // marks the request for the cluster's id
 
 static void copy_cluster_id(const struct reply *reply, char id[CLUSTER_ID_MAX])
 {
@@ -167,7 +177,7 @@ static void attempt_node(struct client *client, const struct request *request, u
         attempt.most_ms = request->sink == NULL ? request->short_ms : 0;
     }
     exchange_run(client->exchange, request, &attempt, reply);
-    if (request == &about_cluster && reply->status == 200)
+    if (request->target == about_cluster && reply->status == 200)
         require_cluster_id(reply);
     require_route(request, reply);
     // The last attempt may have too little time to find the cause, so report the previous cause.
@@ -493,7 +503,10 @@ static bool is_fenced(const struct request *request)
 
 bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply)
 {
-    if (!send_until_known(client, &about_cluster, reply))
+    struct request request = {.method = "GET", .target = about_cluster};
+
+    client_hasten(client, &request);
+    if (!send_until_known(client, &request, reply))
         return false;
     copy_cluster_id(reply, id);
     return true;

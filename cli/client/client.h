@@ -55,4 +55,7 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply);
 // Makes the next request start with the next node, if there are several.
 void client_next_node(struct client *client);
+// With only one address, which may be a proxy, gives the request up to two short attempts before
+// the last one. The request must be safe to repeat, and its reply must usually begin immediately.
+void client_hasten(const struct client *client, struct request *request);
 bool request_changes(const struct request *request);

@@ -43,11 +43,13 @@ enum existence entry_ask(struct lock_entry *entry, struct client *client, const 
 
     entry_name_target(entry, &target);
     buffer_printf(&target, "?token=%" PRIu64, token);
-    const struct request request = {.method = method,
-                                    .target = target_text(&target),
-                                    .body = strcmp(method, "PUT") == 0 ? "" : NULL,
-                                    .haste_ms = client->options.node_ms,
-                                    .short_ms = is_proof ? entry->short_ms : 0};
+    struct request request = {.method = method,
+                              .target = target_text(&target),
+                              .body = strcmp(method, "PUT") == 0 ? "" : NULL,
+                              .haste_ms = client->options.node_ms,
+                              .short_ms = is_proof ? entry->short_ms : 0};
+    if (!is_proof)
+        client_hasten(client, &request);
     bool answered = client_send(client, &request, &reply);
     if (is_proof && (answered || entry->short_ms == 0))
         entry->short_ms =

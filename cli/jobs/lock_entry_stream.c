@@ -254,6 +254,8 @@ struct request entry_make_request(struct lock_entry *entry)
                               .length = strlen(spec->value),
                               .key = entry->key};
 
+    if (!spec->member) // closing an attempt may end a member, and `join` retries anyway
+        client_hasten(&entry->own, &request);
     if (spec->keep_ms != 0)
         return request;
     request.headers[0] = "Accept: application/x-ndjson";

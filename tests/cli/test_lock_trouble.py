@@ -59,6 +59,16 @@ def test_a_lock_stays_if_the_only_address_holds_several_renewals(daemon, top, tm
         assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
 
 
+@pytest.mark.takes_turns
+@pytest.mark.parametrize('held, options', [(b'GET /v1/cluster', []), (b'POST /v1/locks', []), (b'POST /v1/locks', ['--keep', '50m']),
+                                           (b'DELETE /v1/locks', [])])
+def test_a_lock_repeats_a_request_that_the_only_address_holds(daemon, top, tmp_path, held, options):
+    with contextlib.closing(Relay(daemon.port)) as relay:
+        relay.hold(1, held)
+        ended = Curlew(relay.url, home=tmp_path).run('lock', '--wait', f'{leisure(12):.0f}s', *options, top, 'echo', 'ran')
+    assert (ended.returncode, ended.stdout, ended.stderr) == (0, b'ran\n', '')
+
+
 def test_a_member_soon_repeats_a_reconnect_that_the_only_address_holds(daemon, top, tmp_path):
     with contextlib.closing(Relay(daemon.port)) as relay:
         process = Curlew(relay.url, home=tmp_path).start('join', '--wait', '10m', top, 'a:1', '--', *WAITS)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster behind the proxies of docs/proxies.md. Clients do not notice when its nodes are restarted."""
 import base64
+import contextlib
 import http.client
 import itertools
 import re
@@ -11,7 +12,9 @@ import pytest
 
 from harness import proxies
 from harness.client import Client, expect
+from harness.faults.nemesis import paused
 from harness.loopback import loopback_address
+from harness.pace import leisure
 from harness.streams import Ended, Stream
 from harness.wait import wait_until
 
@@ -119,6 +122,22 @@ def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
         load.stop()
         proxy.stop()
     assert not load.errors
+
+
+@pytest.mark.parametrize('make', [proxies.haproxy, proxies.caddy])
+@pytest.mark.takes_turns
+def test_a_health_check_keeps_requests_from_a_node_that_hangs(nodes, tmp_path, make):
+    def thirty_are_answered():
+        with contextlib.closing(Client(proxy.port, host=proxy.host, check=False, timeout_s=leisure(1))) as api:
+            with contextlib.suppress(TimeoutError):
+                return all(api.request('GET', '/livez').status == 200 for _ in range(30))
+
+    proxy = make(tmp_path, nodes)
+    try:
+        with paused(nodes[0]):
+            wait_until(thirty_are_answered)
+    finally:
+        proxy.stop()
 
 
 @pytest.mark.parametrize('make', [proxies.nginx, proxies.haproxy, proxies.caddy])
