@@ -92,6 +92,16 @@ def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     assert wait_upgrade(cluster[3], 'held', 'a node can go back to 0.2.0')['format'] == 18
 
 
+def test_curlew_says_that_the_nodes_of_the_previous_release_need_an_upgrade(start, tmp_path):
+    cluster = start(previous(), environ={}, write=False)
+    wait_upgrade(cluster[1], 'finished', 'format 19')
+    curlew = Curlew(mixed.url(cluster[1]), home=tmp_path)
+    for words, status in ([], 0), (['--yes', '20'], 64):
+        ended = curlew.run('upgrade', *words)
+        assert ended.returncode == status and 'for format 20, upgrade all nodes first' in ended.stderr
+    assert 'upgrade all nodes' not in curlew.run('upgrade', '--yes', '21').stderr
+
+
 def multi(*ops):
     return 'POST', '/v1/multi', json.dumps({'ops': ops}).encode()
 
