@@ -28,7 +28,7 @@ from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, entries
-from .network import anything, renewal, watching
+from .network import anything, problem, renewal, watching
 
 
 @pytest.fixture
@@ -123,6 +123,12 @@ def test_a_watch_that_cannot_begin_raises_and_leaves_no_stream(network, top):
     with curlew.Client(network.urls, token=ROOT_TOKEN, timeout=0.5) as client:
         assert failure(client.watch, top).type == 'unavailable'
         wait_until(lambda: not any(stream.open for stream in network.seen(watching)), what='the end of the streams')
+
+
+def test_an_error_says_once_that_its_write_is_in_doubt(network, top):
+    network.inject(anything, times=math.inf, answer=problem(504, 'outcome-unknown', outcome='unknown'))
+    with curlew.Client(network.urls, token=ROOT_TOKEN, timeout=leisure(1)) as client:
+        assert str(failure(client.put, top, '')).count('may have been applied') == 1
 
 
 def test_a_lock_that_waits_for_a_node_and_a_refused_member_are_logged(network, api, top, caplog):

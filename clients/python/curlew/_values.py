@@ -34,7 +34,7 @@ class Error(Exception):
 
     def __str__(self) -> str:
         doubt = " (the write may have been applied)" if self.outcome == "unknown" else ""
-        return f"{self.type}: {self.args[1]}{doubt}"
+        return f"{self.type}: {str(self.args[1]).removesuffix(doubt)}{doubt}"  # it may quote another error
 
 
 def is_loss(error: object) -> bool:
