@@ -18,8 +18,9 @@ enum {
     CONNECT_MS = 1000, // connect timeout while other nodes remain
     HOLD_S = 2,        // how long a node without a leader may hold a request, if others remain
     HOLD_MAX_S = 60,
-    SLACK_MS = 1000,      // added to that time to get the reply timeout
-    SHORT_MAX_MS = 15000, // for an attempt of client_hasten
+    SLACK_MS = 1000,     // added to that time to get the reply timeout
+    SHORT_MIN_MS = 1000, // limits for an attempt of client_hasten
+    SHORT_MAX_MS = 10000,
     FENCE_MAX = 512,
     PAUSE_MS = 100,       // between two rounds over all nodes
     LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
@@ -56,11 +57,10 @@ static unsigned at_most(uint64_t value, unsigned most)
 
 void client_hasten(const struct client *client, struct request *request)
 {
-    unsigned least_ms = HOLD_S * 1000 + SLACK_MS;
-    unsigned part_ms = at_most(client->options.wait_ms / 4, SHORT_MAX_MS);
+    unsigned part_ms = at_most(client->options.wait_ms / 10, SHORT_MAX_MS);
 
-    request->short_ms = part_ms > least_ms ? part_ms : least_ms;
-    request->haste_ms = 3 * part_ms;
+    request->short_ms = part_ms > SHORT_MIN_MS ? part_ms : SHORT_MIN_MS;
+    request->haste_ms = client->is_direct ? 0 : 6 * part_ms;
 }
 
 bool request_changes(const struct request *request)
@@ -177,8 +177,10 @@ static void attempt_node(struct client *client, const struct request *request, u
         attempt.most_ms = request->sink == NULL ? request->short_ms : 0;
     }
     exchange_run(client->exchange, request, &attempt, reply);
-    if (request->target == about_cluster && reply->status == 200)
+    if (request->target == about_cluster && reply->status == 200) {
+        client->is_direct = !reply->proxied;
         require_cluster_id(reply);
+    }
     require_route(request, reply);
     // The last attempt may have too little time to find the cause, so report the previous cause.
     // This has no reliable test: it depends on how many milliseconds are left for that attempt.

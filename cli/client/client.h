@@ -35,6 +35,7 @@ struct client {
     char key[KEY_MAX]; // Idempotency-Key of the last request; "": none
     uint64_t haste_ns; // the request's short attempts must end by this time
     enum fence fence;
+    bool is_direct;               // the reply with the cluster's id showed no proxy
     bool in_doubt;                // the last change may have been applied, but no node confirmed it
     atomic_bool in_outage;        // the caller retries: one round over the nodes, unless `in_doubt`
     char token[SECRET_MAX_BYTES]; // sent with each request; "": none
@@ -55,7 +56,7 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply);
 // Makes the next request start with the next node, if there are several.
 void client_next_node(struct client *client);
-// With only one address, which may be a proxy, gives the request up to two short attempts before
-// the last one. The request must be safe to repeat, and its reply must usually begin immediately.
+// If the only address may be a proxy, gives the request up to five short attempts before the last
+// one. The request must be safe to repeat, and its reply must usually begin immediately.
 void client_hasten(const struct client *client, struct request *request);
 bool request_changes(const struct request *request);

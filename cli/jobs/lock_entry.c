@@ -16,6 +16,7 @@
 #include "storage/state/lock_entries.h"
 
 enum {
+    LEAVE_NODE_MS = 900,      // for one node to remove a waiting entry, while others remain
     DURATION_MAX = 999999999, // the API accepts nine digits
     NODE_PART = 6, // a node gets 1/6 of the timeout, to leave time for others if it hangs
 };
@@ -201,6 +202,8 @@ void lock_entry_leave(struct lock_entry *entry, bool reached)
     atomic_store(&entry->leaving, true);
     for (int thread = 0; thread < 3; thread++)
         sem_post(&entry->left);
+    if (state == LOCK_ENTRY_WAITS && !member) // after a signal, there is little time
+        entry->own.options.node_ms = LEAVE_NODE_MS;
     // This ends the poll of a kept lock, and removes a member even if the next request hangs.
     if (kept || member)
         shutdown(exchange_socket(entry->stream->exchange), SHUT_RDWR);
@@ -218,6 +221,7 @@ void lock_entry_leave(struct lock_entry *entry, bool reached)
     if (reached)
         entry_remove_stray(entry, &entry->own);
     reply_deinit(&entry->reply);
+    entry->own.options.node_ms = entry->stream->options.node_ms;
     client_deinit(entry->stream);
     entry->call->client = entry->own;
     client_deinit(&entry->proofs);

@@ -47,8 +47,8 @@ enum existence entry_ask(struct lock_entry *entry, struct client *client, const 
                               .target = target_text(&target),
                               .body = strcmp(method, "PUT") == 0 ? "" : NULL,
                               .haste_ms = client->options.node_ms,
-                              .short_ms = is_proof ? entry->short_ms : 0};
-    if (!is_proof)
+                              .short_ms = is_proof ? entry->short_ms : client->options.node_ms / 4};
+    if (!is_proof && request.haste_ms == 0)
         client_hasten(client, &request);
     bool answered = client_send(client, &request, &reply);
     if (is_proof && (answered || entry->short_ms == 0))

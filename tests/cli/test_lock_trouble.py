@@ -60,12 +60,16 @@ def test_a_lock_stays_if_the_only_address_holds_several_renewals(daemon, top, tm
 
 
 @pytest.mark.takes_turns
-@pytest.mark.parametrize('held, options', [(b'GET /v1/cluster', []), (b'POST /v1/locks', []), (b'POST /v1/locks', ['--keep', '50m']),
-                                           (b'DELETE /v1/locks', [])])
-def test_a_lock_repeats_a_request_that_the_only_address_holds(daemon, top, tmp_path, held, options):
-    with contextlib.closing(Relay(daemon.port)) as relay:
-        relay.hold(1, held)
-        ended = Curlew(relay.url, home=tmp_path).run('lock', '--wait', f'{leisure(12):.0f}s', *options, top, 'echo', 'ran')
+@pytest.mark.parametrize('held, options', [('GET', []), ('POST', []), ('POST', ['--keep', '50m']), ('DELETE', [])])
+def test_a_lock_repeats_a_request_that_a_proxy_holds(daemon, top, tmp_path, held, options):
+    def hold_the_first_attempt(request):
+        if request.command == held and request.is_new:
+            request.rfile.read()
+        else:
+            request.forward(Via='1.1 proxy')
+
+    with meddler(daemon, hold_the_first_attempt) as url:
+        ended = Curlew(url, home=tmp_path).run('lock', '--wait', f'{leisure(10):.0f}s', *options, top, 'echo', 'ran')
     assert (ended.returncode, ended.stdout, ended.stderr) == (0, b'ran\n', '')
 
 
@@ -178,6 +182,21 @@ def test_waiting_clients_keep_their_entries_when_their_node_hangs(cluster, top, 
         assert [int(process.communicate(timeout=patience(60))[0]) for process in waiting] == tokens
     finally:
         cluster[0].process.send_signal(signal.SIGCONT)
+
+
+@pytest.mark.optimised
+@pytest.mark.parametrize('addresses', [1, 2])
+def test_a_waiting_client_leaves_by_another_way_if_the_first_hangs(daemon, curlew, top, tmp_path, addresses):
+    """curlew ends two seconds after the signal, with or without a reply."""
+    curlew('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder')
+    with contextlib.closing(Relay(daemon.port)) as relay:
+        urls = [relay.url, curlew.environ['CURLEW_URL']][:addresses]
+        process = Curlew(*urls, home=tmp_path).start('lock', top, 'true')
+        wait_until(lambda: any(b'PUT /v1/locks' in sent for sent in relay.requests), what='that it knows its entry')
+        relay.hold(1, b'DELETE /v1/locks')
+        process.terminate()
+        process.communicate()
+        assert len(holder(curlew, top)) == 1
 
 
 def test_an_election_waits_for_the_service_and_survives_a_restore(node, tmp_path):
