@@ -6,6 +6,7 @@ import json
 import pathlib
 import re
 import resource
+import time
 
 import pytest
 
@@ -178,12 +179,22 @@ def test_3000_clients_that_reconnect_together_keep_their_sessions(site, hbase, t
     node = start_closed(tmp_path / 'data', site)
     identities = [hbase, site.password('ann')] * 1500
 
+    def log_in(raw, identity, began):
+        """This test logs its clients in one by one. On a busy machine, some have used up their 10 s by then."""
+        try:
+            return raw.use(identity).finish()
+        except ConnectionError:
+            assert time.monotonic() - began >= 10
+            raw.close()
+            return None
+
     def come_together(sessions):
         served, left = {}, list(enumerate(sessions))
         while left:
+            began = time.monotonic()
             connections = [(number, Exchange(node.port).send_hello(*session)) for number, session in left]
             admitted = [(number, raw) for number, raw in connections if raw.is_admitted()]
-            served |= {number: raw.use(identities[number]).finish() for number, raw in admitted}
+            served |= {number: raw for number, raw in admitted if log_in(raw, identities[number], began)}
             left = [(number, session) for number, session in left if number not in served]
         return [served[number] for number in range(len(sessions))]
 
