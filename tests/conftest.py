@@ -14,7 +14,7 @@ import harness.client
 from harness import pace
 from harness.client import Client
 from harness.needs import need
-from harness.node import Daemon
+from harness.node import SOURCE, Daemon
 
 # Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
 # A worker of xdist has inherited the repair, and sometimes runs outside the main thread, where it could not repeat it.
@@ -42,6 +42,8 @@ def pytest_addoption(parser):
     parser.addoption('--all-take-turns', action='store_true', help='apply --turn to the tests without that mark too')
     parser.addoption('--takes-turns', action='append', default=[], type=os.path.abspath, metavar='FILE',
                      help='apply --turn to the tests of this file too, except to those with the mark real_time')
+    parser.addoption('--unsanitized', action='append', default=[], type=os.path.abspath, metavar='FILE',
+                     help='run the tests of this file with build/curlewd instead of $CURLEWD')
     parser.addoption('--over-http2', action='store_true', help="the harness's clients use HTTP/2; leaves out the tests with the mark http1")
 
 
@@ -85,6 +87,14 @@ def pytest_collection_modifyitems(config, items):
     left_out |= {item for item in items if config.getoption('over_http2') and item.get_closest_marker('http1')}
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item):
+    with pytest.MonkeyPatch.context() as patch:
+        if str(item.path) in item.config.option.unsanitized:
+            patch.setenv('CURLEWD', str(SOURCE / 'build/curlewd'))
+        yield
 
 
 def pytest_runtest_setup(item):

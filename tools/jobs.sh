@@ -2,6 +2,7 @@
 # shellcheck disable=SC2154 # `dev`, which sources this file, has $python and the lists of packages
 # What `./dev test`, `./dev check`, `./dev coverage` and the jobs of `./dev ci` run.
 source tools/stages.sh
+unset PYTHONDONTWRITEBYTECODE # without its cache, each of pytest's many processes needs seconds to start
 
 usual_jobs=(build soak sim sanitize http2 cluster system clients upgrades timed containers rotate)
 # Minutes for one turn on two idle cores, with the caches of an earlier run. A job that takes longer does not fail.
@@ -91,7 +92,8 @@ old_tests() {
     found=$(run_python tests/upgrades/old_tests.py "$1" | split -n "r/$part") || return
     [ -n "$found" ] || return 0
     mapfile -t tests <<<"$found"
-    turn='' PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" ${2:+--partial} "${tests[@]}"
+    turn='' PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted --release="$PWD/$1" ${2:+--partial} "${tests[@]}" ||
+        [ $? -eq 5 ] # all of them are long
 }
 
 # Runs real clusters in network namespaces. For a user other than root, it first enters a user namespace.
@@ -168,20 +170,30 @@ resting_fuzzers() {
     [ -z "$turn" ] || printf 'tests/fuzz/fuzz_%s\n' conversation journal checkpoint | sed "${turn%/*}d" | xargs
 }
 
+# unsanitized_files KEPT...: ASan doubles the cost of a test, so each commit sanitizes a quarter of the files, those that
+# the last commits have changed, and those that are named. Prints the others. The quarter shifts against the turn, so that
+# a test which takes turns meets ASan too.
+unsanitized_files() {
+    [ -n "$turn" ] || return 0
+    printf '%s\n' tests/{zookeeper,cli,rest}/test_*.py | awk "(NR + $((slice + slice / turns))) % $turns" |
+        grep -vxF "$(git log -20 --format= --name-only -- tests; printf '%s\n' "$@")"
+}
+
 job_sanitize() {
     local leak_checked=(tests/cli/test_{values,copies,lock_fence}.py)
     # Threads interact during startup, in logins, in requests that wait or stream, and with many concurrent clients. Other tests add little for TSan.
     local threaded=(tests/rest/test_{watch,sessions,export,bound_sessions,long_poll,connections,hanging_files,crowds,long_reads,starting,http2_locks}.py tests/zookeeper/test_zk_{order,login*}.py)
-    local quick
+    local quick plain
     mapfile -t quick < <(sed -n '/^QUICK_TESTS/,/[^\\]$/p' tests/local.mk | grep -oE 'tests/(rest|zookeeper)/\w+\.py')
+    mapfile -t plain < <(unsanitized_files "${quick[@]}")
     [ $long = no ] || { leak_checked=(tests/cli/test_*.py); threaded=(tests/rest); }
     build_stage 'ASan: build' build_asan
     stage 'ASan: unit tests, fuzz corpora' sanitized make_check build-asan check-TESTS "TESTS=\$(filter-out $(resting_fuzzers),\$(UNIT_TESTS))"
     stage 'ASan: simulator' sanitized build-asan/tests/sim/sim --count 2
     stage 'ASan: leaks of curlew' sanitized pytest_with build-asan 'not optimised' "${leak_checked[@]}"
     # The slowest files are in tests/zookeeper, so it comes first. `./dev test` runs the quick tests for every commit.
-    stage 'ASan: REST, command, ZooKeeper' ignoring_leaks_of_curlew sanitized pytest_with build-asan 'not optimised' -n 6 \
-        tests/{zookeeper,cli,rest} "${leak_checked[@]/#/--ignore=}" "${quick[@]/#/--takes-turns=}"
+    stage 'REST, command, ZooKeeper, partly with ASan' ignoring_leaks_of_curlew sanitized pytest_with build-asan 'not optimised' -n 6 \
+        tests/{zookeeper,cli,rest} "${leak_checked[@]/#/--ignore=}" "${quick[@]/#/--takes-turns=}" "${plain[@]/#/--unsanitized=}"
     build_stage 'TSan: build' build_tsan
     stage 'TSan: unit tests' sanitized make_check build-tsan check-TESTS 'TESTS=$(THREADED_TESTS)'
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' --all-take-turns "${threaded[@]}"

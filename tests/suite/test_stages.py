@@ -58,6 +58,21 @@ def test_the_seed_follows_the_files_and_the_slice_follows_the_number_of_commits(
     assert [first[1:], same[1:], changed[1:]] == [['2/4', '1'], ['3/4', '2'], ['4/4', '3']]
 
 
+def test_each_file_is_sanitized_in_each_turn_and_after_it_has_changed(tmp_path):
+    names = {f'tests/{suite}/test_{letter}.py' for suite in ('rest', 'cli', 'zookeeper') for letter in 'abc'}
+    for name in names:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+
+    def sanitized(turn, commits):
+        script = f'git() {{ echo tests/cli/test_a.py; }}; turn={turn} slice={commits}; unsanitized_files tests/rest/test_b.py'
+        return names - set(jobs(script, tmp_path).stdout.split())
+
+    same_turn = [sanitized('1/4', commits) for commits in range(0, 16, 4)]
+    assert set.union(*same_turn) == names == sanitized('', 0)
+    assert set.intersection(*same_turn) == {'tests/cli/test_a.py', 'tests/rest/test_b.py'}
+
+
 @pytest.mark.parametrize('make, counts', [
     ('echo PASS: a; echo PASS: b.py', '4 passed, 0 failed'),
     ('echo FAIL: a; echo PASS: b.py; false', '3 passed, 1 failed'),
