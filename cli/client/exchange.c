@@ -149,8 +149,8 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     return size * count;
 }
 
-// Enforces the idle timeout, `due_ns` and `stop`. libcurl calls this at least once a second, and ends the
-// transfer if it returns nonzero.
+// Enforces the idle timeout, `due_ns` and `stop`. libcurl calls this at least once a second, and
+// ends the transfer if it returns nonzero.
 static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
                          curl_off_t up)
 {

@@ -57,8 +57,8 @@ static void note_older_node(void)
         format_frozen());
 }
 
-// Requests the switch, or reads the state if `body` is empty. `is_newest` says that `body` names the
-// newest format of this release. The caller releases *upgrade.
+// Requests the switch, or reads the state if `body` is empty. `is_newest` says that `body` names
+// the newest format of this release. The caller releases *upgrade.
 static enum status send(struct call *call, const struct buffer *body, bool dry, bool is_newest,
                         struct json_object **upgrade)
 {
