@@ -56,6 +56,11 @@ class Curl(Tool):
         headers = [f'Authorization: Bearer {self.token_file.read_text()}', *headers]
         return ['curl', '-sSN', '--cacert', self.plant.authority, '-X', method, *(f'-H{each}' for each in headers), self.urls[0] + target]
 
+    def broken_stream(self, process, errors):
+        """A node ends a stream when its token is revoked, and `curl` cannot name that cause."""
+        is_outdated = f'-HAuthorization: Bearer {self.token_file.read_text()}' not in process.args
+        return Failed(UNKNOWN, errors + ' (the file has a new token)' * is_outdated)
+
     def request(self, method, target, body=None, *headers, limit_s=TIMEOUT_S, also=()):
         """Returns the status and the body."""
         done = subprocess.run([*self.words(method, target, *headers), '-m', str(limit_s), '-w', '\n%{http_code} %header{x-zxid}',
@@ -89,7 +94,7 @@ class Curl(Tool):
             return CurlLease(self, path, int(line), stream)
         errors = stream.communicate()[1]
         if stream.returncode != 0:
-            raise Failed(UNKNOWN, errors)
+            raise self.broken_stream(stream, errors)
         return None
 
 

@@ -6,11 +6,9 @@ import subprocess
 import threading
 
 from clients.driver import texts
-from harness.checkers.history import UNKNOWN
 
 from .actor import Actor
 from .diary import ANY, TIMEOUT_S
-from .tools import Failed
 
 PAIR = ('/feed/a', '/feed/b')
 
@@ -89,7 +87,7 @@ class CurlWatcher(Watcher):
                     self.see(self.events.number())
             errors = curl.stderr.read()
         if curl.returncode != 28:  # 28 is the end of its time
-            raise Failed(UNKNOWN, errors)
+            raise self.tool.broken_stream(curl, errors)
         return self.seen > before
 
 
