@@ -78,7 +78,7 @@ class Day:
         self.workload.others = ('/ledger', '/locks', '/feed', '/web', '/config', '/flood', '/probe')
         self.workload.clients[0].through, self.workload.clients[0].keyed = [ProxyNode(plant)], 1
         self.workload.begin()
-        self.hire(troubles.SlowStarts(self), *(writers.Writer(self, tool) for tool in self.tools),
+        self.hire(troubles.SlowStarts(self), troubles.SmallDisks(self), *(writers.Writer(self, tool) for tool in self.tools),
                   *(holders.Keeper(self, tool) for tool in (self.curl, *self.commands, self.kazoo)))
         self.await_successes()
 

@@ -16,6 +16,7 @@ from harness.node import LISTENING
 
 from .actor import Actor
 from .diary import FLOOD, FULL, HANG, KILL, OUTAGE, STOP, TIMEOUT_S, TOKEN
+from .plant import DISK_MIB
 
 
 class SlowStarts(Actor):
@@ -34,6 +35,27 @@ class SlowStarts(Actor):
             elif time.monotonic() > self.first_seen.setdefault(process, time.monotonic()) + TIMEOUT_S / 3 and node.alive():
                 with self.diary.harming({HANG}):
                     pass
+        return True
+
+
+class SmallDisks(Actor):
+    """The day's own data can fill half of a disk. The rest is then little more than a node's reserve, so the node may be
+    full until its next checkpoint."""
+    pause_s = (0.2, 0.2)
+
+    def __init__(self, day):
+        super().__init__(day, 'notice small disks')
+
+    def is_short(self):
+        """The disk of a node that does not run may be about to be unmounted."""
+        return any(node.alive() and free_bytes(node.directory.parent) < DISK_MIB * MIB / 2 for node in self.plant)
+
+    def step(self):
+        if self.is_short():
+            with self.diary.harming({FULL}):
+                while self.is_short() and not self.stopping.wait(0.2):
+                    self.diary.successes[self.name] += 1
+                self.stopping.wait(2)  # the other nodes learn late that there is room again
         return True
 
 
@@ -102,8 +124,9 @@ def damaged_file(day):
     status = node.try_to_start()
     assert status in (None, 78) and file.name in node.log(), f'{node} with a damaged {file}: {status}'
     yield
-    node.terminate()
-    if status is not None:
+    if status is None:
+        node.terminate()
+    else:
         shutil.rmtree(node.directory)
     node.spawn()
 
