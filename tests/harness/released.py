@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The releases that tests/upgrades/ records. Builds their programs from the git history, once, in build/released/COMMIT.
-Run as a program, this file builds all of them."""
+All checkouts share copies of them in ~/.cache/curlew. Run as a program, this file builds all of them."""
+import contextlib
 import fcntl
 import os
 import pathlib
+import platform
 import shutil
 import subprocess
+import tempfile
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 RELEASES = sorted(file.parent for file in SOURCE.glob('tests/upgrades/*/commit.txt'))
@@ -61,7 +64,20 @@ def build(commit):
 
 def programs(release):
     """Returns the directory with curlewd and curlew of one of the RELEASES."""
-    return build(commit_of(release))
+    commit = commit_of(release)
+    cache = pathlib.Path(os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache'), 'curlew')
+    kept = cache / '-'.join([commit, platform.machine(), *platform.libc_ver()])
+    if os.path.isdir(kept):
+        return kept
+    built = build(commit)
+    with contextlib.suppress(OSError):  # the cache is not writable, or another process was faster
+        cache.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=cache) as scratch:
+            os.mkdir(copies := f'{scratch}/programs')
+            for name in ('curlewd', 'curlew'):
+                shutil.copy(built / name, copies)
+            os.rename(copies, kept)
+    return built
 
 
 if __name__ == '__main__':
