@@ -12,6 +12,7 @@ long=no # yes: run the long tests too, and many tests for longer
 turns=4
 turn= # K/N: run only this part of the tests that take turns
 slice= # the job rotate runs this slice of the long tests; it also chooses the part of the job http2
+whole=no # yes: all usual jobs run, so some stages may rest
 seed= # the first seed of the simulator, and the seed of the long tests
 api_suites=(tests/rest tests/cli tests/zookeeper)
 # The long tests of these files build packages or machines, which takes longer than a whole slice.
@@ -146,6 +147,19 @@ find_marks() {
 
 # ---- The jobs ------------------------------------------------------------------------------------
 
+recent_changes() { git log -20 --format= --name-only | grep -E "^($(IFS='|'; echo "$*"))"; }
+
+# Prints a number from 0 to 3. It shifts against the turn, so that over time each quarter meets each turn.
+quarter() { echo $(((slice + slice / turns) % turns)); }
+
+# is_due QUARTER PATH...: succeeds if a costly stage must run. In a whole run, that is only for a quarter of the commits,
+# and after recent changes of these paths.
+is_due() {
+    if [ $whole = no ] || [ "$(quarter)" -eq "$1" ] || [ -n "$(recent_changes "${@:2}")" ]; then return 0; fi
+    echo "   the tests for $2 rest at this commit; they run if you name the job"
+    return 1
+}
+
 job_build() {
     stage 'gcc, without warnings' build_without_warnings
     style_stages
@@ -171,12 +185,11 @@ resting_fuzzers() {
 }
 
 # unsanitized_files KEPT...: ASan doubles the cost of a test, so each commit sanitizes a quarter of the files, those that
-# the last commits have changed, and those that are named. Prints the others. The quarter shifts against the turn, so that
-# a test which takes turns meets ASan too.
+# were changed recently, and those that are named. Prints the others.
 unsanitized_files() {
     [ -n "$turn" ] || return 0
-    printf '%s\n' tests/{zookeeper,cli,rest}/test_*.py | awk "(NR + $((slice + slice / turns))) % $turns" |
-        grep -vxF "$(git log -20 --format= --name-only -- tests; printf '%s\n' "$@")"
+    printf '%s\n' tests/{zookeeper,cli,rest}/test_*.py | awk "NR % $turns != $(quarter)" |
+        grep -vxF "$(recent_changes tests; printf '%s\n' "$@")"
 }
 
 job_sanitize() {
@@ -214,13 +227,14 @@ job_http2() {
 job_cluster() { stage 'clusters with faults' cluster_tests -m "$([ $long = yes ] || echo 'not long')" -n 5 tests/cluster; }
 
 job_system() {
-    stage 'console' pytest_with build '' -n 3 tests/console
+    ! is_due 0 console tests/console || stage 'console' pytest_with build '' -n 3 tests/console
     stage 'crashes, and the suite itself' pytest_with build '' tests/crash tests/suite
 }
 
 job_clients() {
     stage 'both clients' pytest_with build '' -n 12 --dist load tests/clients
-    stage 'browsers, examples' pytest_with build '' -n 3 --dist loadgroup tests/browsers tests/examples
+    ! is_due 1 examples clients/js tests/{browsers,examples,harness/browsers} ||
+        stage 'browsers, examples' pytest_with build '' -n 3 --dist loadgroup tests/browsers tests/examples
 }
 
 job_upgrades() {
@@ -239,7 +253,10 @@ job_timed() {
     stage 'time and memory' pytest_with build optimised -n 2 "${api_suites[@]}"
 }
 
-job_containers() { long=no stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers; }
+job_containers() {
+    ! is_due 2 docker .dockerignore configure.ac Makefile.am tests/containers ||
+        long=no stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers
+}
 
 job_rotate() { stage 'a slice of the long tests' slice_tests; }
 
@@ -276,7 +293,7 @@ finish_beside() {
 }
 
 run_usual_jobs() {
-    local job
+    local job whole=yes
     cp build/curlewd build/curlew "$results" # the job build links them again
     CURLEWD=$results/curlewd run_beside build soak
     for job in sanitize http2; do run_job $job; done

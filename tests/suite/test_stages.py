@@ -73,6 +73,15 @@ def test_each_file_is_sanitized_in_each_turn_and_after_it_has_changed(tmp_path):
     assert set.intersection(*same_turn) == {'tests/cli/test_a.py', 'tests/rest/test_b.py'}
 
 
+def test_a_costly_stage_runs_once_with_each_turn_after_a_change_and_by_name(tmp_path):
+    def due(settings, changed='other'):
+        script = f'git() {{ echo {changed}; }}; {settings}; for slice in $(seq 0 15); do ! is_due 1 a b >&2 || echo $((slice % 4)); done'
+        return sorted(jobs(script, tmp_path).stdout.split())
+
+    assert due('whole=yes') == ['0', '1', '2', '3']
+    assert len(due('whole=yes', 'b/file')) == len(due('whole=no')) == 16
+
+
 @pytest.mark.parametrize('make, counts', [
     ('echo PASS: a; echo PASS: b.py', '4 passed, 0 failed'),
     ('echo FAIL: a; echo PASS: b.py; false', '3 passed, 1 failed'),
