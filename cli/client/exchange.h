@@ -28,8 +28,8 @@ struct request {
     bool secret;         // --curl must not print the body
     unsigned silence_ms; // idle timeout for the reply; 0: that of the attempt
     bool prompt;         // the reply starts promptly: silence_ms applies only after that
-    const uint64_t
-        *due_ns; // the transfer ends at this time, which the sink may set; NULL or 0: never
+    // The transfer ends at this time, which the sink may change; NULL or 0: never.
+    const uint64_t *due_ns;
     // The only address may be a proxy, which sends each attempt to any node, even one that hangs.
     // With one address, the attempts in the first `haste_ms` get only `short_ms` each.
     unsigned haste_ms, short_ms;
