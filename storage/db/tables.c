@@ -42,6 +42,7 @@
 enum {
     READERS_MAX = 512,
     MAP_GRAIN = 64 << 10,
+    PROBE_BYTES = 1 << 20,
     HOLE_PAGES = 8, // fewer adjacent free pages are not worth a system call
 };
 
@@ -52,6 +53,7 @@ struct tables {
     char *data_name;
     char *lock_name;
     uint64_t limit;
+    unsigned in_place;       // IN_PLACE or 0
     uint8_t *map;            // NULL: unknown
     pthread_mutex_t writing; // held by a write transaction, and while free pages are released
 };
@@ -88,9 +90,25 @@ static void remove_files(const struct tables *tables)
     unlink(tables->lock_name);
 }
 
-static int try_environment(struct tables *tables, uint64_t map_bytes, unsigned in_place)
+// MDB_WRITEMAP makes the file as long as the map. A limit may forbid that, and a file system
+// without sparse files would allocate all of it. Leaves no file.
+static bool allows_sparse_file(const char *name, size_t length)
 {
-    size_t map = (size_t)((map_bytes + MAP_GRAIN - 1) / MAP_GRAIN * MAP_GRAIN);
+    struct stat probe;
+    int file = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    if (file < 0)
+        return false;
+    bool allowed = ftruncate(file, PROBE_BYTES) == 0 && fstat(file, &probe) == 0 &&
+                   probe.st_blocks * 512 < PROBE_BYTES && ftruncate(file, (off_t)length) == 0;
+    close(file);
+    unlink(name);
+    return allowed;
+}
+
+static int open_environment(struct tables *tables, size_t map)
+{
+    unsigned flags = MDB_NOTLS | MDB_NOSYNC | MDB_NOSUBDIR | MDB_NORDAHEAD | tables->in_place;
     int code = mdb_env_create(&tables->environment);
 
     if (code == 0)
@@ -100,23 +118,8 @@ static int try_environment(struct tables *tables, uint64_t map_bytes, unsigned i
     if (code == 0)
         code = mdb_env_set_mapsize(tables->environment, map);
     if (code == 0)
-        code = mdb_env_open(tables->environment, tables->data_name,
-                            MDB_NOTLS | MDB_NOSYNC | MDB_NOSUBDIR | MDB_NORDAHEAD | in_place, 0600);
+        code = mdb_env_open(tables->environment, tables->data_name, flags, 0600);
     return code;
-}
-
-// MDB_WRITEMAP needs a file as large as the map. If the file system or a limit does not allow that,
-// open without it.
-static int open_environment(struct tables *tables, uint64_t map_bytes)
-{
-    int code = try_environment(tables, map_bytes, IN_PLACE);
-
-    if (code != EFBIG)
-        return code;
-    mdb_env_close(tables->environment);
-    tables->environment = NULL;
-    remove_files(tables);
-    return try_environment(tables, map_bytes, 0);
 }
 
 // Compares in LMDB's default order, but faster: keys are short, so the call to memcmp would
@@ -209,10 +212,14 @@ static enum error lock_directory(struct tables *tables, const char *directory,
 static enum error make_tables(struct tables *tables, const char *directory, uint64_t map_bytes,
                               struct failure *failure)
 {
+    size_t map = (size_t)((map_bytes + MAP_GRAIN - 1) / MAP_GRAIN * MAP_GRAIN);
+
     tables->data_name = file_name(directory, "curlew.mdb");
     tables->lock_name = file_name(directory, "curlew.mdb-lock");
     remove_files(tables);
-    int code = open_environment(tables, map_bytes);
+    if (allows_sparse_file(tables->data_name, map))
+        tables->in_place = IN_PLACE;
+    int code = open_environment(tables, map);
     if (code == 0)
         code = open_tables(tables);
     if (code == 0)
@@ -278,11 +285,11 @@ enum error tables_save(struct tables *tables, const char *name)
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-static int reopen_environment(struct tables *tables, uint64_t map_bytes)
+static int reopen_environment(struct tables *tables, size_t map)
 {
     mdb_env_close(tables->environment);
     tables->environment = NULL;
-    return open_environment(tables, map_bytes);
+    return open_environment(tables, map);
 }
 
 // A saved file may have left the page cache, and the map would read it one page at a time. The

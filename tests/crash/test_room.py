@@ -11,7 +11,7 @@ import time
 import pytest
 
 from harness.client import Client, expect
-from harness.faults.cramped import MIB, ext4, fill, memory_limit, tmpfs
+from harness.faults.cramped import MIB, exfat, ext4, fill, memory_limit, tmpfs
 from harness.node import IN_FORMAT, binary, environment
 from harness.wait import wait_until
 
@@ -62,7 +62,6 @@ def test_large_values_take_about_their_size(make, live):
         assert metric(api, 'curlew_store_bytes') < copies * 20 * MB * 1.15
 
 
-@pytest.mark.takes_turns
 def test_large_transactions_fit_into_a_small_container(make, tmp_path):
     """Each pushes 64 MiB out of the histories, or adds 20 MB to the one that watchers read."""
     acl = [f'digest:user{number}:{"d" * 400}:r' for number in range(2)] + ['world:anyone:cdrwa']
@@ -83,6 +82,19 @@ def test_large_transactions_fit_into_a_small_container(make, tmp_path):
             assert restarted(node).children('/big') == []
         finally:
             node.kill()
+
+
+def test_a_disk_without_sparse_files_needs_no_room_for_the_map(make, tmp_path):
+    with exfat(tmp_path / 'disk', 300) as disk:
+        node, api = started(make, directory=disk / 'data')
+        expect(api.put('/kept', 'x'), 201)
+        assert (disk / 'data/live/curlew.mdb').stat().st_size < 2 * MB
+        write_until_refused(api, '/big')
+        api = restarted(node)
+        assert (api.data('/kept'), api.data('/big/10')) == (b'x', bytes(MB))
+        expect(api.delete('/big', recursive=True), 204)
+        wait_until(lambda: is_writable(api), what='room')
+        node.stop()
 
 
 def test_a_database_in_memory_leaves_room_for_a_start(make, live):

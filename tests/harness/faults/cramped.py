@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 
+from harness.needs import find, need
 from harness.wait import wait_until
 
 GROUPS = pathlib.Path('/sys/fs/cgroup')
@@ -42,6 +43,18 @@ def ext4(place, mib, journal=False):
         features = 'has_journal' if journal else '^has_journal'
         subprocess.run(['/sbin/mkfs.ext4', '-q', '-m', '0', '-N', '256', '-O', features, '-E', 'nodiscard', image.name], check=True)
         with mounted(place, '-o', 'loop', image.name):
+            yield place
+
+
+@contextlib.contextmanager
+def exfat(place, mib, owner=0):
+    """Mounts an exFAT, which has no sparse files, links or permissions. Its image is in memory."""
+    need('mkfs.exfat', 'mount.exfat-fuse')
+    with tmpfs(place.with_suffix('.image'), (mib + 1) * MIB) as folder:
+        with open(folder / 'image', 'wb') as image:
+            image.truncate(mib * MIB)
+        subprocess.run([find('mkfs.exfat'), image.name], stdout=subprocess.DEVNULL, check=True)
+        with mounted(place, '-t', 'exfat-fuse', '-o', f'loop,uid={owner},gid={owner}', image.name):
             yield place
 
 
