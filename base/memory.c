@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -41,6 +42,19 @@ void *memory_zalloc(size_t size)
 
     if (block == NULL)
         memory_exhausted();
+    return block;
+}
+
+void *memory_alloc_huge(size_t size)
+{
+    enum { HUGE_PAGE_BYTES = 2 << 20 };
+    void *block;
+
+    if (size < HUGE_PAGE_BYTES)
+        return memory_alloc(size);
+    if (posix_memalign(&block, HUGE_PAGE_BYTES, size) != 0)
+        memory_exhausted();
+    madvise(block, size, MADV_HUGEPAGE);
     return block;
 }
 

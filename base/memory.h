@@ -9,6 +9,7 @@
 // All return memory that the caller frees with free(), never NULL.
 void *memory_alloc(size_t size);
 void *memory_zalloc(size_t size);
+void *memory_alloc_huge(size_t size); // for megabytes that are all used: has fewer page faults
 void *memory_realloc(void *block, size_t size);
 void *memory_copy(const void *block, size_t size);
 char *memory_string(const char *text);

@@ -11,43 +11,44 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/memory.h"
 
-enum { BYTES_MAX = 1 << 20 };
+enum { BYTES_MAX = 1 << 20, READ_BYTES = 4096 };
 
 // Returns NULL, or the reason for the failure.
-static const char *fill(int fd, char *text, size_t *length)
+static const char *fill(int fd, struct buffer *text)
 {
     struct stat status;
     ssize_t got = 0;
 
     if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode))
         return "it is not a regular file";
-    while (*length < BYTES_MAX && (got = read(fd, text + *length, BYTES_MAX - *length)) > 0)
-        *length += (size_t)got;
-    return got < 0 ? strerror(errno) : *length == BYTES_MAX ? strerror(EFBIG) : NULL;
+    while (text->length < BYTES_MAX &&
+           (got = read(fd, buffer_reserve(text, READ_BYTES), READ_BYTES)) > 0)
+        text->length += (size_t)got;
+    return got < 0 ? strerror(errno) : text->length >= BYTES_MAX ? strerror(EFBIG) : NULL;
 }
 
 enum error text_file_read(const char *path, char **text, size_t *length, struct failure *failure)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    size_t used = 0;
+    struct buffer bytes = {0};
 
     *text = NULL;
     if (fd < 0)
         return failure_set(failure, errno == ENOENT ? ERROR_MISSING : ERROR_IO,
                            "cannot read %s: %s", path, strerror(errno));
-    char *bytes = memory_alloc(BYTES_MAX);
-    const char *reason = fill(fd, bytes, &used);
+    const char *reason = fill(fd, &bytes);
     close(fd);
     if (reason != NULL) {
-        free(bytes);
+        buffer_deinit(&bytes);
         return failure_set(failure, ERROR_IO, "cannot read %s: %s", path, reason);
     }
-    bytes[used] = '\0';
-    *text = memory_realloc(bytes, used + 1);
     if (length != NULL)
-        *length = used;
+        *length = bytes.length;
+    buffer_u8(&bytes, '\0');
+    *text = (char *)bytes.data;
     return ERROR_OK;
 }
 

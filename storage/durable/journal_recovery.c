@@ -707,7 +707,7 @@ enum error journal_recover(struct journal *journal, const struct journal_handler
 
     if (error != ERROR_OK)
         return error;
-    recovery.bytes = memory_alloc(journal->segment_bytes);
+    recovery.bytes = memory_alloc_huge(journal->segment_bytes);
     error = scan_segments(&recovery);
     free(recovery.bytes);
     journal_rules_forget(&journal->rules);
