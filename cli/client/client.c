@@ -361,10 +361,42 @@ static void move_reply(struct reply *to, struct reply *from)
     *from = (struct reply){0};
 }
 
+// Failures that say more than a later attempt at a node that is down.
+struct causes {
+    struct reply no_space;     // a 507
+    const char *misconfigured; // a node whose URL or certificate is wrong; NULL: none
+    char trouble[TROUBLE_MAX]; // what is wrong with it
+};
+
+// A node's newer reply replaces its older one.
+static void note_cause(struct causes *causes, const struct reply *reply)
+{
+    if (reply->status != 0 && reply->node == causes->no_space.node)
+        causes->no_space.status = 0;
+    if (reply->misconfigured) {
+        causes->misconfigured = reply->node;
+        memcpy(causes->trouble, reply->trouble, TROUBLE_MAX);
+    } else if (reply->arrived && reply->node == causes->misconfigured) {
+        causes->misconfigured = NULL;
+    }
+}
+
+// A misconfigured node changes only the message, because the others may still come back.
+static void take_cause(struct causes *causes, struct reply *reply)
+{
+    if (causes->no_space.status != 0 && is_unavailable(reply)) {
+        move_reply(reply, &causes->no_space);
+    } else if (causes->misconfigured != NULL && reply->status == 0 && !reply->arrived) {
+        reply->node = causes->misconfigured;
+        memcpy(reply->trouble, causes->trouble, TROUBLE_MAX);
+    }
+    reply_deinit(&causes->no_space);
+}
+
 // Tries each node at most once. The last refusal by a proxy moves to `refusal`, because the next
-// URL may lead to a node. A 507 moves to `no_space` before the next attempt would replace it.
+// URL may lead to a node. A 507 moves to `causes` before the next attempt would replace it.
 static enum round ask_nodes(struct client *client, const struct request *request, uint64_t until_ns,
-                            struct reply *reply, struct reply *refusal, struct reply *no_space)
+                            struct reply *reply, struct reply *refusal, struct causes *causes)
 {
     unsigned count = client->settings->node_count, first = client->at;
     enum round round = ROUND_UNREACHABLE;
@@ -375,11 +407,10 @@ static enum round ask_nodes(struct client *client, const struct request *request
         uint64_t now = clock_monotonic_ns();
         client->at = (first + i) % count;
         if (reply->status == 507)
-            move_reply(no_space, reply);
+            move_reply(&causes->no_space, reply);
         attempt_node(client, request, client->at, i + 1 < count ? OTHERS_LEFT : before_last,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
-        if (reply->status != 0 && reply->node == no_space->node)
-            no_space->status = 0; // the node's newer reply counts
+        note_cause(causes, reply);
         if (reply->status == 507)
             before_last = OTHERS_FULL;
         else if (reply->status != 0 && reply->foreign == 0 && before_last == OTHERS_NONE)
@@ -410,11 +441,11 @@ static enum round ask_nodes(struct client *client, const struct request *request
 
 // A proxy's refusal is the result of a round in which no node has given one.
 static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
-                            struct reply *reply, struct reply *no_space)
+                            struct reply *reply, struct causes *causes)
 {
     struct reply refusal = {0};
 
-    enum round round = ask_nodes(client, request, until_ns, reply, &refusal, no_space);
+    enum round round = ask_nodes(client, request, until_ns, reply, &refusal, causes);
     if (round != ROUND_OPEN || refusal.status == 0) {
         reply_deinit(&refusal);
         return round;
@@ -453,7 +484,7 @@ static bool send_until_known(struct client *client, const struct request *reques
 {
     uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
     uint64_t round_ns = began_ns;
-    struct reply no_space = {0};
+    struct causes causes = {0};
     bool renewed = false;
     enum round round;
 
@@ -467,7 +498,7 @@ static bool send_until_known(struct client *client, const struct request *reques
     take_token(client);
     show(client, request, client->at);
     reply->status = 0; // it may be the reply to an earlier request
-    while ((round = ask_round(client, request, until_ns, reply, &no_space)) != ROUND_SETTLED) {
+    while ((round = ask_round(client, request, until_ns, reply, &causes)) != ROUND_SETTLED) {
         // A full table of keys must not keep an operator from revoking a token.
         if (is_about_access(request) && problem_has(reply, "type", "/problems/keys-full"))
             client->key[0] = '\0';
@@ -480,9 +511,7 @@ static bool send_until_known(struct client *client, const struct request *reques
         round_ns = clock_monotonic_ns();
         renewed |= renews;
     }
-    if (no_space.status != 0 && is_unavailable(reply)) // the full node has named the cause
-        move_reply(reply, &no_space);
-    reply_deinit(&no_space);
+    take_cause(&causes, reply);
     if (round != ROUND_SETTLED)
         return false;
     // Without a stored outcome, the retry of a delete cannot tell whether an earlier attempt has

@@ -159,6 +159,17 @@ def test_error_for_an_untrusted_certificate_names_curlew_authority(start, tmp_pa
     assert at_terminal({**environ, 'CURLEW_AUTHORITY': str(files / 'authority.pem')}, 'get', '/') == (0, '')
 
 
+def test_a_dead_node_does_not_hide_an_untrusted_certificate(start, nobody, tmp_path):
+    files = tmp_path / 'certificates'
+    make_authority(files)
+    make_certificate(files, '127.0.0.1')
+    node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key')
+    url, dead = f'https://127.0.0.1:{node.port}', nobody.replace('http:', 'https:')
+    for urls in [(url, dead), (dead, url)] * 4:
+        status, shown = at_terminal(Curlew(*urls, home=tmp_path).environ, 'get', '/')
+        assert status == 69 and f'{url}: its certificate is not accepted' in shown
+
+
 def test_curlew_authority_replaces_the_authorities_of_the_system(start, tmp_path):
     public, private, system = tmp_path / 'public', tmp_path / 'private', tmp_path / 'system'
     make_authority(public)
