@@ -14,7 +14,7 @@ x-settings: &settings
   # The page of the profile `dashboard`.
   CURLEW_CORS_TOKEN_ORIGIN: http://${CURLEW_ADDRESS:-127.0.0.1}:2180,http://localhost:2180
 
-x-node: &node
+x-first-node: &first-node
   image: ${CURLEW_IMAGE:-curlew}
   healthcheck:
     test: ["CMD", "/usr/bin/curlewd", "health"]
@@ -27,6 +27,12 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+
+# Only n1 builds or pulls the image. Otherwise Compose would build another one for each node, under the same name,
+# or ask a registry for the one that it is about to build.
+x-node: &node
+  <<: *first-node
+  pull_policy: never
 
 x-example: &example
   profiles: [dashboard]
@@ -41,8 +47,7 @@ x-example: &example
 
 services:
   n1:
-    <<: *node
-    # Only this node builds the image. Compose would give each node another one, under the same name.
+    <<: *first-node
     build:
       context: ..
       dockerfile: docker/Dockerfile

@@ -4,22 +4,19 @@
 A `version` parameter is one of VERSIONS, or None for the installed package. If the installed package is not 3.9,
 that version is unpacked from Debian 13 into build/zookeeper-3.9 on first use."""
 import contextlib
-import fcntl
 import functools
-import os
 import pathlib
 import random
 import shutil
 import socket
 import subprocess
-import tempfile
 
+from harness import debian13
 from harness.wait import wait_until
 
 VERSIONS = ('3.8', '3.9')
 JAR = pathlib.Path('/usr/share/java/zookeeper.jar')
 UNPACKED = pathlib.Path(__file__).resolve().parents[3] / 'build' / 'zookeeper-3.9'
-KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
 # Packages and their jars, in the order of the class path. zookeeper.jar is last, because it refers to the installed jars.
 JARS_39 = {
     'libslf4j-java': ['slf4j-api'], 'libcommons-cli-java': ['commons-cli'], 'libcommons-io-java': ['commons-io'],
@@ -31,7 +28,6 @@ JARS_39 = {
     'libzookeeper-java': ['zookeeper-jute', 'zookeeper'],
 }
 TLS_JARS = ('netty-resolver', 'netty-codec', 'netty-transport-native-unix-common')  # the installed zookeeper.jar does not refer to them
-DOWNLOAD_DEADLINE_S = 300  # for each of the two apt-get calls
 START_DEADLINE_S = 60
 QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options that make Java start fast
 SETTINGS = {
@@ -46,56 +42,9 @@ def installed():
     return next((version for version in VERSIONS if any(JAR.parent.glob(f'zookeeper-{version}.*.jar'))), None)
 
 
-def mirror():
-    """Returns the URL of the Debian mirror that this machine uses."""
-    found = subprocess.run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', 'Label: Debian', 'Identifier: Packages'],
-                           capture_output=True, text=True, check=True).stdout.split()
-    if not found:
-        raise FileNotFoundError("apt has no list of Debian's packages; run apt-get update")
-    return found[0]
-
-
-def download(scratch):
-    """Downloads the packages of JARS_39. apt gets its own sources and state, so this needs no root and changes nothing on the machine."""
-    (scratch / 'lists' / 'partial').mkdir(parents=True)
-    (scratch / 'sources.list').write_text(f'deb [signed-by={KEYRING}] {mirror()} trixie main\n')
-    (scratch / 'apt.conf').write_text(f"""
-        Dir::Etc::SourceList "{scratch}/sources.list"; Dir::Etc::SourceParts "/dev/null";
-        Dir::State::Lists "{scratch}/lists"; Dir::State::Status "/dev/null"; Dir::Cache "{scratch}";
-        Acquire::Languages "none"; APT::Update::Error-Mode "any";
-        #clear APT::Update::Pre-Invoke; #clear APT::Update::Post-Invoke; #clear APT::Update::Post-Invoke-Success;
-        """)
-    for command in (['update'], ['download', *JARS_39]):
-        subprocess.run(['apt-get', '-qq', '-c', scratch / 'apt.conf', *command], cwd=scratch, stdin=subprocess.DEVNULL,
-                       capture_output=True, check=True, timeout=DOWNLOAD_DEADLINE_S)
-
-
-def unpack(scratch):
-    """Creates UNPACKED atomically from the downloaded packages."""
-    for package in scratch.glob('*.deb'):
-        subprocess.run(['dpkg-deb', '-x', package, scratch / 'files'], capture_output=True, check=True)
-    (scratch / 'jars').mkdir()
-    for name in sum(JARS_39.values(), []):
-        shutil.copy(scratch / 'files/usr/share/java' / f'{name}.jar', scratch / 'jars')
-    (scratch / 'jars').rename(UNPACKED)
-
-
 @functools.cache
 def fetch_39():
-    """Creates UNPACKED if it is missing. Returns the reason for a failure, or None. Several processes may call this
-    concurrently."""
-    try:
-        UNPACKED.parent.mkdir(exist_ok=True)
-        with open(f'{UNPACKED}.lock', 'w', encoding='utf-8') as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            if not UNPACKED.exists():
-                with tempfile.TemporaryDirectory(dir=UNPACKED.parent) as scratch:
-                    download(pathlib.Path(scratch))
-                    unpack(pathlib.Path(scratch))
-    except (OSError, subprocess.SubprocessError) as error:
-        reason = os.fsdecode(getattr(error, 'stderr', None) or b'').strip().rpartition('\n')[2] or error
-        return f'cannot get ZooKeeper 3.9 from Debian 13: {reason}'
-    return None
+    return debian13.fetch(UNPACKED, JARS_39, [f'usr/share/java/{name}.jar' for name in sum(JARS_39.values(), [])])
 
 
 def missing(version=None):
