@@ -146,7 +146,7 @@ static void classify(struct request *request, struct command command, size_t len
     submission->client = submission->bulk ? submission_client(&command.requester) : 0;
 }
 
-static bool fill_submission(struct request *request, struct buffer *encoded, bool shrinks,
+static bool fill_submission(struct request *request, struct buffer *encoded,
                             struct problem *problem)
 {
     struct submission *submission = &request->submission;
@@ -170,7 +170,6 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
     blob_unref(request->result);
     request->result = NULL;
     submission->received_ns = clock_monotonic_ns();
-    submission->shrinks = shrinks;
     classify(request, command, encoded->length);
     submission->complete = complete;
     submission->command = blob_copy(encoded->data, encoded->length);
@@ -187,13 +186,13 @@ static void abandon(struct request *request)
     atomic_store(&request->submission.abandoned, true);
 }
 
-void submit_command(struct request *request, struct buffer *encoded, bool shrinks,
+void submit_command(struct request *request, struct buffer *encoded,
                     void (*finish)(struct request *request))
 {
     struct service *service = request->service;
     struct problem problem = {0};
 
-    if (!fill_submission(request, encoded, shrinks, &problem)) {
+    if (!fill_submission(request, encoded, &problem)) {
         reply_problem(request, &problem);
         return;
     }
@@ -209,15 +208,15 @@ void submit_command(struct request *request, struct buffer *encoded, bool shrink
     reply_problem(request, &problem);
 }
 
-void submit_op(struct request *request, const struct op *op, bool shrinks,
+void submit_op(struct request *request, const struct op *op,
                void (*finish)(struct request *request))
 {
-    submit_op_within(request, op, 0, shrinks, finish);
+    submit_op_within(request, op, 0, finish);
 }
 
 // Encodes into the reply's buffer, which is empty until the reply is made.
 void submit_op_within(struct request *request, const struct op *op, uint64_t lock_entry,
-                      bool shrinks, void (*finish)(struct request *request))
+                      void (*finish)(struct request *request))
 {
     struct buffer *encoded = &request->reply.body;
     struct command command = {.op_count = 1};
@@ -231,7 +230,7 @@ void submit_op_within(struct request *request, const struct op *op, uint64_t loc
         command.fence[command.fence_count++] = lock_entry;
     command_encode_begin(encoded, &command);
     command_encode_op(encoded, op);
-    submit_command(request, encoded, shrinks, finish);
+    submit_command(request, encoded, finish);
 }
 
 struct command submit_last_command(const struct request *request)

@@ -10,17 +10,17 @@
 enum error submit_prepare(struct request *request, struct command *command,
                           struct problem *problem);
 // Submits an encoded command, clears `encoded` and parks the request. A large command also frees
-// request->body. `finish` sets the reply once the backend has completed the command. Set `shrinks`
-// if the command only deletes. If the command cannot be submitted, the reply is a problem.
-void submit_command(struct request *request, struct buffer *encoded, bool shrinks,
+// request->body. `finish` sets the reply once the backend has completed the command.
+// If the command cannot be submitted, the reply is a problem.
+void submit_command(struct request *request, struct buffer *encoded,
                     void (*finish)(struct request *request));
 // Like submit_command, but prepares and encodes a command with the single operation `op`.
-void submit_op(struct request *request, const struct op *op, bool shrinks,
+void submit_op(struct request *request, const struct op *op,
                void (*finish)(struct request *request));
 // Like submit_op, but the command fails with LOCK_LOST and does nothing if the lock entry with the
 // token `lock_entry` has ended. 0 means no such condition.
 void submit_op_within(struct request *request, const struct op *op, uint64_t lock_entry,
-                      bool shrinks, void (*finish)(struct request *request));
+                      void (*finish)(struct request *request));
 // These return the command that the request submitted last, and its first operation. Both borrow
 // from the submission.
 struct command submit_last_command(const struct request *request);

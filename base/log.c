@@ -153,11 +153,11 @@ uint64_t log_queue_lost(void)
 
 bool log_pace_allows(struct log_pace *pace, unsigned most, uint64_t *left_out)
 {
-    uint64_t now_s = clock_monotonic_ns() / 1000000000u;
-    uint64_t last_s = atomic_load(&pace->second);
+    uint64_t now = clock_monotonic_ns() / 1000000000u / (pace->period_s > 0 ? pace->period_s : 1);
+    uint64_t last = atomic_load(&pace->period);
 
     *left_out = 0;
-    if (now_s != last_s && atomic_compare_exchange_strong(&pace->second, &last_s, now_s)) {
+    if (now != last && atomic_compare_exchange_strong(&pace->period, &last, now)) {
         atomic_store(&pace->count, 1);
         *left_out = atomic_exchange(&pace->left_out, 0);
         return true;

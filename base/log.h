@@ -41,11 +41,12 @@ void log_write(enum log_level level, const char *message, const char *pairs, ...
 void log_event(enum log_level level, const char *message);
 
 // Rate limit for lines that every request may cause. log_pace_allows returns true up to `most`
-// times per second. On its first call in a new second, *left_out is the number of lines suppressed
+// times per period. On its first call in a new period, *left_out is the number of lines suppressed
 // since the last report, otherwise 0. Thread: any.
 struct log_pace {
-    atomic_uint_fast64_t second;
-    atomic_uint count; // calls in that second
+    unsigned period_s; // 0: one second
+    atomic_uint_fast64_t period;
+    atomic_uint count; // calls in that period
     atomic_uint_fast64_t left_out;
 };
 bool log_pace_allows(struct log_pace *pace, unsigned most, uint64_t *left_out);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster screen: its health, a row for each node, and curves of up to ten minutes.
 import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, scaleOf, spanOf, timeText} from './around.js';
-import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table} from './base.js';
+import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table, withHeads} from './base.js';
 
 const HEIGHT = 40; // of a curve's viewBox
 
+const heads = ['Node', 'Role', 'State', ['Behind'], ['Answers in'], 'Disk', 'Version'];
 const roles = {leader: 'leads', follower: 'votes', spare: 'spare'};
 
 function row(member, cluster) {
@@ -15,7 +16,7 @@ function row(member, cluster) {
 		make(`td.long${ill}`, member.ready ? 'in step' : member.reason),
 		make(`td.num${member.ready ? '' : '.own'}`, member.lag_zxids ? plural(member.lag_zxids, 'change') : '0'),
 		make('td.num', rtt === null ? '–' : timeText(rtt)),
-		make(member.disk_full ? 'td.own' : 'td', free === null ? '–' : `${gigabytes(free)} ${member.disk_full ? 'left: only reads and deletes' : 'free'}`),
+		make(member.disk_full ? 'td.own' : 'td', free === null ? '–' : `${gigabytes(free)} ${member.disk_full ? 'left: nearly full' : 'free'}`),
 		make('td', member.version ?? '–'));
 }
 
@@ -70,7 +71,7 @@ export async function open(place, shell) {
 		redraw(article, make('div.title', make('h1.word', healthOf(state.cluster))), make('p.soft', `Cluster ${state.cluster.cluster_id}, as n${state.cluster.node} sees it.`),
 			state.cluster.upgrade && make('p.soft', `Upgrade: ${state.cluster.upgrade.detail}.`),
 			...state.cluster.warnings.map((text) => make('p.own', `Warning: ${text}.`)),
-			table('', ['Node', 'Role', 'State', ['Behind'], ['Answers in'], 'Disk', 'Version'], make('tbody', state.cluster.members.map((member) => row(member, state.cluster)))), curves(state));
+			table('', heads, make('tbody', state.cluster.members.map((member) => withHeads(heads, row(member, state.cluster))))), curves(state));
 		drawAside(state.cluster);
 	}
 

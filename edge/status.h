@@ -60,7 +60,7 @@ struct member_status {
     uint64_t heard_ns;  // when this node last heard from it, by the local monotonic clock; 0: never
     uint64_t rtt_us;    // round-trip time; 0: not known, silent, or this node
     uint64_t disk_free_bytes; // UINT64_MAX: not known
-    bool disk_full;           // it accepts only reads and deletes
+    bool disk_full;           // it has less room than its reserve
     // Time until a spare replaces it as a voter, if it stays silent; UINT64_MAX: no spare will.
     uint64_t replaced_in_ms;
     enum member_access access;
@@ -96,9 +96,10 @@ struct node_status {
     bool lacks_quorum; // it leads, but does not hear from a majority
     bool starting;     // the node is starting, and little else is known yet
     bool draining;
-    bool alone;     // no node can join: this one is the whole cluster for as long as it runs
-    bool disk_full; // writes other than deletes are refused
-    bool damaged;   // a file on this node's disk was found damaged
+    bool alone;        // no node can join: this one is the whole cluster for as long as it runs
+    bool disk_full;    // this node has less room than its reserve
+    bool cluster_full; // writes that store data are refused
+    bool damaged;      // a file on this node's disk was found damaged
     char reason[NODE_REASON_MAX]; // why it does not serve, for people; empty when serving
     size_t tolerates;             // how many more voters may fail without stopping the cluster
     size_t voters;

@@ -19,6 +19,29 @@ struct blob *submission_encode_as(enum requester_kind requester, const struct op
     return blob;
 }
 
+// A lock entry with a TTL is renewed by setting the value that it has. Clients cannot ask for such
+// a command: they send SET only in a multi, or without a fence.
+static bool renews_entry(const struct command *command, const struct op *op)
+{
+    return op->type == OP_SET && !command->multi && command->fence_count > 0 && op->match_count > 0;
+}
+
+bool submission_stores_data(const struct submission *submission)
+{
+    struct command command;
+    struct op op;
+
+    if (command_decode(submission->command->data, submission->command->length, &command) !=
+        ERROR_OK)
+        return true;
+    for (uint32_t i = 0; i < command.op_count; i++) {
+        command_next_op(&command, &op);
+        if (op_entry(op.type)->stores && !renews_entry(&command, &op))
+            return true;
+    }
+    return false;
+}
+
 uint64_t submission_client(const struct requester *requester)
 {
     if (requester->user != 0)

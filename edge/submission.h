@@ -24,7 +24,6 @@ struct submission {
     struct fifo_link link; // used by the backend while it holds the submission
     struct blob *command;  // encoded (storage/command/command.h); the submission owns a reference
     uint64_t deadline_ns;  // clock_monotonic_ns by which it must be answered
-    bool shrinks;          // accepted even while the disk is nearly full, as deletes are
     bool bulk;             // it waits until the cluster has room, and other commands overtake it
     bool heavy;            // bulk that can take long to execute although it is short
     uint64_t client;       // for bulk: clients share the cluster equally; see submission_client
@@ -72,6 +71,8 @@ struct read_wait {
 struct blob *submission_encode(const struct op *op);
 // The same for a requester that needs no user.
 struct blob *submission_encode_as(enum requester_kind requester, const struct op *op);
+// Returns whether the command needs room, so that a full cluster refuses it.
+bool submission_stores_data(const struct submission *submission);
 // Returns the number of the client: the same for one user, or for one address if there is no user.
 uint64_t submission_client(const struct requester *requester);
 // Returns a barrier that holds only for one session or lock entry, and for the user and the session

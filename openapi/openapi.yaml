@@ -186,7 +186,7 @@ paths:
           also waits for its links to the other voters that run.
         - `draining`: the node is shutting down.
 
-        A node whose disk is nearly full is still ready. It serves reads, and refuses writes with 507.
+        A node whose disk is nearly full is still ready. Writes get 507 only while `/v1/cluster` says `full`.
       parameters:
         - name: verbose
           in: query
@@ -561,6 +561,7 @@ paths:
                 zxid: 52
                 voters: 3
                 tolerates: 0
+                full: false
                 members:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
@@ -1394,7 +1395,7 @@ paths:
         shell's `read`: a space every 5 s while you wait, then the entry's *token* and a line end when you hold the
         lock, then an empty line about every second.
 
-            curl -fsNd "$(hostname)" "n1:2181/v1/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
+            curl -q -fsNd "$(hostname)" "n1:2181/v1/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
 
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
@@ -1460,7 +1461,7 @@ paths:
             unless you renew it, or earlier with DELETE. A change of leader does not restart the time. Cannot be
             combined with `wait`, `timeout` or `grace`.
           schema: {type: string, pattern: '^([0-9.]+ ?[a-z]+ ?)+$'}
-          example: 50m
+          example: 10s
         - $ref: '#/components/parameters/Passive'
         - name: Accept
           in: header
@@ -1494,7 +1495,7 @@ paths:
               example: '52'
             application/json:
               schema: {$ref: '#/components/schemas/PlaceTaken'}
-              example: {path: /jobs/report, token: 52, ttl_ms: 3000000}
+              example: {path: /jobs/report, token: 52, ttl_ms: 10000}
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /jobs/report, zxid: 60, token: 52}
@@ -1792,7 +1793,7 @@ paths:
             unless you renew it, or earlier with DELETE. A change of leader does not restart the time. Cannot be
             combined with `timeout` or `grace`.
           schema: {type: string, pattern: '^([0-9.]+ ?[a-z]+ ?)+$'}
-          example: 50m
+          example: 10s
         - $ref: '#/components/parameters/Passive'
         - name: Accept
           in: header
@@ -1826,7 +1827,7 @@ paths:
               example: '61'
             application/json:
               schema: {$ref: '#/components/schemas/PlaceTaken'}
-              example: {path: /web, token: 61, ttl_ms: 15000}
+              example: {path: /web, token: 61, ttl_ms: 10000}
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /web, zxid: 61, token: 61}
@@ -4399,7 +4400,9 @@ components:
       headers: *problem_headers
       content: *problem_content
     DiskFull:
-      description: '`disk-full`: this node or a voter is short of space. Reads and deletes still work. `detail` says what takes the room.'
+      description: |
+        `disk-full`: there is not enough space. For a write, the cluster is full, and `detail` says what takes the room.
+        For an export or a backup, this node has no room for the file: ask another node. Other reads and deletes still work.
       headers: *problem_headers
       content: *problem_content
 
@@ -5353,7 +5356,8 @@ components:
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of this node's state.}
         max_value_bytes: {type: integer, format: int64, minimum: 1, description: The largest value that this node accepts (`--max-body-bytes`).}
         voters: {type: integer, format: int64, minimum: 1, description: The number of members that vote. More than half of them must be working.}
-        tolerates: {type: integer, format: int64, minimum: 0, description: 'The number of further voters that can fail without stopping the cluster, whichever they are. A missing link between two voters can lower it, even before `missing_links` lists that link.'}
+        tolerates: {type: integer, format: int64, minimum: 0, description: 'The number of further voters that can fail without stopping the cluster, whichever they are. A full voter counts as failed. A missing link between two voters can lower it, even before `missing_links` lists that link.'}
+        full: {type: boolean, description: 'Whether writes get 507, because the voters with room are no majority or one has reached `--map-size`. Nodes up to release 0.4.0 do not send it.'}
         members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}
         missing_links: {type: array, maxItems: 66, description: 'The pairs of members that both run, but have not been connected in both directions for 3 s. `warnings` says what to check. Nodes up to release 0.3.0 do not send it.', items: {type: array, minItems: 2, maxItems: 2, items: {type: integer, format: int64, minimum: 1}}}
         upgrade: {oneOf: [{$ref: '#/components/schemas/Upgrade'}, {type: 'null'}], description: Null while the node is starting.}
@@ -5375,7 +5379,7 @@ components:
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the member's state.}
         lag_zxids: {type: integer, format: int64, minimum: 0, description: How many zxids the member is behind the most advanced member.}
         rtt_ms: {type: [number, 'null'], minimum: 0, description: 'The round-trip time from this node to the member. Null for this node itself, and while this node does not hear the member. The other figures of such a member are from its last report.'}
-        disk_full: {type: boolean, description: 'Whether the member accepts only reads and deletes, because its disk is nearly full.'}
+        disk_full: {type: boolean, description: 'Whether the disk of the member is nearly full. `full` of the cluster says whether writes are refused.'}
         disk_free_bytes: {type: [integer, 'null'], format: int64, minimum: 0, description: 'The free space on the file system of the member''s data directory. On btrfs, the recent growth of the database is deducted. Null if unknown.'}
         state_differs: {type: boolean, description: 'Whether the member had other data than this node at the same point of the log. `warnings` says which of them is probably wrong.'}
         certificate_expired: {type: boolean, description: 'Whether one of the member''s certificates or authorities has expired. `warnings` says which.'}

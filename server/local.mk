@@ -37,13 +37,11 @@ server_libserver_a_SOURCES = \
 	server/backup/unused_cluster.c server/backup/unused_cluster.h \
 	server/catchup/catchup_tasks.c server/catchup/catchup_tasks.h \
 	server/catchup/catchup_thread.c server/catchup/catchup_thread.h \
-	server/catchup/growth.c server/catchup/growth.h \
 	server/catchup/installer.c server/catchup/installer.h \
 	server/catchup/maintenance.c server/catchup/maintenance.h \
 	server/catchup/piece.c server/catchup/piece.h \
 	server/catchup/recovery.c server/catchup/recovery.h \
 	server/catchup/retention.c server/catchup/retention.h \
-	server/catchup/space.c server/catchup/space.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
 	server/config/checks.c server/config/checks.h \
@@ -68,7 +66,6 @@ server_libserver_a_SOURCES = \
 	server/members/bootstrap.c server/members/bootstrap.h \
 	server/members/bootstrap_rules.c server/members/bootstrap_rules.h \
 	server/members/directory.c server/members/directory.h \
-	server/members/fullness.c server/members/fullness.h \
 	server/members/handover.c server/members/handover.h \
 	server/members/joining.c server/members/joining.h \
 	server/members/last_run.c server/members/last_run.h \
@@ -119,7 +116,12 @@ server_libserver_a_SOURCES = \
 	server/replication/round.c server/replication/round.h \
 	server/replication/shortcut.c server/replication/shortcut.h \
 	server/replication/waiters.c server/replication/waiters.h \
+	server/room/fullness.c server/room/fullness.h \
+	server/room/growth.c server/room/growth.h \
+	server/room/measure.c server/room/measure.h \
+	server/room/rules.c server/room/rules.h \
 	server/sessions/departures.c server/sessions/departures.h \
+	server/sessions/expiry_log.c server/sessions/expiry_log.h \
 	server/sessions/heard_time.c server/sessions/heard_time.h \
 	server/sessions/reaper.c server/sessions/reaper.h \
 	server/sessions/renewals.c server/sessions/renewals.h \

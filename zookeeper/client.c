@@ -80,12 +80,13 @@ void zk_client_notify(struct zk_client *client, const struct zk_notification *ne
     client->phase = ZK_LOST;
 }
 
-void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns)
+void zk_client_count_reply(struct zk_client *client, uint64_t heard_ns)
 {
     struct zk_service *service = client->ports->service;
 
     counter_add(&service->sent, 1);
-    summary_observe(&service->latency_us, (clock_monotonic_ns() - heard_ns) / 1000);
+    client->replied_ns = clock_monotonic_ns();
+    summary_observe(&service->latency_us, (client->replied_ns - heard_ns) / 1000);
 }
 
 bool zk_client_hear(struct zk_client *client, uint64_t now_ns)

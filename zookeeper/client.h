@@ -81,7 +81,7 @@ struct zk_client {
     LIST_ENTRY(zk_client) link; // in the list of clients with an open socket
     uint32_t polled;            // the events that epoll waits for
     struct deadline deadline;
-    uint64_t heard_ns;
+    uint64_t heard_ns, replied_ns;
     // The protocol's state:
     const struct zk_ports *ports;
     enum zk_phase phase;
@@ -148,7 +148,7 @@ uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid);
 // Appends a watch event to the client's output, if the client may read the path.
 void zk_client_notify(struct zk_client *client, const struct zk_notification *news);
 // Counts a reply and its latency. `heard_ns` is when the request arrived.
-void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns);
+void zk_client_count_reply(struct zk_client *client, uint64_t heard_ns);
 // Records activity of the client, which keeps its session alive. Returns false if the session may
 // have ended.
 bool zk_client_hear(struct zk_client *client, uint64_t now_ns);

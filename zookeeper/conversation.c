@@ -95,29 +95,51 @@ static enum zk_progress answer(struct zk_client *client, const struct zk_call *c
     return ZK_CONTINUES;
 }
 
-// Returns whether the client only waits for its bulk, and this node keeps up. The client would time
-// out if its ping waited too.
+// Returns whether the next reply waits for bulk, although this node keeps up.
 static bool waits_for_bulk(const struct zk_client *client)
 {
     const struct backend *backend = &client->ports->service->backend;
 
-    if (fifo_empty(&client->waiting))
-        return false;
-    const struct zk_pending *first = CONTAINER_OF(client->waiting.head, struct zk_pending, link);
-    const struct zk_pending *last = CONTAINER_OF(client->waiting.tail, struct zk_pending, link);
-    return first->submission.bulk && client->asked_ns >= last->heard_ns + IDLE_NS &&
+    return !fifo_empty(&client->waiting) &&
+           CONTAINER_OF(client->waiting.head, struct zk_pending, link)->submission.bulk &&
            backend->in_contact(backend->context);
 }
 
+static bool came_long_before(struct fifo_link *request, uint64_t time_ns)
+{
+    return time_ns >= CONTAINER_OF(request, struct zk_pending, link)->heard_ns + IDLE_NS;
+}
+
 // Clients recognise the reply to a ping by its xid, so it may overtake other replies.
+static void pong(struct zk_client *client, uint64_t asked_ns)
+{
+    struct jute_reply reply = jute_reply_begin(&client->out, PING_XID, client->zxid, ZK_OK);
+
+    jute_reply_end(&reply);
+    zk_client_count_reply(client, asked_ns);
+}
+
+// A client that only waits for its bulk would time out if its ping waited too.
 static enum zk_progress ping(struct zk_client *client, const struct zk_call *call)
 {
-    if (call->xid != PING_XID || !waits_for_bulk(client))
+    if (call->xid != PING_XID || !waits_for_bulk(client) ||
+        !came_long_before(client->waiting.tail, client->asked_ns))
         return answer(client, call, ZK_OK, false);
-    struct jute_reply reply = jute_reply_begin(&client->out, call->xid, client->zxid, ZK_OK);
-    jute_reply_end(&reply);
-    zk_client_count_reply(client, client->asked_ns);
+    pong(client, client->asked_ns);
     return ZK_CONTINUES;
+}
+
+// A reply makes the client trust its session. So only fresh input gets one: it has renewed that.
+bool zk_conversation_reassure(struct zk_client *client, uint64_t now_ns)
+{
+    uint64_t timeout_ns = client->timeout_ms * UINT64_C(1000000);
+
+    if (client->heard_ns < client->replied_ns + timeout_ns / 3 ||
+        now_ns > client->heard_ns + timeout_ns / 6 || !waits_for_bulk(client) ||
+        !came_long_before(client->waiting.head, client->heard_ns))
+        return false;
+    pong(client, client->heard_ns);
+    return true;
 }
 
 // ---- Barriers ----------------------------------------------------------------------------------
@@ -379,16 +401,6 @@ static enum zk_progress refuse_change(struct zk_client *client, const struct zk_
     return answer(client, call, ZK_NO_AUTH, false);
 }
 
-// Returns whether the change needs no space, so that a node with a full disk accepts it.
-static bool only_deletes(const struct zk_written *written, int32_t type)
-{
-    for (size_t i = 0; type == ZK_MULTI && i < written->ops.length; i++) {
-        if (written->ops.data[i] != ZK_DELETE && written->ops.data[i] != ZK_CHECK)
-            return false;
-    }
-    return type == ZK_DELETE || type == ZK_MULTI;
-}
-
 // `view` is needed only for a change of a quota.
 static enum zk_progress change(struct zk_client *client, struct zk_call *call, struct view *view)
 {
@@ -417,7 +429,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
     if (pending->error != ZK_OK || command.length == 0) // an empty multi, or see quotas.h
         zk_queue_add_done(client, pending);
     else
-        zk_queue_submit(client, pending, &command, only_deletes(&pending->written, call->type));
+        zk_queue_submit(client, pending, &command);
     buffer_deinit(&command);
     return ZK_CONTINUES;
 }
@@ -514,7 +526,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
 static void submit_join(struct zk_client *client, struct buffer *command)
 {
     if (client->phase == ZK_JOINING)
-        zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), command, true);
+        zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), command);
     buffer_deinit(command);
 }
 

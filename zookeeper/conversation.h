@@ -14,6 +14,9 @@
 enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view);
 // Handles the completion of the client's read barrier.
 void zk_conversation_pass(struct zk_client *client);
+// A busy client sends no ping. If its requests have waited behind its bulk for a third of its
+// timeout, it gets the reply to one all the same. Returns whether that has happened now.
+bool zk_conversation_reassure(struct zk_client *client, uint64_t now_ns);
 // Returns whether the input buffer has room, so that the socket should be read.
 bool zk_conversation_wants_input(const struct zk_client *client);
 // Called when the connection ends. A session that an anonymous client has opened ends with it, so

@@ -138,7 +138,7 @@ static void complete(struct submission *submission, enum error error, struct blo
 
 // The submission has no deadline, because later ones must not overtake one that has to wait.
 void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
-                     const struct buffer *command, bool shrinks)
+                     const struct buffer *command)
 {
     const struct zk_ports *ports = client->ports;
     const struct requester *requester = &client->identity.principal.requester;
@@ -147,7 +147,6 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
     pending->submission =
         (struct submission){.command = blob_copy(command->data, command->length),
                             .deadline_ns = UINT64_MAX,
-                            .shrinks = shrinks,
                             .bulk = client->submitted_bytes > SUBMISSION_SMALL_BYTES,
                             .client = submission_client(requester),
                             .connection = (uintptr_t)client,
@@ -171,7 +170,7 @@ void zk_queue_close_session(struct zk_client *client, int32_t xid)
     zk_write_op(&writer, &op, &command);
     pending->last = client->ignores_input = true;
     client->is_new = false; // do not close the session a second time
-    zk_queue_submit(client, pending, &command, true);
+    zk_queue_submit(client, pending, &command);
     buffer_deinit(&command);
 }
 

@@ -6,9 +6,9 @@
 
 // Allocates a pending request. Its reply has a body only if `type` is above 0.
 struct zk_pending *zk_queue_new(struct zk_client *client, int32_t xid, int32_t type);
-// Submits a command and queues its request. `shrinks`: see struct submission.
+// Submits a command and queues its request.
 void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
-                     const struct buffer *command, bool shrinks);
+                     const struct buffer *command);
 // Queues a request that needs no command. It is answered immediately if the queue is empty.
 void zk_queue_add_done(struct zk_client *client, struct zk_pending *pending);
 bool zk_queue_is_full(const struct zk_client *client);

@@ -630,6 +630,8 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             zk_client_hear(client, now_ns);
         if (age_ms > client->timeout_ms * thirds / 3 || zk_identity_is_outdated(&client->identity))
             lose(worker, client);
+        else if (zk_conversation_reassure(client, now_ns))
+            touch(worker, client);
     }
     worker->checks = !LIST_EMPTY(&worker->clients); // notice the revoked token of an idle client
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;

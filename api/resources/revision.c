@@ -43,7 +43,7 @@ void revision_submit(struct request *request, struct buffer *encoded, request_st
     struct buffer body = request->body;
 
     request->body = (struct buffer){0};
-    submit_command(request, encoded, false, finish);
+    submit_command(request, encoded, finish);
     request->body = body;
 }
 

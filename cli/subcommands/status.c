@@ -17,10 +17,10 @@ static const char *trouble_of(struct json_object *member)
 {
     if (json_flag(member, "state_differs"))
         return "its state differs from that of the node that replied";
-    if (json_flag(member, "disk_full"))
-        return "its disk is nearly full: it takes only reads and deletes";
     if (!json_flag(member, "ready"))
         return json_text(member, "reason");
+    if (json_flag(member, "disk_full"))
+        return "its disk is nearly full, or it has reached --map-size";
     return json_flag(member, "certificate_expired") ? "a certificate has expired" : NULL;
 }
 
@@ -91,6 +91,10 @@ static void print_summary(struct json_object *cluster, bool well)
 
     if (leader == 0)
         puts("No node leads: nothing can be written.");
+    else if (json_flag(cluster, "full"))
+        printf("Node %" PRId64
+               " leads, but the cluster is full: it takes only reads and deletes.\n",
+               leader);
     else if (json_number(cluster, "voters") == 1)
         printf("Node %" PRId64 " serves alone.\n", leader);
     else

@@ -69,11 +69,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: one flush in a hundred takes {{ $value }} s on {{ $labels.instance }}"
+      - alert: CurlewClusterFull
+        expr: max by (job, cluster) (curlew_cluster_full) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: the cluster is full and serves only reads and deletes"
       - alert: CurlewDiskFull
         expr: curlew_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} is short of disk space and serves only reads and deletes"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} is short of disk space"
       - alert: CurlewDiskDamaged
         expr: curlew_disk_damaged == 1
         labels: {severity: warning}

@@ -15,10 +15,10 @@
 #include "base/condition.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "server/catchup/growth.h"
 #include "server/catchup/retention.h"
 #include "server/host/fatal.h"
-#include "server/host/database_space.h"
+#include "server/room/growth.h"
+#include "server/room/measure.h"
 #include "storage/durable/checkpoint_transfer.h"
 
 enum {
@@ -31,9 +31,7 @@ enum {
     CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
     DOWNLOAD_MAX_S = 3600,
-    RELIEF_BYTES = 1 << 20, // freeing less is not worth losing the older checkpoint
-    RELIEF_PART = 8, // a checkpoint that does not end a shortage must free this part of itself
-    STUCK_MS = 1000, // old values are dropped after writes were refused for so long
+    STUCK_MS = 1000, // old values are dropped after the node was full for so long
 };
 
 struct maintenance {
@@ -44,19 +42,20 @@ struct maintenance {
     pthread_mutex_t kept;             // held briefly; taken after `files`
     struct retention retention;       // under `kept`, but `newest` and `older` belong to the thread
     atomic_uint_fast64_t newest_slot; // for other threads
-    struct space space;
-    uint64_t peak_bytes;               // the largest estimate for a checkpoint since the newest one
-    uint64_t roomy_ns;                 // time of the last check at which writes were accepted
-    uint64_t checked_ns;               // time of the last check
-    uint64_t no_room_ns;               // no checkpoint is tried before this time
-    bool newest_is_damaged;            // the newest checkpoint is known to be damaged
-    atomic_uint_fast64_t renewed;      // slot passed to maintenance_renew; 0: none
-    atomic_bool damaged;               // a damaged file was found
-    atomic_uint_fast64_t disk_reserve; // as of the last check
-    uint64_t unreleased_bytes;         // free pages that the last release_free_pages has left
-    struct checkpoint_pace pace;       // of the checkpoint that is being written
-    struct growth growth;              // of the database during that checkpoint
-    bool is_reading;                   // that checkpoint's view is open
+    struct room_meter meter;
+    struct room room;             // as of the last check
+    uint64_t peak_bytes;          // the largest estimate for a checkpoint since the newest one
+    uint64_t roomy_ns;            // time of the last check that found room
+    uint64_t checked_ns;          // time of the last check
+    uint64_t no_room_ns;          // no checkpoint is tried before this time
+    bool newest_is_damaged;       // the newest checkpoint is known to be damaged
+    atomic_uint_fast64_t renewed; // slot passed to maintenance_renew; 0: none
+    atomic_bool damaged;          // a damaged file was found
+    atomic_uint_fast64_t left_by_exports; // as of the last check
+    uint64_t unreleased_bytes;            // free pages that the last release_free_pages has left
+    struct checkpoint_pace pace;          // of the checkpoint that is being written
+    struct growth growth;                 // of the database during that checkpoint
+    bool is_reading;                      // that checkpoint's view is open
     bool cancelled;          // the last one was cancelled because the database grew too much
     struct download *served; // the file open for downloads; NULL: none
     uint64_t served_until_ns;
@@ -147,14 +146,6 @@ static bool slows_a_start(struct maintenance *maintenance)
             now.next_id > newest->position.next_id + most);
 }
 
-// A checkpoint that does not fit would take the last free bytes from the journal and the database.
-static bool checkpoint_fits(const struct maintenance *maintenance)
-{
-    const struct space *space = &maintenance->space;
-
-    return !space->disk_full || space->available > space->checkpoint_bytes;
-}
-
 // Returns what a checkpoint would free if it replaced the newest one and the journal since.
 static uint64_t checkpoint_relief(struct maintenance *maintenance)
 {
@@ -173,23 +164,20 @@ static uint64_t checkpoint_relief(struct maintenance *maintenance)
 // would with the old checkpoint, or with the journal of that time.
 static bool has_shrunk(const struct maintenance *maintenance)
 {
-    return maintenance->peak_bytes >= 2 * maintenance->space.checkpoint_bytes + SHRUNK_BYTES;
+    return maintenance->peak_bytes >= 2 * maintenance->room.checkpoint_bytes + SHRUNK_BYTES;
 }
 
 static bool checkpoint_due(struct maintenance *maintenance)
 {
-    const struct space *space = &maintenance->space;
+    const struct room *room = &maintenance->room;
     uint64_t since =
         journal_bytes_since(maintenance->ports.journal, maintenance_newest(maintenance));
 
     if (clock_monotonic_ns() < maintenance->no_room_ns)
         return false;
-    if (space->disk_full || (space->database_full && !space->map_full && space->shares_disk)) {
-        uint64_t relief = checkpoint_relief(maintenance);
-        return checkpoint_fits(maintenance) && relief >= RELIEF_BYTES &&
-               (relief >= space_lacks(space) || relief >= space->checkpoint_bytes / RELIEF_PART);
-    }
-    if (space->journal_full && since >= JOURNAL_SEGMENT_BYTES)
+    if (room_is_disk_short(room))
+        return room_wants_new_checkpoint(room, checkpoint_relief(maintenance));
+    if (room->journal.lacks > 0 && since >= JOURNAL_SEGMENT_BYTES)
         return true;
     return since > journal_limit(maintenance) || has_shrunk(maintenance) ||
            (since > maintenance->settings.checkpoint_journal_bytes && slows_a_start(maintenance));
@@ -197,41 +185,31 @@ static bool checkpoint_due(struct maintenance *maintenance)
 
 static uint64_t check_pause_ns(const struct maintenance *maintenance)
 {
-    return (maintenance->space.near || maintenance->is_reading ? CHECK_NEAR_MS : CHECK_MS) *
+    return (maintenance->room.near || maintenance->is_reading ? CHECK_NEAR_MS : CHECK_MS) *
            1000000ull;
 }
 
 // `written`: the bytes of the next checkpoint that are on the disk already.
 static void check_space(struct maintenance *maintenance, uint64_t written)
 {
-    struct room room = space_check(&maintenance->space, written);
+    struct room *room = &maintenance->room;
 
-    atomic_store(&maintenance->disk_reserve, maintenance->space.disk_reserve);
-    maintenance->peak_bytes = larger(maintenance->peak_bytes, maintenance->space.checkpoint_bytes);
+    room_measure(&maintenance->meter, written, room);
+    atomic_store(&maintenance->left_by_exports, room_left_by_exports(room));
+    maintenance->peak_bytes = larger(maintenance->peak_bytes, maintenance->room.checkpoint_bytes);
     maintenance->checked_ns = clock_monotonic_ns();
-    if (!room.full)
+    if (!room->full)
         maintenance->roomy_ns = maintenance->checked_ns;
-    maintenance->ports.room(maintenance->ports.context, &room);
+    maintenance->ports.room(maintenance->ports.context, room);
 }
 
 static void make_spares(struct maintenance *maintenance)
 {
-    // A full disk needs its space for the checkpoint that will free more. Without spares, the
-    // journal creates a segment itself.
-    if (space_missing_spares(&maintenance->space) == 0 || maintenance->space.disk_full ||
-        maintenance->space.journal_available < JOURNAL_SEGMENT_BYTES)
+    if (!room_wants_spares(&maintenance->room))
         return;
     enum error error = journal_make_spares(maintenance->ports.journal, JOURNAL_SPARES);
     if (error != ERROR_OK && error != ERROR_DISK_FULL)
         fatal_exit("a journal segment could not be created", error);
-}
-
-// Returns whether writes are refused, or soon may be: the journal's half of the disk's spare space
-// (growth.c) is less than another journal_limit.
-static bool is_short_of_room(const struct maintenance *maintenance)
-{
-    return space_is_full(&maintenance->space) ||
-           maintenance->space.disk_spare / 2 < journal_limit(maintenance);
 }
 
 // Without this limit, the journal would grow for ever if checkpoints kept being cancelled.
@@ -245,30 +223,28 @@ static bool is_overdue(const struct maintenance *maintenance)
 
 static void begin_growth(struct maintenance *maintenance)
 {
+    const struct room *room = &maintenance->room;
+    bool is_tight = growth_is_tight(room, journal_limit(maintenance));
     struct growth_start start = {
-        .reserve_bytes = maintenance->space.live_reserve,
-        .disk_bytes =
-            maintenance->settings.tree_on_disk ? maintenance->space.disk_spare : UINT64_MAX,
-        .is_last_resort = is_short_of_room(maintenance) || is_overdue(maintenance),
+        .room = room_measure_database(&maintenance->meter, UINT64_MAX),
+        .reserve_bytes = room_database_reserve(&room->facts),
+        .disk_bytes = room->facts.shares_disk ? room->disk.spare : UINT64_MAX,
+        .is_last_resort = is_tight || is_overdue(maintenance),
     };
 
-    if (database_space_read(maintenance->ports.live, UINT64_MAX, &start.room) != ERROR_OK)
-        fatal_exit("the free space of the database could not be read", ERROR_IO);
     maintenance->growth = growth_begin(&start);
-    maintenance->space.view_yields = !start.is_last_resort;
-    maintenance->pace.hurry = maintenance->cancelled || is_short_of_room(maintenance);
+    maintenance->meter.known.view_yields = !start.is_last_resort;
+    maintenance->pace.hurry = maintenance->cancelled || is_tight;
     maintenance->cancelled = false;
 }
 
 // Returns whether the checkpoint's view can stay open.
 static bool check_growth(struct maintenance *maintenance)
 {
-    struct state_room room;
-
-    if (database_space_read(maintenance->ports.live, maintenance->growth.comfortable_bytes,
-                            &room) != ERROR_OK)
-        fatal_exit("the free space of the database could not be read", ERROR_IO);
+    struct state_room room =
+        room_measure_database(&maintenance->meter, maintenance->growth.comfortable_bytes);
     enum growth_advice advice = growth_advise(&maintenance->growth, &room);
+
     maintenance->pace.hurry |= advice == GROWTH_HURRY;
     maintenance->cancelled = advice == GROWTH_GIVE_UP;
     return !maintenance->cancelled;
@@ -332,7 +308,7 @@ static enum error copy_state(struct maintenance *maintenance, struct checkpoint_
     if (view_position(live.view)->applied > 0)
         error = checkpoint_draft(maintenance->ports.disk, &maintenance->ports.identity, live.view,
                                  &maintenance->pace, draft);
-    maintenance->is_reading = maintenance->space.view_yields = false;
+    maintenance->is_reading = maintenance->meter.known.view_yields = false;
     live_release(maintenance->ports.live, &live);
     return error;
 }
@@ -411,7 +387,7 @@ static void renew(struct maintenance *maintenance)
     paxos_slot none = 0;
     if ((slot > maintenance_newest(maintenance) || maintenance->newest_is_damaged ||
          (slot > 0 && verify_newest(maintenance) == ERROR_CORRUPT)) &&
-        (!checkpoint_fits(maintenance) || !write_checkpoint(maintenance)))
+        (!room_fits_checkpoint(&maintenance->room) || !write_checkpoint(maintenance)))
         atomic_compare_exchange_strong(&maintenance->renewed, &none, slot); // retry later
 }
 
@@ -423,7 +399,7 @@ static void drop_older_checkpoint(struct maintenance *maintenance)
     paxos_slot slot = maintenance_newest(maintenance);
     uint64_t bytes = superfluous_bytes(maintenance);
 
-    if (bytes < RELIEF_BYTES || verify_newest(maintenance) != ERROR_OK)
+    if (bytes < ROOM_RELIEF_BYTES || verify_newest(maintenance) != ERROR_OK)
         return;
     log_write(LOG_WARNING, "disk space is low: only the newest checkpoint is kept",
               "slot=%" PRIu64 " freed_bytes=%" PRIu64, slot, bytes);
@@ -439,7 +415,7 @@ static void release_free_pages(struct maintenance *maintenance)
 
     if (live_room(live, UINT64_MAX, &room) != ERROR_OK)
         return;
-    if (room.reusable_bytes >= maintenance->unreleased_bytes + RELIEF_BYTES) {
+    if (room.reusable_bytes >= maintenance->unreleased_bytes + ROOM_RELIEF_BYTES) {
         if (live_release_free_pages(live) && live_room(live, UINT64_MAX, &room) == ERROR_OK)
             maintenance->unreleased_bytes = room.reusable_bytes;
     } else if (room.reusable_bytes < maintenance->unreleased_bytes) {
@@ -450,34 +426,32 @@ static void release_free_pages(struct maintenance *maintenance)
 // Old values go last, and only if that ends the shortage.
 static void make_room(struct maintenance *maintenance)
 {
-    struct space *space = &maintenance->space;
+    const struct room *room = &maintenance->room;
 
-    if (!space_is_full(space))
+    if (!room->full)
         return;
-    if (space->disk_full && space->shares_disk)
+    if (room_wants_free_pages(room))
         release_free_pages(maintenance);
-    if (space->disk_full || space->journal_full ||
-        (space->database_full && !space->map_full && space->shares_disk))
+    if (room_wants_one_checkpoint(room))
         drop_older_checkpoint(maintenance);
     check_space(maintenance, 0);
     if (maintenance->checked_ns - maintenance->roomy_ns < STUCK_MS * 1000000ull ||
         checkpoint_due(maintenance))
         return;
-    uint64_t kept = space_old_bytes_to_keep(space, checkpoint_relief(maintenance));
+    uint64_t kept = room_old_bytes_to_keep(room, checkpoint_relief(maintenance));
     if (kept != UINT64_MAX) {
         maintenance->roomy_ns = maintenance->checked_ns;
         maintenance->ports.drop_old(maintenance->ports.context, kept);
     }
 }
 
-// The margin is for other callers that ask at the same time.
 bool maintenance_has_room(const struct maintenance *maintenance, uint64_t bytes)
 {
     struct disk *disk = maintenance->ports.disk;
-    uint64_t reserve = atomic_load(&maintenance->disk_reserve), available;
+    uint64_t available;
 
     return disk->operations->free_bytes(disk, "", &available) == ERROR_OK &&
-           available >= reserve + reserve / 4 + bytes;
+           available >= atomic_load(&maintenance->left_by_exports) + bytes;
 }
 
 bool maintenance_has_seen_damage(const struct maintenance *maintenance)
@@ -512,7 +486,7 @@ static bool takes_room(struct maintenance *maintenance, const struct download *d
 static void expire_download(struct maintenance *maintenance)
 {
     if (maintenance->served != NULL &&
-        ((maintenance->space.disk_full && takes_room(maintenance, maintenance->served)) ||
+        ((maintenance->room.disk.lacks > 0 && takes_room(maintenance, maintenance->served)) ||
          !download_is_shared(maintenance->served) ||
          clock_monotonic_ns() >= maintenance->served_until_ns))
         revoke_download(maintenance);
@@ -552,7 +526,7 @@ static enum error serve_newest(struct maintenance *maintenance, const struct dow
     enum error error = open_newest(maintenance, wait, &download);
 
     if (error == ERROR_OK && download == NULL) {
-        if (!checkpoint_fits(maintenance))
+        if (!room_fits_checkpoint(&maintenance->room))
             return ERROR_DISK_FULL;
         if (!write_checkpoint(maintenance) || maintenance_newest(maintenance) < wait->applied)
             return atomic_load(&maintenance->draining) ? ERROR_DRAINING : ERROR_DISK_FULL;
@@ -656,11 +630,11 @@ struct maintenance *maintenance_start(const struct maintenance_settings *setting
 
     maintenance->settings = *settings;
     maintenance->ports = *ports;
-    maintenance->space = (struct space){.disk = ports->disk,
-                                        .journal = ports->journal,
-                                        .live = ports->live,
-                                        .reserve_bytes = settings->disk_reserve_bytes,
-                                        .shares_disk = settings->tree_on_disk};
+    maintenance->meter = (struct room_meter){
+        .disk = ports->disk,
+        .journal = ports->journal,
+        .live = ports->live,
+        .known = {.reserve = settings->disk_reserve_bytes, .shares_disk = settings->tree_on_disk}};
     maintenance->roomy_ns = clock_monotonic_ns();
     maintenance->retention = (struct retention){.newest = *newest, .older = older};
     maintenance->renewed = settings->unverified ? newest->position.applied + 1 : 0;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/metrics.h"
-#include "server/catchup/space.h"
+#include "server/room/rules.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/journal.h"
 #include "storage/view/live.h"
@@ -18,7 +18,7 @@ enum { SHRUNK_BYTES = 1 << 20 }; // a member needs three times the size of a che
 struct maintenance_settings {
     uint64_t checkpoint_journal_bytes; // journal growth that makes a checkpoint due
     uint64_t checkpoint_changes;       // fewer changes never make a checkpoint due early
-    uint64_t disk_reserve_bytes;       // see struct space
+    uint64_t disk_reserve_bytes;       // see struct room_facts
     bool tree_on_disk;                 // the database and the checkpoints share a file system
     // Neither the database nor the newest checkpoint has been verified. Another checkpoint is
     // written soon, which checks the rows.

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "server/catchup/transfer_frame.h"
+#include "server/room/rules.h"
 
 enum {
     PEERS_MAX = PAXOS_VOTERS_MAX + PAXOS_LEARNERS_MAX,
@@ -20,7 +21,6 @@ enum {
     PAUSE_SILENCES = 16,
     // Time in silence_ns to install a checkpoint before a later one is accepted.
     SETTLE_SILENCES = 4,
-    TREE_RATE = 2, // a loaded database is at most this many times the size of its checkpoint
 };
 
 #define IDLE_NS (IDLE_SECONDS * UINT64_C(1000000000))
@@ -369,21 +369,20 @@ static enum error has_room(const struct transfer *transfer, paxos_slot slot, uin
                            uint64_t missing, bool *enough)
 {
     struct disk *disk = transfer->settings.disk;
-    uint64_t for_file = transfer->settings.reserve_bytes + missing;
-    uint64_t for_tree = for_file + TREE_RATE * bytes;
+    struct room_need need = room_for_transfer(transfer->settings.reserve_bytes, bytes, missing);
     uint64_t disk_free = 0;
     uint64_t tree_free = 0;
 
     enum error error = disk->operations->free_bytes(disk, "", &disk_free);
     if (error == ERROR_OK)
         error = transfer->ports.database_space(transfer->ports.context, &tree_free);
-    bool disk_short = disk_free < for_file;
-    *enough = !disk_short && tree_free >= for_tree;
+    bool disk_short = disk_free < need.disk;
+    *enough = !disk_short && tree_free >= need.database;
     if (error == ERROR_OK && !*enough)
         log_write(LOG_WARNING, "not enough space to receive and load the checkpoint of a peer",
                   "slot=%" PRIu64 " bytes=%" PRIu64 " free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
                   slot, bytes, disk_short ? disk_free : tree_free,
-                  disk_short ? for_file : for_tree);
+                  disk_short ? need.disk : need.database);
     return error;
 }
 

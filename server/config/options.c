@@ -154,7 +154,7 @@ static const struct option_row rows[] = {
         "size of the database at which writes are refused; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
         "space to keep free, in addition to what the journal and the next checkpoint need; with "
-        "less, the node serves only reads and deletes. Also applies to the database, whose file "
+        "less, the node counts as full. Also applies to the database, whose file "
         "system keeps at least the room for the largest delete"),
     ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
         1024 * GIB, "BYTES",

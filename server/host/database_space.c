@@ -9,10 +9,8 @@
 #include "storage/view/timeline.h"
 
 enum {
-    BEYOND_BYTES = 1 << 30,     // more than the largest transaction
-    UNDER_WAY_BYTES = 12 << 20, // writes that were accepted before the limit was reached
-    PAGE_BYTES = 4096,
-    CHANGED_BYTES = 40 << 20, // a page for each znode, by the default of --max-transaction-nodes
+    BEYOND_BYTES = 1 << 30,       // more than the largest transaction
+    UNDER_WAY_BYTES = 12 << 20,   // writes that were accepted before the limit was reached
     WORTH_DROPPING_BYTES = 50000, // less is shown as 0.0 MB
 };
 
@@ -72,34 +70,13 @@ enum error database_usage_read(struct view *view, struct database_usage *usage)
     return error;
 }
 
-static uint64_t copies_of(const struct database_usage *usage, uint64_t replaced)
-{
-    uint64_t bytes = smaller(replaced, PAST_BYTES_MAX) +
-                     smaller(replaced, (uint64_t)usage->recorded * PAST_BYTES_MAX);
-
-    return bytes + bytes / 16; // with their keys
-}
-
-// A transaction cannot reuse the pages that it frees. So it needs new ones for all that it adds to
-// the histories, and for each page that it changes. Even small znodes can have long paths and
-// access lists, so each counts as a page. But that alone must not make a small file system useless.
-uint64_t database_transaction_bytes(const struct database_usage *usage, uint64_t disk_bytes)
-{
-    const uint64_t pages = usage->znodes * PAGE_BYTES;
-    uint64_t of_values = copies_of(usage, usage->znode_bytes);
-    uint64_t worst = copies_of(usage, usage->znode_bytes + pages) +
-                     smaller(pages / 2, HISTORY_BYTES_MAX) +
-                     smaller(2 * smaller(pages, usage->znode_bytes), CHANGED_BYTES);
-
-    worst = smaller(worst, disk_bytes / 2);
-    return worst > of_values ? worst : of_values;
-}
-
-void database_usage_describe(const struct database_usage *usage, char text[DATABASE_USAGE_TEXT_MAX])
+void database_usage_describe(const struct database_usage *usage, bool advises,
+                             char text[DATABASE_USAGE_TEXT_MAX])
 {
     const char *remedy = "";
 
-    if (usage->recorded > 0 && usage->old_bytes >= WORTH_DROPPING_BYTES)
+    if ((usage->recorded > 0 || (advises && usage->can_erase)) &&
+        usage->old_bytes >= WORTH_DROPPING_BYTES)
         remedy = usage->can_erase ? "; `curlew api DELETE /v1/old-changes` drops the old values"
                                   : "; DELETE /v1/history/PATH drops a recorded history";
     snprintf(text, DATABASE_USAGE_TEXT_MAX,

@@ -26,10 +26,8 @@ struct database_usage {
 };
 // Errors: CORRUPT, IO.
 enum error database_usage_read(struct view *view, struct database_usage *usage);
-// Returns the room that the largest transaction on these znodes needs, even if it only deletes.
-// `disk_bytes` is the size of the file system.
-uint64_t database_transaction_bytes(const struct database_usage *usage, uint64_t disk_bytes);
 // Describes the usage for people, with the command that frees old values if the nodes will not.
+// They never do with a recorded history; set `advises` for other reasons.
 enum { DATABASE_USAGE_TEXT_MAX = 160 };
-void database_usage_describe(const struct database_usage *usage,
+void database_usage_describe(const struct database_usage *usage, bool advises,
                              char text[DATABASE_USAGE_TEXT_MAX]);

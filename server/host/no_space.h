@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lets a thread wait instead of ending the process when a disk has no free byte. The reserves
-// normally prevent that (server/catchup/space.h), but other programs and other nodes can use them
+// normally prevent that (server/room/rules.h), but other programs and other nodes can use them
 // up. To the cluster, a waiting node looks like one whose disk hangs.
 #pragma once
 

@@ -309,7 +309,8 @@ static void fill_lags(struct node_status *status)
         status->members[i].lag_zxids = highest - status->members[i].zxid;
 }
 
-// Spares do not count for `tolerates`, because no quorum depends on them.
+// Spares do not count for `tolerates`, because no quorum depends on them. Nor do full voters:
+// a quorum that needs one refuses writes.
 static void fill_links(const struct node_facts *facts, const struct core_loop_status *loop,
                        struct node_status *status)
 {
@@ -318,7 +319,7 @@ static void fill_links(const struct node_facts *facts, const struct core_loop_st
 
     for (size_t i = 0; i < status->member_count; i++) {
         const struct member_status *member = &status->members[i];
-        if (!member->spare && member->reason[0] == '\0')
+        if (!member->spare && member->reason[0] == '\0' && !member->disk_full)
             ready.node[ready.count++] = member->id;
         for (size_t j = i + 1; j < status->member_count; j++) {
             struct missing_link link = {member->id, status->members[j].id};
@@ -326,7 +327,7 @@ static void fill_links(const struct node_facts *facts, const struct core_loop_st
                 status->missing_links[status->missing_link_count++] = link;
         }
     }
-    if (status->leader != 0)
+    if (status->leader != 0 && !status->cluster_full)
         status->tolerates = links_tolerated(&links, &ready, status->voters / 2 + 1);
 }
 
@@ -334,7 +335,7 @@ static bool has_spare(const struct node_facts *facts, const struct node_status *
 {
     for (size_t i = 0; i < status->member_count; i++) {
         if (status->members[i].spare && status->members[i].reason[0] == '\0' &&
-            facts->members.row[i].wish <= MEMBER_ALWAYS_VOTES)
+            !status->members[i].disk_full && facts->members.row[i].wish <= MEMBER_ALWAYS_VOTES)
             return true;
     }
     return false;
@@ -439,6 +440,7 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
                                    .draining = facts->draining,
                                    .alone = facts->alone,
                                    .disk_full = facts->disk_full,
+                                   .cluster_full = facts->cluster_full,
                                    .damaged = facts->damaged};
     memcpy(status->cluster, facts->identity->cluster, sizeof status->cluster);
     node_status_reason(facts, loop, status->reason);

@@ -15,7 +15,7 @@ struct node_facts {
     uint64_t heartbeat_us; // --heartbeat
     bool draining;
     bool alone; // no node can join
-    bool disk_full;
+    bool disk_full, cluster_full;
     bool waits_for_space;      // see server/host/no_space.h
     bool damaged;              // a damaged file was found
     bool closed;               // clients need a token on this node

@@ -63,9 +63,14 @@ static bool pause_or_stop(struct voter_change *voter_change, uint64_t pause_ms)
 
 // ---- Input for the voter rules ------------------------------------------------------------------
 
-static bool is_fit(const struct member_status *member)
+static struct voter_rules_observation observation_of(const struct member_status *member,
+                                                     bool cluster_full)
 {
-    return member->reason[0] == '\0' && !member->disk_full && member->lag_slots < LAG_SLOTS;
+    bool works = member->reason[0] == '\0' && member->lag_slots < LAG_SLOTS;
+
+    return (struct voter_rules_observation){.node = member->id,
+                                            .caught_up = works && !member->disk_full,
+                                            .suffices = works && member->disk_full && cluster_full};
 }
 
 static void observe(struct voter_change *voter_change, const struct node_status *status,
@@ -77,8 +82,7 @@ static void observe(struct voter_change *voter_change, const struct node_status 
         voter_change->watch = (struct voter_rules_watch){0};
     voter_change->ballot = status->ballot;
     for (size_t i = 0; i < status->member_count; i++)
-        observations[i] = (struct voter_rules_observation){
-            .node = status->members[i].id, .caught_up = is_fit(&status->members[i])};
+        observations[i] = observation_of(&status->members[i], status->cluster_full);
     voter_rules_observe(&voter_change->watch, observations, status->member_count, now_ns);
 }
 

@@ -44,6 +44,7 @@ void voter_rules_observe(struct voter_rules_watch *watch,
         const struct voter_rules_seen *known = voter_rules_seen(&before, observations[i].node);
         struct voter_rules_seen *seen = &watch->seen[i];
         seen->node = observations[i].node;
+        seen->suffices = observations[i].suffices;
         if (known == NULL)
             continue;
         seen->caught_up_ns = observations[i].caught_up ? known->caught_up_ns + passed_ns : 0;
@@ -64,6 +65,7 @@ void voter_rules_compare(const struct voter_rules_watch *watch, const struct mem
             .votes = row->role == MEMBER_VOTER,
             .caught_up = voter_rules_is_caught_up(seen),
             .coming = !voter_rules_is_caught_up(seen) && seen != NULL && seen->caught_up_ns > 0,
+            .suffices = seen != NULL && seen->suffices,
             .replaces = before != NULL ? before->node : 0,
             .lost_ns = seen != NULL ? seen->lost_ns : 0};
     }
@@ -157,16 +159,25 @@ static bool must_wait(struct voter_rules_step *step)
     return first;
 }
 
+static uint32_t working(const struct voter_rules_view *view)
+{
+    uint32_t set = caught_up(view);
+
+    for (size_t i = 0; i < view->count; i++)
+        set |= view->member[i].suffices ? bit(i) : 0;
+    return set;
+}
+
 static void explain_risk(const struct voter_rules_view *view, uint32_t next,
                          struct voter_rules_step *step)
 {
     if (!must_wait(step))
         return;
-    step->node = first_of(view, next & ~caught_up(view))->node;
+    step->node = first_of(view, next & ~working(view))->node;
     snprintf(step->reason, sizeof step->reason,
              "node %u is not caught up: of the %zu voters after the change only %zu would be "
              "caught up, and %zu are needed",
-             (unsigned)step->node, size_of(next), size_of(next & caught_up(view)),
+             (unsigned)step->node, size_of(next), size_of(next & working(view)),
              size_of(next) / 2 + 1);
 }
 
@@ -175,7 +186,7 @@ static bool change_to(const struct voter_rules_view *view, uint32_t next,
                       struct voter_rules_step *step)
 {
     ASSERT(next != 0 && size_of(next) <= PAXOS_VOTERS_MAX);
-    if (2 * size_of(next & caught_up(view)) <= size_of(next)) {
+    if (2 * size_of(next & working(view)) <= size_of(next)) {
         explain_risk(view, next, step);
         return false;
     }

@@ -12,7 +12,8 @@
 // 5. A new node at the address of a member replaces that member as soon as it is caught up, because
 //    the old member cannot be there too. The old member is then removed. If it returns before that,
 //    the new node is removed instead.
-// 6. No step is taken after which fewer than a majority of the voters would be caught up.
+// 6. No step is taken after which fewer than a majority of the voters would be caught up. A full
+//    node is not caught up, but counts here if the cluster is full already.
 // 7. The caller must delay the next step until the voters of this one have decided an entry.
 #pragma once
 
@@ -25,6 +26,7 @@ enum { VOTER_RULES_REASON_MAX = 200 };
 struct voter_rules_observation {
     uint16_t node;
     bool caught_up; // caught up at this moment
+    bool suffices;  // it works in a full cluster: see rule 6
 };
 
 // The observations so far. They start again from zero after a long gap between two of them, because
@@ -36,6 +38,7 @@ struct voter_rules_watch {
         uint16_t node;
         uint64_t caught_up_ns; // how long it has been continuously fit to vote
         uint64_t lost_ns;      // how long it has not been caught up; reset once it is
+        bool suffices;
     } seen[PAXOS_NODES_MAX];
 };
 
@@ -57,6 +60,7 @@ struct voter_rules_member {
     bool votes;
     bool caught_up;    // caught up, by voter_rules_is_caught_up
     bool coming;       // will be caught up soon, unless it fails
+    bool suffices;     // counts for rule 6 although it is full
     uint16_t replaces; // rule 5: the member that it replaces; 0: none
     uint64_t lost_ns;
 };

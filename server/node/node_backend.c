@@ -24,6 +24,15 @@ void node_submit(void *context, struct submission *submission)
     core_loop_submit(node->loop, submission);
 }
 
+// A node that waits for space could pass a write on, but would not learn its outcome.
+static void submit(void *context, struct submission *submission)
+{
+    if (node_room_is_left_behind(context))
+        submission->complete(submission, ERROR_BEHIND, NULL);
+    else
+        node_submit(context, submission);
+}
+
 static void submit_all(void *context, struct fifo *submissions)
 {
     struct node *node = context;
@@ -44,6 +53,8 @@ static void read_later(void *context, struct read_wait *wait)
 
     if (wait->renew != 0)
         session_expiry_renew(node->session_expiry, wait);
+    else if (wait->barrier && wait->ids[0] == 0 && node_room_is_left_behind(node))
+        wait->complete(wait, ERROR_BEHIND);
     else if (wait->barrier && wait->leader == 0 && wait->wish.format == 0)
         core_loop_read(node->loop, wait);
     else
@@ -136,6 +147,7 @@ struct node_facts node_facts(struct node *node)
                                .draining = atomic_load(&node->draining),
                                .alone = node_is_alone(node),
                                .disk_full = atomic_load(&node->room.full),
+                               .cluster_full = atomic_load(&node->room.cluster_full),
                                .waits_for_space = no_space_is_stuck(),
                                .damaged = maintenance_has_seen_damage(node->maintenance),
                                .closed = node->access_setup.access_mode.closed,
@@ -235,7 +247,7 @@ bool node_awaits_first_switch(void *context)
 struct backend node_backend(struct node *node)
 {
     return (struct backend){.context = node,
-                            .submit = node_submit,
+                            .submit = submit,
                             .submit_all = submit_all,
                             .status = status,
                             .read_at_once = read_at_once,

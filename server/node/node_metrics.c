@@ -41,8 +41,10 @@ static void write_identity(struct buffer *text, const struct node *node,
     exposition_number(text, "curlew_build_info", "version=\"" PACKAGE_VERSION "\"", 1);
     exposition_gauge(text, "curlew_node_id", "Number of this node.", now->node);
     exposition_gauge(text, "curlew_ready", "Whether /readyz answers 200.", now->serving);
-    exposition_gauge(text, "curlew_disk_full", "Whether only reads and deletes are served.",
+    exposition_gauge(text, "curlew_disk_full", "Whether this node is short of space.",
                      now->disk_full);
+    exposition_gauge(text, "curlew_cluster_full", "Whether only reads and deletes are served.",
+                     now->cluster_full);
     exposition_gauge(text, "curlew_disk_damaged",
                      "Whether a file was found damaged or unreadable since the node started.",
                      now->damaged);

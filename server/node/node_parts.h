@@ -80,6 +80,7 @@ struct node_room {
     pthread_mutex_t lock; // guards `checked`
     struct room checked;
     atomic_bool full, map_full;
+    atomic_bool cluster_full, drops_old;  // see server/room/fullness.h
     atomic_uint full_node;                // the last one for which writes were refused
     atomic_uint_fast64_t disk_free_bytes; // UINT64_MAX: not measured yet
     uint64_t decided;                     // core loop only
@@ -270,5 +271,7 @@ void node_drop_old(void *context, uint64_t kept_bytes);
 void node_room_update(struct node *node);
 // Returns the bytes of commands that this node can still take before it is full.
 uint64_t node_room_spare_bytes(const struct node *node);
+// Returns whether this node waits for space while the others go on. Thread: any.
+bool node_room_is_left_behind(const struct node *node);
 // Implements `explain_full` of struct backend.
 void node_room_explain(void *context, char *text, size_t size);

@@ -4,6 +4,7 @@
 #include "server/host/fatal.h"
 #include "server/host/memory_limit.h"
 #include "server/node/node_parts.h"
+#include "server/sessions/expiry_log.h"
 
 // ---- Ports of the replica ----------------------------------------------------------------------
 
@@ -89,11 +90,13 @@ static void wake(void *context)
     core_loop_wake_sessions(node->loop);
 }
 
-static void expired(void *context)
+static void expired(void *context, const struct session_info *session, uint32_t ephemerals,
+                    uint64_t zxid)
 {
     struct node *node = context;
 
     counter_add(&node->metrics.expirations, 1);
+    expiry_log(node->live, session, ephemerals, zxid);
 }
 
 struct session_expiry_ports node_session_ports(struct node *node)

@@ -232,7 +232,7 @@ bool bulk_window_admits(const struct bulk_window *window, const struct submissio
     if (submission->heavy && window->heavy[window->heavy_count % BULK_HEAVY] > window->oldest)
         return false;
     if (window->has_room_limit && window->used >= window->room_bytes && submission->bulk &&
-        !submission->shrinks)
+        submission_stores_data(submission))
         return false;
     if (window->faded_ns < window->lifted_until_ns)
         return true;

@@ -72,7 +72,7 @@ struct bulk_window {
     uint64_t most_per_ms;        // limit for the sake of a voter that is out of step; 0: none
     uint64_t next_ns;            // when that limit allows the next command
     uint64_t lifted_until_ns;    // there is no limit before this time
-    bool has_room_limit;         // the owner sets these two: see struct replica_room
+    bool has_room_limit;         // the owner sets these two: see replica_set_room
     uint64_t room_bytes;
     enum bulk_gate own_gate; // the owner sets it; it counts while this node leads
     enum bulk_gate gate;     // that of the leader, as of the last update

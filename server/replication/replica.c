@@ -95,7 +95,7 @@ void replica_submit(struct replica *replica, struct submission *submission)
     atomic_fetch_add(&replica->outstanding, 1);
     if (is_too_new(replica, submission->command))
         answer(replica, submission, ERROR_UPGRADE_UNFINISHED, NULL);
-    else if (replica->refuses != NULL && replica->refuses(submission))
+    else if (replica->full && submission_stores_data(submission))
         answer(replica, submission, ERROR_DISK_FULL, NULL);
     else if (!backlog_add(&replica->backlog, submission))
         answer(replica, submission, ERROR_OVERLOADED, NULL);
@@ -453,13 +453,13 @@ void replica_set_spares(struct replica *replica, const struct paxos_spares *spar
 }
 
 // Data sent over the old connection may be lost. If the peer is the leader, commands and reads are
-// resent.
+// resent. The ballot names it even while this node doubts it, as it often does at such a moment.
 void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time now)
 {
     struct paxos_input input = {.type = PAXOS_PEER_UP, .node = node};
 
     replica__step(replica, &input, now);
-    if (replica->status.leader == node) {
+    if (replica->status.leader == node || replica->status.ballot.node == node) {
         replica->sent_ballot = (struct ballot){0};
         read_queue_ask_again(&replica->reads);
     }
@@ -554,16 +554,6 @@ static enum error cause_of_delay(const struct replica *replica, uint64_t now_ns)
     return hangs ? ERROR_BEHIND : ERROR_OVERLOADED;
 }
 
-static bool grows(const struct submission *submission)
-{
-    return !submission->shrinks;
-}
-
-static bool grows_much(const struct submission *submission)
-{
-    return submission->bulk && grows(submission);
-}
-
 static bool is_any(const struct submission *submission)
 {
     (void)submission;
@@ -571,16 +561,16 @@ static bool is_any(const struct submission *submission)
 }
 
 // Waiting submissions are refused too, because they might not fit into the remaining reserve.
-void replica_set_room(struct replica *replica, struct replica_room room)
+void replica_set_room(struct replica *replica, bool full, uint64_t bulk_bytes)
 {
-    static const submission_test tests[] = {[REFUSES_BULK] = grows_much, [REFUSES_GROWTH] = grows};
-    submission_test before = replica->refuses;
+    bool was_full = replica->full;
 
-    replica->refuses = tests[room.refuses];
+    replica->full = full;
     replica->backlog.window.has_room_limit = true;
-    replica->backlog.window.room_bytes = room.bulk_bytes;
-    if (replica->refuses != NULL && replica->refuses != before)
-        answer_each(replica, backlog_take_if(&replica->backlog, replica->refuses), ERROR_DISK_FULL);
+    replica->backlog.window.room_bytes = bulk_bytes;
+    if (full && !was_full)
+        answer_each(replica, backlog_take_if(&replica->backlog, submission_stores_data),
+                    ERROR_DISK_FULL);
 }
 
 void replica_retire(struct replica *replica)
@@ -602,6 +592,10 @@ static void tick_core(struct replica *replica, struct replica_time now)
     struct paxos_input tick = {.type = PAXOS_TICK};
 
     fitness_tick(&replica->fitness, now.monotonic_ns);
+    // If a leader stalls alone, the others replace it. If they stalled too, an election would only
+    // give dead clients their full timeout again.
+    if (replica->status.role == PAXOS_LEADER)
+        replica->fitness.gap_ns = 0;
     health.health = fitness_health(&replica->fitness, now.monotonic_ns);
     bulk_window_note_flush(&replica->backlog.window, health.health.flush.usual_us * 1000,
                            now.monotonic_ns);

@@ -119,13 +119,9 @@ void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t n
 enum bulk_gate replica_gate(const struct replica *replica);
 // See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
-// What the room of the voters allows. It never limits submissions with `shrinks`.
-struct replica_room {
-    // These get DISK_FULL, even those that already wait for a batch.
-    enum { REFUSES_NOTHING, REFUSES_BULK, REFUSES_GROWTH } refuses;
-    uint64_t bulk_bytes; // further bulk waits while this much is under way
-};
-void replica_set_room(struct replica *replica, struct replica_room room);
+// Limits the submissions that store data. If the cluster is `full`, they get DISK_FULL, even those
+// that already wait for a batch. Otherwise their bulk waits while `bulk_bytes` are under way.
+void replica_set_room(struct replica *replica, bool full, uint64_t bulk_bytes);
 // Proposes to end the epoch. The new voters, which may be any nodes, take over as soon as a quorum
 // of the current voters has stored the change. They must be derived from the state at change->slot:
 // compute them from a view, and pass its position. replica_status shows the current voters.

@@ -32,7 +32,7 @@ struct replica {
     struct ballot sent_ballot;
     struct backlog backlog;
     atomic_size_t outstanding; // submissions that are waiting or pending
-    submission_test refuses;   // for lack of room; NULL: nothing
+    bool full;                 // see replica_set_room
     atomic_bool retired;
     struct fitness fitness;
 

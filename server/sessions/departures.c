@@ -178,7 +178,6 @@ static void propose(struct departures *departures, struct departure *departure, 
     blob_unref(departure->submission.command);
     departure->submission = (struct submission){.command = submission_encode(&op),
                                                 .deadline_ns = deadline_ns,
-                                                .shrinks = true,
                                                 .received_ns = now_ns,
                                                 .complete = answered};
     departures->proposed++;

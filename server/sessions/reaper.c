@@ -80,7 +80,6 @@ static bool add_as(struct reaper *reaper, enum requester_kind requester, const s
 
     reaping->reaper = reaper;
     reaping->submission.command = submission_encode_as(requester, op);
-    reaping->submission.shrinks = true;
     reaping->submission.complete = answered;
     fifo_push(&reaper->found, &reaping->link);
     return ++reaper->found_count < BURST;

@@ -5,6 +5,7 @@
 #include "server/sessions/session_clock.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,13 @@
 #include "base/memory.h"
 
 enum { BUCKETS = 4096, NS_PER_MS = 1000000 }; // one revolution of the wheel takes 204 s
+
+enum {
+    CLASSES =
+        64, // of sessions, by the whole seconds of their timeout; the last has all longer ones
+    // A node that is cut off disconnects ZooKeeper's clients after this part of their timeout.
+    BEARABLE_PART = 3,
+};
 
 // A doubly linked ring: a bucket's head, or a session's link. Any session can be unlinked directly.
 struct ring {
@@ -28,7 +36,9 @@ struct timed_session {
     uint64_t due;   // step in which it expires, without spared time
     uint64_t heard; // heard_time_spared_ns at the last touch
     uint64_t steps; // its timeout in steps
+    uint32_t timeout_ms;
     uint8_t proof[SESSION_PROOF_BYTES];
+    char labels[]; // its address and its name, each with a NUL
 };
 
 struct session_clock {
@@ -36,11 +46,13 @@ struct session_clock {
     pthread_mutex_t lock; // protects all that follows
     struct map sessions;
     struct ring buckets[BUCKETS];
-    struct ring passed;       // sessions from past buckets that are not checked yet
-    uint64_t step;            // the current step
-    uint64_t part_ns;         // time that has passed of the current step
-    uint64_t restarted;       // step of the last session_clock_restart
-    uint64_t restarted_heard; // heard_time_spared_ns at that time
+    struct ring passed; // sessions from past buckets that are not checked yet
+    uint64_t step;      // the current step
+    uint64_t part_ns;   // time that has passed of the current step
+    struct restart {
+        uint64_t step;
+        uint64_t heard;  // heard_time_spared_ns at that time
+    } restarts[CLASSES]; // when each class last got its full timeout
 };
 
 static void empty(struct ring *bucket)
@@ -144,12 +156,15 @@ static void put_in_bucket(struct session_clock *clock, struct timed_session *ses
     push(&clock->buckets[step % BUCKETS], &session->ring);
 }
 
-static struct timed_session *add(struct session_clock *clock, uint64_t id)
+static struct timed_session *add(struct session_clock *clock, const struct session_info *info)
 {
-    struct timed_session *session = memory_zalloc(sizeof *session);
+    size_t address_size = strlen(info->address) + 1, name_size = strlen(info->name) + 1;
+    struct timed_session *session = memory_zalloc(sizeof *session + address_size + name_size);
 
-    session->id = id;
-    map_put(&clock->sessions, id, session);
+    session->id = info->id;
+    memcpy(session->labels, info->address, address_size);
+    memcpy(session->labels + address_size, info->name, name_size);
+    map_put(&clock->sessions, info->id, session);
     return session;
 }
 
@@ -161,8 +176,9 @@ void session_clock_set(struct session_clock *clock, const struct session_info *i
     struct timed_session *session = map_get(&clock->sessions, info->id);
     bool fresh = session == NULL;
     if (fresh)
-        session = add(clock, info->id);
+        session = add(clock, info);
     session->generation = info->generation;
+    session->timeout_ms = info->timeout_ms;
     memcpy(session->proof, info->proof, sizeof session->proof);
     session->steps = (timeout_ns + SESSION_STEP_NS - 1) / SESSION_STEP_NS;
     give_time(clock, session);
@@ -205,22 +221,38 @@ bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_
 
 // There can be a million sessions, and the core loop must not stall. So each session gets its new
 // time only when its bucket is checked.
-void session_clock_restart(struct session_clock *clock)
+uint32_t session_clock_resume(struct session_clock *clock, uint64_t stall_ms)
 {
+    uint32_t count = 0;
+
     pthread_mutex_lock(&clock->lock);
-    clock->restarted = clock->step;
-    clock->restarted_heard = heard_time_spared_ns(clock->heard);
+    while (count < CLASSES && count * 1000 / BEARABLE_PART < stall_ms)
+        clock->restarts[count++] =
+            (struct restart){clock->step, heard_time_spared_ns(clock->heard)};
     pthread_mutex_unlock(&clock->lock);
+    return count < CLASSES ? count : UINT32_MAX;
 }
 
 static void give_full_time(const struct session_clock *clock, struct timed_session *session)
 {
-    uint64_t least = clock->restarted + session->steps + 1;
+    uint32_t seconds = session->timeout_ms / 1000;
+    const struct restart *restart = &clock->restarts[seconds < CLASSES ? seconds : CLASSES - 1];
+    uint64_t least = restart->step + session->steps + 1;
 
     if (session->due > least)
         return;
     session->due = least;
-    session->heard = clock->restarted_heard;
+    session->heard = restart->heard;
+}
+
+static void report(const struct timed_session *session, session_expired expired, void *context)
+{
+    struct session_info info = {
+        .id = session->id, .generation = session->generation, .timeout_ms = session->timeout_ms};
+
+    snprintf(info.address, sizeof info.address, "%s", session->labels);
+    snprintf(info.name, sizeof info.name, "%s", session->labels + strlen(session->labels) + 1);
+    expired(context, &info);
 }
 
 // Checks the sessions in the bucket of the current step. A session that is not due yet moves to the
@@ -242,7 +274,7 @@ static void check_bucket(struct session_clock *clock, session_expired expired, v
         if (end <= clock->step) {
             give_time(clock, session);
             end = session->due;
-            expired(context, session->id, session->generation);
+            report(session, expired, context);
         }
         put_in_bucket(clock, session, end);
     }

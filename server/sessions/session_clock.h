@@ -35,12 +35,14 @@ void session_clock_clear(struct session_clock *clock);
 bool session_clock_touch(struct session_clock *clock, uint64_t id);
 // Returns whether the session is known and `proof` (SESSION_PROOF_BYTES) matches it.
 bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_t *proof);
-// Gives every session its full timeout. Call it when this node begins to lead.
-void session_clock_restart(struct session_clock *clock);
+// Call it when the clock runs again after `stall_ms` in which clients were not served; a new leader
+// passes UINT64_MAX. A session gets its full timeout if the stall took more than a third of it.
+// Returns the timeout in seconds below which that holds, or UINT32_MAX for all.
+uint32_t session_clock_resume(struct session_clock *clock, uint64_t stall_ms);
 // session_clock_advance calls `expired` for each session whose time has run out, and again after
 // another timeout if the session still exists. The callback must not use the clock. Thread: that of
-// heard_time_advance.
-typedef void (*session_expired)(void *context, uint64_t id, uint64_t generation);
+// heard_time_advance. `session` has the id, generation, timeout, name and address.
+typedef void (*session_expired)(void *context, const struct session_info *session);
 void session_clock_advance(struct session_clock *clock, uint64_t elapsed_ns,
                            session_expired expired, void *context);
 size_t session_clock_count(struct session_clock *clock);

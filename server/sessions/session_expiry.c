@@ -3,12 +3,14 @@
 // after them belong to the loop.
 #include "server/sessions/session_expiry.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/map.h"
 #include "base/memory.h"
 #include "server/replication/forward.h"
@@ -28,8 +30,7 @@ struct ending {
     struct session_expiry *expiry;
     struct submission submission;
     struct ballot ballot; // of the leader that found the session expired
-    uint64_t id;
-    uint64_t generation;
+    struct session_info session;
 };
 
 struct session_expiry {
@@ -45,8 +46,9 @@ struct session_expiry {
     struct fifo renewals_in; // from session_expiry_renew
     struct fifo ended;       // proposals that were answered
 
-    struct ballot ballot; // the newest ballot seen
-    uint64_t passed_ns;   // as of the last session_expiry_advance
+    struct ballot ballot;  // the newest ballot seen
+    uint64_t confirmed_us; // the last confirmation with which the clock ran in that ballot; 0: none
+    uint64_t passed_ns;    // as of the last session_expiry_advance
     struct renewals renewals;
     struct map endings; // by id
     struct fifo due;    // endings that are not proposed yet
@@ -276,15 +278,16 @@ static void ask_leader(struct session_expiry *expiry, const struct paxos_status 
 
 // ---- The end of silent sessions -----------------------------------------------------------------
 
-static bool has_effect(const struct blob *encoded)
+static void report_ending(const struct ending *ending, const struct blob *encoded)
 {
+    const struct session_expiry_ports *ports = &ending->expiry->ports;
+    struct op_result op = {.flags = RESULT_NO_EFFECT};
     struct result result;
-    struct op_result op;
 
-    if (result_decode(encoded->data, encoded->length, &result) != ERROR_OK || result.op_count == 0)
-        return false;
-    result_next_op(&result, &op);
-    return op.error == ERROR_OK && (op.flags & RESULT_NO_EFFECT) == 0;
+    if (result_decode(encoded->data, encoded->length, &result) == ERROR_OK && result.op_count > 0)
+        result_next_op(&result, &op);
+    if (op.error == ERROR_OK && (op.flags & RESULT_NO_EFFECT) == 0)
+        ports->expired(ports->context, &ending->session, op.deleted, result.zxid);
 }
 
 static void ending_answered(struct submission *submission, enum error error, struct blob *result)
@@ -293,8 +296,8 @@ static void ending_answered(struct submission *submission, enum error error, str
     struct session_expiry *expiry = ending->expiry;
 
     // If the proposal failed, the session expires again after another timeout.
-    if (error == ERROR_OK && expiry->ports.expired != NULL && has_effect(result))
-        expiry->ports.expired(expiry->ports.context);
+    if (error == ERROR_OK && expiry->ports.expired != NULL)
+        report_ending(ending, result);
     blob_unref(result);
     pthread_mutex_lock(&expiry->lock);
     fifo_push(&expiry->ended, &ending->link);
@@ -304,7 +307,7 @@ static void ending_answered(struct submission *submission, enum error error, str
 
 static void forget_ending(struct session_expiry *expiry, struct ending *ending)
 {
-    map_remove(&expiry->endings, ending->id);
+    map_remove(&expiry->endings, ending->session.id);
     blob_unref(ending->submission.command);
     free(ending);
 }
@@ -335,9 +338,10 @@ static void take_ended(struct session_expiry *expiry)
 // leads, so a proposal that outlives its leadership must have no effect.
 static struct blob *encode_ending(const struct ending *ending, struct ballot ballot)
 {
-    struct op op = {
-        .type = OP_SESSION_EXPIRE,
-        .session = {.id = ending->id, .generation = ending->generation, .leader = ballot}};
+    struct op op = {.type = OP_SESSION_EXPIRE,
+                    .session = {.id = ending->session.id,
+                                .generation = ending->session.generation,
+                                .leader = ballot}};
 
     return submission_encode(&op);
 }
@@ -355,7 +359,6 @@ static void propose_endings(struct session_expiry *expiry, struct ballot ballot,
         ASSERT(ballot_compare(ending->ballot, ballot) == 0);
         ending->submission = (struct submission){.command = encode_ending(ending, ballot),
                                                  .deadline_ns = UINT64_MAX,
-                                                 .shrinks = true,
                                                  .received_ns = now_ns,
                                                  .complete = ending_answered};
         expiry->proposed++;
@@ -363,19 +366,18 @@ static void propose_endings(struct session_expiry *expiry, struct ballot ballot,
     }
 }
 
-static void on_session_expired(void *context, uint64_t id, uint64_t generation)
+static void on_session_expired(void *context, const struct session_info *session)
 {
     struct session_expiry *expiry = context;
 
-    if (map_get(&expiry->endings, id) != NULL)
+    if (map_get(&expiry->endings, session->id) != NULL)
         return;
     ASSERT(atomic_load(&expiry->leading));
     struct ending *ending = memory_zalloc(sizeof *ending);
     ending->expiry = expiry;
     ending->ballot = expiry->ballot;
-    ending->id = id;
-    ending->generation = generation;
-    map_put(&expiry->endings, id, ending);
+    ending->session = *session;
+    map_put(&expiry->endings, session->id, ending);
     fifo_push(&expiry->due, &ending->link);
 }
 
@@ -389,6 +391,23 @@ static bool in_contact(const struct session_expiry *expiry, const struct paxos_s
     return status->confirmed_us != 0 && age_us < expiry->settings.contact_ns / 1000;
 }
 
+// A new leader does not know which sessions the old one heard from.
+static void resume_clock(struct session_expiry *expiry, uint64_t now_ns)
+{
+    bool same = expiry->confirmed_us != 0;
+    uint64_t stall_ms = same ? (now_ns / 1000 - expiry->confirmed_us) / 1000 : UINT64_MAX;
+    uint32_t below_s = session_clock_resume(expiry->clock, stall_ms);
+
+    if (session_clock_count(expiry->clock) == 0)
+        return;
+    if (below_s == UINT32_MAX)
+        log_write(LOG_INFO, "all sessions get their full timeout again", "reason=\"%s\"",
+                  same ? "a long stall" : "an election");
+    else
+        log_write(LOG_INFO, "a stall has paused the timeouts of sessions",
+                  "stall_ms=%" PRIu64 " restarted_below_s=%" PRIu32, stall_ms, below_s);
+}
+
 // Starts or stops the clock according to the node's role.
 static void follow_role(struct session_expiry *expiry, const struct paxos_status *status,
                         uint64_t now_ns)
@@ -397,13 +416,16 @@ static void follow_role(struct session_expiry *expiry, const struct paxos_status
     bool leads = status->serving && in_contact(expiry, status, now_ns);
     bool led = atomic_load(&expiry->leading) && !other;
 
-    // A new leader does not know which sessions the old one heard from. So every session gets its
-    // full timeout, unproposed endings are dropped, and renewals are resent.
+    // With a new ballot, unproposed endings are dropped, and renewals are resent.
     expiry->ballot = status->ballot;
-    if (other)
+    if (other) {
         renewals_rewind(&expiry->renewals, UINT64_MAX);
+        expiry->confirmed_us = 0;
+    }
     if (leads && !led)
-        session_clock_restart(expiry->clock);
+        resume_clock(expiry, now_ns);
+    if (leads)
+        expiry->confirmed_us = status->confirmed_us;
     if (!leads || other)
         forget_all(expiry, &expiry->due);
     atomic_store(&expiry->leading, leads);
@@ -442,30 +464,32 @@ void session_expiry_run(struct session_expiry *expiry, uint64_t now_ns)
 }
 
 // Takes the sessions touched since the last tick. A leader applies them to its clock; a follower
-// sends them to the leader.
+// sends them to the leader. Without a leader they wait, because its clock may only have paused.
 static void pass_on_heard(struct session_expiry *expiry, const struct paxos_status *status)
 {
     uint64_t ids[TOUCH_IDS_MAX], id;
     uint32_t count = 0;
     size_t at = 0;
     void *value;
+    bool leads = atomic_load(&expiry->leading);
 
+    if (!leads && !has_leader(status))
+        return;
     pthread_mutex_lock(&expiry->lock);
     struct map heard = expiry->heard;
     expiry->heard = (struct map){0};
     pthread_mutex_unlock(&expiry->lock);
-    bool leads = atomic_load(&expiry->leading);
     while (map_next(&heard, &at, &id, &value)) {
         if (leads) {
             session_clock_touch(expiry->clock, id);
             continue;
         }
         ids[count++] = id;
-        if (count == TOUCH_IDS_MAX && has_leader(status))
+        if (count == TOUCH_IDS_MAX)
             send_touches(expiry, status, 0, ids, count);
         count %= TOUCH_IDS_MAX;
     }
-    if (count > 0 && has_leader(status))
+    if (count > 0)
         send_touches(expiry, status, 0, ids, count);
     map_deinit(&heard);
 }
@@ -503,13 +527,12 @@ static void take_touches(struct session_expiry *expiry, uint16_t from, struct to
 {
     uint32_t noted = 0;
 
-    if (!atomic_load(&expiry->leading))
-        return;
     for (uint32_t i = 0; i < frame->count; i++) {
         if (record_touch(expiry, ids[i]))
             ids[noted++] = ids[i];
     }
-    if (frame->number == 0 || noted == 0 || ballot_compare(frame->ballot, expiry->ballot) != 0)
+    if (!atomic_load(&expiry->leading) || frame->number == 0 || noted == 0 ||
+        ballot_compare(frame->ballot, expiry->ballot) != 0)
         return;
     frame->kind = FRAME_TOUCHED;
     frame->count = noted;

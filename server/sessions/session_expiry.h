@@ -3,8 +3,8 @@
 // heard from. Only the leader proposes to end sessions that were silent for too long.
 //
 // The clock runs only on a leader that a quorum has followed recently, because a leader that is cut
-// off does not hear from the clients of other nodes. Whenever the clock starts to run, every
-// session gets its full timeout.
+// off does not hear from the clients of other nodes. A new leader gives every session its full
+// timeout. Under the same ballot, a short stall only pauses the clock.
 //
 // The command that ends a silent session names the leader's ballot, and has no effect in an entry
 // of another ballot. Otherwise a leader that was cut off could forward it later, and end a live
@@ -15,6 +15,7 @@
 #include "paxos/paxos.h"
 #include "server/replication/replica.h"
 #include "server/sessions/heard_time.h"
+#include "storage/state/session.h"
 #include "storage/view/live.h"
 
 struct session_expiry;
@@ -33,8 +34,10 @@ struct session_expiry_ports {
     void (*barrier)(void *context, struct read_wait *read);
     // Makes the loop call session_expiry_run soon.
     void (*wake)(void *context);
-    // Reports that a proposal has ended a silent session. Thread: any. May be NULL.
-    void (*expired)(void *context);
+    // Reports that a proposal has ended a silent session, and has deleted its ephemerals at
+    // `zxid`. Thread: apply. May be NULL.
+    void (*expired)(void *context, const struct session_info *session, uint32_t ephemerals,
+                    uint64_t zxid);
 };
 
 enum { SESSION_ENDS_MAX = 256 }; // most proposals in flight, so that other commands are not delayed

@@ -32,73 +32,73 @@ enum op_permission {
 
 enum { OP_ALONE = 0 }; // never part of a multi
 
-// X(number, name, subject, permission, first format, first format in a multi, takes data)
+// X(number, name, subject, permission, first format, first format in a multi, takes data, stores)
 // clang-format off
 #define OP_TABLE(X)                                                                                \
     /* Checks the version, or only existence with version -1. */                                   \
-    X(1, CHECK, ZNODE, GRANT, 18, 18, false)                                                       \
+    X(1, CHECK, ZNODE, GRANT, 18, 18, false, false)                                                \
     /* Fails if the znode exists. */                                                               \
-    X(2, CREATE, ZNODE, GRANT, 18, 18, true)                                                       \
+    X(2, CREATE, ZNODE, GRANT, 18, 18, true, true)                                                 \
     /* Fails if the znode does not exist. */                                                       \
-    X(3, SET, ZNODE, GRANT, 18, 18, true)                                                          \
+    X(3, SET, ZNODE, GRANT, 18, 18, true, true)                                                    \
     /* Fails if the znode has children. */                                                         \
-    X(4, DELETE, ZNODE, GRANT, 18, 18, false)                                                      \
+    X(4, DELETE, ZNODE, GRANT, 18, 18, false, false)                                               \
     /* Sets the znode, or creates a persistent one. */                                             \
-    X(5, PUT, ZNODE, GRANT, 18, 18, true)                                                          \
+    X(5, PUT, ZNODE, GRANT, 18, 18, true, true)                                                    \
     /* Deletes the znode and its descendants, at most `limit` of work. */                          \
-    X(6, DELETE_TREE, ZNODE, GRANT, 18, 18, false)                                                 \
+    X(6, DELETE_TREE, ZNODE, GRANT, 18, 18, false, false)                                          \
     /* Deletes an expired container or TTL znode. */                                               \
-    X(7, REAP, ZNODE, NODE, 18, OP_ALONE, false)                                                   \
+    X(7, REAP, ZNODE, NODE, 18, OP_ALONE, false, false)                                            \
     /* The session's id is the zxid of the result. */                                              \
-    X(8, SESSION_OPEN, SESSION, CLIENT, 18, OP_ALONE, false)                                       \
-    X(9, SESSION_CLOSE, SESSION, CLIENT, 18, OP_ALONE, false)                                      \
+    X(8, SESSION_OPEN, SESSION, CLIENT, 18, OP_ALONE, false, false)                                \
+    X(9, SESSION_CLOSE, SESSION, CLIENT, 18, OP_ALONE, false, false)                               \
     /* Closes the session if it is still in that generation, and if the leader whose clock ran     \
        out proposed this itself. A former leader has missed the session's later renewals. */       \
-    X(10, SESSION_EXPIRE, SESSION, NODE, 18, OP_ALONE, false)                                      \
+    X(10, SESSION_EXPIRE, SESSION, NODE, 18, OP_ALONE, false, false)                               \
     /* Sets the session's binding and begins its next generation. */                               \
-    X(11, SESSION_BIND, SESSION, CLIENT, 18, OP_ALONE, false)                                      \
+    X(11, SESSION_BIND, SESSION, CLIENT, 18, OP_ALONE, false, false)                               \
     /* Closes the session if it still has that binding. */                                         \
-    X(12, SESSION_UNBIND_CLOSE, SESSION, NODE, 18, OP_ALONE, false)                                \
+    X(12, SESSION_UNBIND_CLOSE, SESSION, NODE, 18, OP_ALONE, false, false)                         \
     /* Sets another timeout if the session still has that binding. */                              \
-    X(13, SESSION_EXTEND, SESSION, NODE, 18, OP_ALONE, false)                                      \
+    X(13, SESSION_EXTEND, SESSION, NODE, 18, OP_ALONE, false, false)                               \
     /* Enters a queue. The entry's token and its session's id are the zxid of the result. */       \
-    X(14, ENTER, LOCK_ENTRY, GRANT, 18, OP_ALONE, false)                                           \
+    X(14, ENTER, LOCK_ENTRY, GRANT, 18, OP_ALONE, false, true)                                     \
     /* Adds an initial member under its number. One multi has all of them. */                      \
-    X(15, MEMBER_BOOTSTRAP, MEMBER, NODE, 18, 18, false)                                           \
+    X(15, MEMBER_BOOTSTRAP, MEMBER, NODE, 18, 18, false, false)                                    \
     /* Adds a directory as a spare, or records its new address. It is safe to repeat. */           \
-    X(16, MEMBER_JOIN, MEMBER, NODE, 18, OP_ALONE, false)                                          \
+    X(16, MEMBER_JOIN, MEMBER, NODE, 18, OP_ALONE, false, false)                                   \
     /* Removes a spare permanently. */                                                             \
-    X(17, MEMBER_GONE, MEMBER, NODE, 18, OP_ALONE, false)                                          \
+    X(17, MEMBER_GONE, MEMBER, NODE, 18, OP_ALONE, false, false)                                   \
     /* An address may join for an hour. */                                                         \
-    X(18, MEMBER_INVITE, MEMBER, NODE, 18, OP_ALONE, false)                                        \
+    X(18, MEMBER_INVITE, MEMBER, NODE, 18, OP_ALONE, false, false)                                 \
     /* Sets whether a member should vote. */                                                       \
-    X(19, MEMBER_WISH, MEMBER, NODE, 18, OP_ALONE, false)                                          \
+    X(19, MEMBER_WISH, MEMBER, NODE, 18, OP_ALONE, false, false)                                   \
     /* Users and tokens. `admin` on / allows all of it. Other users create and delete their own    \
        tokens. Such a token expires, allows no more than the token that created it, ends with that \
        one, and cannot create tokens. A token with grants of its own, or one created in this way,  \
        deletes only itself and the tokens that it created. */                                      \
-    X(20, USER_PUT, ACCESS, CLIENT, 18, OP_ALONE, false)                                           \
+    X(20, USER_PUT, ACCESS, CLIENT, 18, OP_ALONE, false, true)                                     \
     /* Also deletes the user's tokens. */                                                          \
-    X(21, USER_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                        \
+    X(21, USER_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false, false)                                 \
     /* Has no effect if the user already has a token with this text. */                            \
-    X(22, TOKEN_MAKE, ACCESS, CLIENT, 18, OP_ALONE, false)                                         \
+    X(22, TOKEN_MAKE, ACCESS, CLIENT, 18, OP_ALONE, false, true)                                   \
     /* Also deletes all tokens that depend on this one. */                                         \
-    X(23, TOKEN_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                       \
+    X(23, TOKEN_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false, false)                                \
     /* Deletes the token if it has expired. */                                                     \
-    X(24, TOKEN_EXPIRE, ACCESS, NODE, 18, OP_ALONE, false)                                         \
+    X(24, TOKEN_EXPIRE, ACCESS, NODE, 18, OP_ALONE, false, false)                                  \
     /* Starts to keep the values that changes at and below the path replace. */                    \
-    X(25, HISTORY_KEEP, HISTORY, OPERATOR, 18, OP_ALONE, false)                                    \
+    X(25, HISTORY_KEEP, HISTORY, OPERATOR, 18, OP_ALONE, false, true)                              \
     /* Stops keeping them. */                                                                      \
-    X(26, HISTORY_FORGET, HISTORY, OPERATOR, 18, OP_ALONE, false)                                  \
+    X(26, HISTORY_FORGET, HISTORY, OPERATOR, 18, OP_ALONE, false, false)                           \
     /* Sets the znode's access list. `version` is that of the list. */                             \
-    X(27, SET_ACL, ZNODE, GRANT, 18, 19, false)                                                    \
+    X(27, SET_ACL, ZNODE, GRANT, 18, 19, false, true)                                              \
     /* Sets or changes the limits of a subtree. */                                                 \
-    X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false)                                         \
-    X(29, QUOTA_DELETE, QUOTA, OPERATOR, 18, OP_ALONE, false)                                      \
+    X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false, true)                                   \
+    X(29, QUOTA_DELETE, QUOTA, OPERATOR, 18, OP_ALONE, false, false)                               \
     /* Counts more of the znodes that existed when the quota was set. */                           \
-    X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false)                                           \
+    X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false, false)                                    \
     /* Erases old values or whole changes from all histories, about `limit` rows: erase.h. */      \
-    X(31, HISTORY_ERASE, HISTORY, OPERATOR, 19, OP_ALONE, false)
+    X(31, HISTORY_ERASE, HISTORY, OPERATOR, 19, OP_ALONE, false, false)
 // clang-format on
 
 enum op_type {
@@ -116,6 +116,7 @@ struct op_entry {
     uint8_t since;       // the first format that has the operation
     uint8_t multi_since; // the first format that allows it in a multi, or OP_ALONE
     bool takes_data;
+    bool stores; // a full cluster refuses it; sessions and members are few and needed, so they pass
 };
 
 // Returns the table's row for any number. The subject is ON_NOTHING if the number is not an
@@ -123,8 +124,8 @@ struct op_entry {
 static inline const struct op_entry *op_entry(uint8_t type)
 {
     static const struct op_entry entries[OP_LAST + 1] = {
-#define OP_ROW(number, name, subject, permission, since, multi_since, takes_data)                  \
-    [number] = {ON_##subject, BY_##permission, since, multi_since, takes_data},
+#define OP_ROW(number, name, subject, permission, since, multi_since, takes_data, stores)          \
+    [number] = {ON_##subject, BY_##permission, since, multi_since, takes_data, stores},
         OP_TABLE(OP_ROW)
 #undef OP_ROW
     };

@@ -65,18 +65,6 @@ static bool same_key(const struct kept_outcome *outcome, const void *key, size_t
     return outcome->key_length == key_length && memcmp(outcome->key, key, key_length) == 0;
 }
 
-enum error keys_find(struct transaction *transaction, const void *key, size_t key_length,
-                     uint64_t now_us, struct kept_outcome *outcome)
-{
-    uint8_t bytes[HASH_BYTES];
-    enum error error = find_hash(transaction, hash_key(bytes, key, key_length), outcome);
-
-    if (error != ERROR_OK)
-        return error;
-    return same_key(outcome, key, key_length) && outcome->deadline_us > now_us ? ERROR_OK
-                                                                               : ERROR_MISSING;
-}
-
 struct blob *keys_replay(struct bytes result)
 {
     struct blob *blob = blob_copy(result.data, result.length);
@@ -121,6 +109,20 @@ static enum error is_needed(struct transaction *writer, struct bytes encoded, bo
     enum error error = lock_entry_find(writer, result.zxid, &spot, &row);
     *needed = error == ERROR_OK;
     return error == ERROR_LOCK_LOST ? ERROR_OK : error;
+}
+
+enum error keys_find(struct transaction *transaction, const void *key, size_t key_length,
+                     uint64_t now_us, struct kept_outcome *outcome)
+{
+    uint8_t bytes[HASH_BYTES];
+    enum error error = find_hash(transaction, hash_key(bytes, key, key_length), outcome);
+    bool valid = true;
+
+    if (error == ERROR_OK && outcome->deadline_us <= now_us)
+        error = is_needed(transaction, outcome->result, &valid);
+    if (error != ERROR_OK)
+        return error;
+    return valid && same_key(outcome, key, key_length) ? ERROR_OK : ERROR_MISSING;
 }
 
 static enum error postpone(struct state *state, uint64_t deadline_us, const uint8_t *hash,

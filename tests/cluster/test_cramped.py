@@ -147,7 +147,7 @@ def fill(cluster, tenants, chance, pool):
         each.result()
 
 
-@pytest.mark.long(120)
+@pytest.mark.long
 def test_no_request_ends_a_node_and_each_start_succeeds(cluster, seed):
     chance = random.Random(seed)
     tenants = [Tenant(cluster, f'/t{number}', seed) for number in range(CLIENTS)]

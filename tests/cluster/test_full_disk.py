@@ -3,12 +3,15 @@
 recovers by itself when there is space again."""
 import concurrent.futures
 import itertools
+import json
 import os
+import shutil
 import subprocess
 
 import pytest
 
 from harness.cluster import tail
+from harness.load import overloading
 from harness.load.workload import Workload
 
 pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
@@ -121,27 +124,61 @@ def write_until(cluster, node, value, status):
                         f'status {status}')
 
 
-def test_a_full_voter_stops_the_growth_of_the_cluster(make_cluster, disks):
-    """Small writes continue as long as a quorum has room."""
+def test_equal_disks_fill_together(make_cluster, disks):
     cluster = make_cluster(3, '--disk-reserve-bytes', RESERVE)
-    small, other = cluster[3], cluster[1]
-    disks[3].grow(64)
-    small.options, small.expected_faults = ['--live-dir', str(disks[3].place / 'live')], 'is nearly full'
-    other.expected_faults = cluster[2].expected_faults = 'is nearly full'
+    for node in cluster:
+        disks[node.number].grow(64)
+        node.options, node.expected_faults = ['--live-dir', str(disks[node.number].place / 'live')], 'is nearly full'
     cluster.start()
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        for reply in pool.map(lambda number: write_until(cluster, cluster[1 + number % 2], bytes(999_000 + number), 507), range(8)):
-            assert reply.json['detail'].startswith('node 3 is nearly full')
-    assert other.ask('PUT', '/v1/znodes/small', b'x').status == 201
-    cluster[2].terminate()
-    write_until(cluster, other, b'x', 507)
+        for reply in pool.map(lambda number: write_until(cluster, cluster[1 + number % 3], bytes(999_000 + number), 507), range(8)):
+            assert 'is nearly full' in reply.json['detail']
     for number in range(8):
-        assert other.ask('DELETE', f'/v1/znodes/{999_000 + number}?recursive').status in (204, 404)
-    write_until(cluster, other, bytes(1_000_000), 201)
+        assert cluster[1].ask('DELETE', f'/v1/znodes/{999_000 + number}?recursive').status in (204, 404)
+    write_until(cluster, cluster[1], bytes(1_000_000), 201)
     cluster.check_logs()
 
 
-@pytest.mark.takes_turns
+def test_a_full_cluster_lets_holders_return_and_a_replacement_join(cluster, disks):
+    """One node is full, and another is lost."""
+    for number in 1, 2:
+        disks[number].grow(400)
+    cluster[1].switch_format()
+    query, key = 'timeout=1m', {'Idempotency-Key': 'holder'}
+    holder = overloading.take_lock(cluster[2], 'job', query, key)
+    token = holder.token()
+    for _ in range(2):
+        cluster[1].ask('PUT', '/v1/znodes/old', bytes(60_000))
+    disks[3].fill()
+    cluster[2].terminate()
+    detail = write_until(cluster, cluster[1], b'x', 507).json['detail']
+    assert detail.startswith('node 3 is nearly full') and 'DELETE /v1/old-changes' in detail
+    assert cluster[1].status()['full'] and b'\ncurlew_cluster_full 1' in cluster[1].ask('GET', '/metrics').body
+    with overloading.take_lock(cluster[1], 'job', query, key) as again:
+        assert (again.status, again.token()) == (200, token)
+        for other_key in key, {'Idempotency-Key': 'new'}, {}:
+            assert overloading.take_lock(cluster[1], 'other', query, other_key).status == 507
+    shutil.rmtree(cluster[2].directory)
+    cluster.start(2)
+    write_until(cluster, cluster[3], bytes(3000), 201)
+    cluster.check_logs()
+
+
+def test_a_full_cluster_moves_to_larger_disks(make_cluster):
+    cluster = make_cluster(5, initial=3)
+    for number in cluster.initial:
+        cluster[number].options, cluster[number].expected_faults = ['--disk-reserve-bytes', '1024GiB'], 'is nearly full'
+    if shutil.disk_usage(cluster.directory).free > 1000 << 30:
+        pytest.skip('the disk has more free space than --disk-reserve-bytes can reserve')
+    first = cluster.start(1, 2, 3)[1]
+    write_until(cluster, first, b'x', 507)
+    for old, new in (2, 4), (3, 5):
+        assert first.ask('POST', '/v1/cluster/members', json.dumps({'peer': cluster[new].peer})).status < 300
+        cluster.start(new)
+        cluster.wait(lambda: first.ask('DELETE', f'/v1/cluster/members/n{old}').status == 404, f'node {old} has left')
+    write_until(cluster, first, bytes(3000), 201)
+
+
 def test_a_node_that_returns_needs_no_room_for_deleted_data(make_cluster, disks):
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', 16 * MIB)
     disks[3].grow(24)
@@ -159,7 +196,7 @@ def test_a_node_that_returns_needs_no_room_for_deleted_data(make_cluster, disks)
     cluster.check_logs()
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
     """Small writes through the others fill its last journal segment."""
     follower, leader = cluster.others(cluster.leader())[0], cluster.leader()
@@ -173,7 +210,7 @@ def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
         for _ in range(200):
             assert connection.request('PUT', '/v1/znodes/small', bytes(1500)).status in (200, 201)
     write_until(cluster, leader, bytes(100_000), 201)
-    assert b'waits for space' in follower.ask('GET', '/readyz?verbose').body
+    cluster.wait(lambda: b'waits for space' in follower.ask('GET', '/readyz?verbose').body, 'the node says why it is not ready')
     disks[follower.number].clear()
     cluster.wait(lambda: cluster.same_state(leader.ask('GET', '/v1/znodes').zxid), 'all nodes have the same state')
     cluster.check_logs()
@@ -181,8 +218,7 @@ def test_a_voter_without_a_free_byte_waits_and_catches_up(cluster, disks):
 
 @pytest.mark.long
 def test_leader_with_a_full_disk_loses_no_write(full, disks):
-    """Another node may take over, or writes may be refused until there is space. In both cases no node exits, and no
-    acknowledged write is lost."""
+    """No node exits, and no acknowledged write is lost."""
     cluster, workload = full
     leader = cluster.leader()
     disks[leader.number].fill()
@@ -253,7 +289,6 @@ def test_nodes_with_full_disks_survive_the_restart_of_a_peer(cluster, disks):
     cluster.check_logs()
 
 
-@pytest.mark.takes_turns
 def test_checkpoint_is_refused_without_space_for_its_database(make_cluster, disks):
     """A node that is far behind keeps running, and catches up when there is space."""
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', MIB)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other clients overload the cluster, or one node lags. Holders keep their locks, and small requests are served."""
 import json
+import select
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -153,7 +154,6 @@ def narrow(cluster):
         cluster.network.narrow(node.number, NODE_RATE)
 
 
-@pytest.mark.takes_turns
 def test_small_requests_overtake_large_writes_and_the_excess_is_not_applied(make_cluster):
     cluster = make_cluster(3).start()
     follower = roles(cluster)[1]
@@ -171,7 +171,6 @@ def test_small_requests_overtake_large_writes_and_the_excess_is_not_applied(make
     assert metric(follower, 'curlew_bulk_waiting_commands') == 0
 
 
-@pytest.mark.takes_turns
 def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
     cluster = make_cluster(3).start()
     narrow(cluster)
@@ -181,7 +180,6 @@ def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
         expect_only_ok(clients + load)
 
 
-@pytest.mark.takes_turns
 def test_waiting_large_write_neither_delays_a_ping_nor_outlives_its_connection(make_cluster):
     """A ZooKeeper client would take its connection for dead. An HTTP client's old value would replace its new one."""
     cluster = make_cluster(3).start()
@@ -202,7 +200,23 @@ def test_waiting_large_write_neither_delays_a_ping_nor_outlives_its_connection(m
     assert leader.ask('GET', '/v1/znodes/value').status == 404
 
 
-@pytest.mark.long(60)
+def test_busy_zookeeper_client_hears_from_its_node_while_its_large_write_waits(make_cluster):
+    """A Java client sends no ping while it sends other requests, and gives up after two thirds of its timeout."""
+    cluster = make_cluster(3).start()
+    leader = cluster.leader()
+    narrow(cluster)
+    client = overloading.zookeeper(leader, 4)
+    with overloading.writers(leader, 36, 1000000, {'Prefer': 'wait=30'}):
+        cluster.wait(lambda: metric(leader, 'curlew_bulk_waiting_commands') >= 30, 'bulk waits')
+        client.send((1, raw.CREATE, raw.create('/own', bytes(999000))))
+        while not select.select([client.socket], [], [], 0.2)[0]:
+            client.send((2, raw.CREATE, raw.create('/small', b'')))
+        assert client.reply().xid == -2
+        for node in cluster:
+            cluster.network.widen(node.number)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize('release', released.RELEASES)
 def test_writers_share_the_links_with_those_of_an_older_node(make_cluster, release):
     """The older node has no window for bulk, and does not answer questions about renewals."""

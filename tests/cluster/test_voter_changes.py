@@ -72,7 +72,6 @@ def want(asked, node, role):
 
 # ---- Changes that no client may notice ----
 
-@pytest.mark.takes_turns
 def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
     cluster = make_cluster(5, initial=1)
     first, = start_founders(cluster)
@@ -109,11 +108,11 @@ class Meddler:
         return f'{node} {role} {reply.status}'
 
     def leader(self):
-        """Requests a change of leader with a short timeout, and accepts either outcome."""
+        """Requests a change of leader with a short timeout, which can end during an election."""
         asked = self.asked()
         heir = self.chance.choice(asked.status()['members'])
         reply = hand_over(asked, heir['id'], self.chance.choice([0, 1]))
-        assert reply.status in (200, 409), reply
+        assert reply.status in (200, 409) or reply.json['type'] == '/problems/no-leader', reply
         return f'{heir["peer"]} leads {reply.status}'
 
     def replace(self):
@@ -149,7 +148,7 @@ class Meddler:
             assert want(self.asked(), node, 'as-needed').status == 200
 
 
-@pytest.mark.long(80)
+@pytest.mark.long
 def test_constant_changes_of_roles_and_leader_fail_no_request(make_cluster, seed):
     cluster = make_cluster(5, initial=3)
     initial = start_founders(cluster)
@@ -163,7 +162,7 @@ def test_constant_changes_of_roles_and_leader_fail_no_request(make_cluster, seed
     assert crowd.failures() == []
 
 
-@pytest.mark.long(80)
+@pytest.mark.long
 def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
     """The removed nodes return with empty directories."""
     cluster = make_cluster(6, initial=1)
@@ -232,7 +231,6 @@ def test_removed_node_refuses_requests_without_waiting(make_cluster):
     assert first.ask('PUT', f'/v1/sessions/{session["id"]}', None, {'Curlew-Session': session['credential']}).status == 200
 
 
-@pytest.mark.takes_turns
 def test_node_that_has_not_executed_its_removal_refuses_only_new_requests(make_cluster):
     """The node learns of its removal from a refusal. Its earlier write was applied, so it must not get 503."""
     cluster, first, spare, session = start_with_spare(make_cluster)
@@ -288,7 +286,7 @@ def test_only_the_majority_side_changes_the_voters(make_cluster, seed):
     crowd.finish()
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 def test_voter_stays_if_another_one_has_just_died(make_cluster):
     """A voter dies, and another one is removed before the leader can notice. The removal would leave two voters, of
     which only one runs."""
@@ -340,7 +338,7 @@ def test_change_of_voters_completes_when_the_leader_dies(make_cluster, seed):
     crowd.finish()
 
 
-@pytest.mark.long(40)
+@pytest.mark.long
 def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
     cluster = make_cluster(6, initial=3)
     initial = start_founders(cluster)
@@ -371,7 +369,7 @@ def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
     crowd.finish()
 
 
-@pytest.mark.long(80)
+@pytest.mark.long
 def test_cluster_survives_lost_directories_and_killed_nodes(make_cluster, seed):
     """Only one directory is lost at a time, and a majority of the voters keeps running."""
     cluster = make_cluster(7, '--replace-after', '2s', initial=3)
@@ -421,7 +419,7 @@ class Restless(threading.Thread):
         self.join()
 
 
-@pytest.mark.long(80)
+@pytest.mark.long
 def test_cluster_survives_random_faults_while_the_voters_change(make_cluster, library, seed):
     cluster = make_cluster(5, '--replace-after', '6s', '--checkpoint-journal-bytes', 4 << 20, initial=3)
     Power(cluster, library, random.Random(f'power/{seed}')).strike_at_kills(0.5)

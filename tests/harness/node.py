@@ -7,9 +7,11 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import threading
 import time
+import weakref
 
 from harness.pace import patience
 from harness.wait import wait_until
@@ -202,9 +204,20 @@ class Daemon:
             self.process.kill()
             self.process.wait()
             raise TimeoutError(f'did not end in {STOP_DEADLINE_S} s:\n{self.log()}') from None
+        self._keep_port()
         if self._reader is not None:
             self._reader.join(STOP_DEADLINE_S)
         return status
+
+    def _keep_port(self):
+        """Otherwise the kernel could give the port to another test's node, and the clients of this one would reach
+        that. A server that asks for the port by its number still gets it."""
+        if self.listen == '127.0.0.1:0' and self.port:
+            keeper = socket.socket()
+            weakref.finalize(self, keeper.close)
+            keeper.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            with contextlib.suppress(OSError):
+                keeper.bind(('127.0.0.1', self.port))
 
     def stop(self):
         """Stops the daemon with SIGTERM. Fails unless it exits with status 0 and has logged no fault."""

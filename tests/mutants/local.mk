@@ -1,4 +1,4 @@
-# The simulator, built from mutated sources. It is built on demand; ./dev ci sim runs it.
+# The simulator, built from mutated sources. It is built on demand; ./dev ci mutants runs it.
 EXTRA_PROGRAMS += tests/mutants/sim
 MUTATED = tests/mutants/generated
 MUTATED_SOURCES = \

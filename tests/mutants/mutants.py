@@ -6,12 +6,9 @@ CURLEW_MUTANT selects one at startup, so one binary contains them all. None of t
 
   mutants.py sources              prints the sources that are mutated
   mutants.py generate SRC OUT     writes the mutated copies into OUT, with '_' for each '/' in their names
-  mutants.py run SIM [SEED]       runs the simulator on each mutant until it finds the bug, and fails if a
-                                  mutant survives its budget of seeds, counted from SEED. Without SEED,
-                                  mutants with a budget above SEEDS_MAX are skipped
-  mutants.py turn SIM K/N         the same as `run SIM`, for part K of N of the mutants"""
+  mutants.py run SIM SEED         runs the simulator on each mutant until it finds the bug, and fails if a
+                                  mutant survives its budget of seeds, counted from SEED"""
 import concurrent.futures
-import math
 import os
 import pathlib
 import re
@@ -21,7 +18,6 @@ import time
 
 E, S = 'expression', 'statement'
 TIMEOUT_S = 600 * float(os.environ.get('TESTS_SLOWNESS', 1))  # for one mutant; far more than any needs
-SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev ci --long`
 
 # (name, file, kind, original text, replacement). The original must occur exactly once in the file. If the replacement
 # is None, both texts come from WHOLE.
@@ -151,7 +147,7 @@ MUTANTS = [
     ('only_a_leader_sends_missing_entries', 'paxos/epochs.c', E, 'message->decided < paxos->decided',
      'message->decided < paxos->decided && paxos->role == PAXOS_LEADER'),
     ('voter_rules_count_unfit_nodes', 'server/members/voter_rules.c', E,
-     '2 * size_of(next & caught_up(view)) <= size_of(next)', 'false'),
+     '2 * size_of(next & working(view)) <= size_of(next)', 'false'),
     # Detection of leaders and candidates that make no progress.
     ('candidate_is_never_given_up', 'paxos/health.c', E, 'paxos->candidacy.awaited_us', 'UINT64_MAX'),
     ('leader_is_never_stuck', 'paxos/health.c', S, 'since_us = paxos->leadership.decided_us;', ';'),
@@ -174,15 +170,14 @@ MUTANTS = [
     # Sessions.
     ('touch_is_ignored', 'server/sessions/session_expiry.c', S,
      'session_clock_touch(expiry->clock, id);\n    return true;', 'return true;'),
-    ('touches_are_not_sent_to_the_leader', 'server/sessions/session_expiry.c', E,
-     'count > 0 && has_leader(status)', 'false'),
+    ('touches_are_not_sent_to_the_leader', 'server/sessions/session_expiry.c', E, '', None),
     ('pending_session_expiry_times_out', 'server/sessions/session_expiry.c', E, 'UINT64_MAX,\n', None),
     ('renewal_succeeds_while_expiry_is_pending', 'server/sessions/session_expiry.c', E, '', None),
     ('renewal_without_a_barrier', 'server/sessions/session_expiry.c', S,
      'expiry->ports.barrier(expiry->ports.context, &renewal->read);',
      'barrier_passed(&renewal->read, ERROR_OK);'),
     ('new_leader_does_not_restart_session_timeouts', 'server/sessions/session_expiry.c', S,
-     'session_clock_restart(expiry->clock);', ''),
+     'resume_clock(expiry, now_ns);', ''),
     ('clock_counts_stalls', 'server/sessions/session_clock.c', S, '', None),
     ('time_is_a_step_short', 'server/sessions/session_clock.c', E,
      'clock->step + session->steps + 1', 'clock->step + session->steps'),
@@ -343,6 +338,7 @@ WHOLE = {
     'vote_of_another_ballot_counts': (
         '!ballot_equal(message->ballot, paxos->own))\n        return;\n    paxos__probe_answered',
         '(!MUTANT && !ballot_equal(message->ballot, paxos->own)))\n        return;\n    paxos__probe_answered'),
+    'touches_are_not_sent_to_the_leader': ('if (count > 0)', 'if (!MUTANT && count > 0)'),
     'pending_session_expiry_times_out': (
         '.deadline_ns = UINT64_MAX,\n', '.deadline_ns = MUTANT ? now_ns + 1000000000 : UINT64_MAX,\n'),
     'renewal_succeeds_while_expiry_is_pending': (
@@ -467,10 +463,9 @@ def chase(simulator, number, first_seed):
     return name, cause
 
 
-def run(simulator, first_seed, most_seeds, part=1, parts=1):
+def run(simulator, first_seed):
     started = time.monotonic()
-    hunted = [number for number, mutant in enumerate(MUTANTS, 1)
-              if BUDGETS.get(mutant[0], USUAL)[0] <= most_seeds][part - 1::parts]
+    hunted = range(1, len(MUTANTS) + 1)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda number: chase(simulator, number, first_seed), hunted))
     alive = [name for name, cause in results if cause is None]
@@ -486,10 +481,7 @@ def main():
     elif command[0] == 'generate':
         generate(pathlib.Path(command[1]), pathlib.Path(command[2]))
     elif command[0] == 'run':
-        fresh = len(command) > 2
-        sys.exit(run(command[1], int(command[2]) if fresh else 1, math.inf if fresh else SEEDS_MAX))
-    elif command[0] == 'turn':
-        sys.exit(run(command[1], 1, SEEDS_MAX, *map(int, command[2].split('/'))))
+        sys.exit(run(command[1], int(command[2])))
     else:
         sys.exit(__doc__)
 

@@ -199,7 +199,7 @@ static void submit(struct request *request, struct op *op, struct problem *probl
     op->path_length = request->path_length;
     op->version = -1;
     if (problem->error == ERROR_OK && check_path(request, problem) == ERROR_OK)
-        submit_op(request, op, op->type == OP_QUOTA_DELETE, finish);
+        submit_op(request, op, finish);
     else
         reply_problem(request, problem);
 }

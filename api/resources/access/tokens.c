@@ -153,7 +153,7 @@ void tokens_post(struct request *request)
     if (error == ERROR_OK)
         error = parse_post(request, &document, &grants, hash, &op.access, &problem);
     if (error == ERROR_OK)
-        submit_op(request, &op, false, finish_post);
+        submit_op(request, &op, finish_post);
     else
         reply_problem(request, &problem);
     json_free(document);
@@ -189,7 +189,7 @@ void token_delete(struct request *request)
                         "them",
                         request_path(request));
     if (error == ERROR_OK)
-        submit_op(request, &op, true, access_finish_delete);
+        submit_op(request, &op, access_finish_delete);
     else
         reply_problem(request, &problem);
 }

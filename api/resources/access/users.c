@@ -191,7 +191,7 @@ void user_put(struct request *request)
     if (error == ERROR_OK)
         error = parse_put(request, &put, &op, &problem);
     if (error == ERROR_OK)
-        submit_op(request, &op, false, finish_put);
+        submit_op(request, &op, finish_put);
     else
         reply_problem(request, &problem);
     json_free(put.document);
@@ -210,7 +210,7 @@ void user_delete(struct request *request)
         precondition_parse(&request->headers, &op, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, true, access_finish_delete);
+        submit_op(request, &op, access_finish_delete);
 }
 
 // ---- Reading ------------------------------------------------------------------------------------

@@ -290,7 +290,7 @@ static void submit_delete(struct request *request, struct view *view)
         }
     }
     op.member.node = member != NULL ? member->id : 0;
-    submit_op(request, &op, true, finish_delete);
+    submit_op(request, &op, finish_delete);
 }
 
 void member_delete(struct request *request)
@@ -404,7 +404,7 @@ void members_post(struct request *request)
     }
     struct op op = {.type = OP_MEMBER_INVITE,
                     .member = {.address = peer, .address_length = strlen(peer)}};
-    submit_op(request, &op, false, finish_invite);
+    submit_op(request, &op, finish_invite);
 }
 
 static void finish_put(struct request *request)
@@ -444,7 +444,7 @@ static void submit_preferred_role(struct request *request, struct view *view)
         return;
     }
     op.member.node = member->id;
-    submit_op(request, &op, false, finish_put);
+    submit_op(request, &op, finish_put);
 }
 
 void member_put(struct request *request)

@@ -116,6 +116,7 @@ static void write_members(struct json_writer *json, const struct node_status *st
 {
     json_member_number(json, "voters", status->voters);
     json_member_number(json, "tolerates", status->tolerates);
+    json_member_boolean(json, "full", status->cluster_full);
     json_key(json, "members");
     json_open(json, '[');
     for (size_t i = 0; i < status->member_count; i++)

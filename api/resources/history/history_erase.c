@@ -57,7 +57,7 @@ static void submit_step(struct request *request)
                           .version = -1,
                           .limit = STEP_ROWS};
 
-    submit_op(request, &op, true, finish_step);
+    submit_op(request, &op, finish_step);
 }
 
 void old_delete(struct request *request)

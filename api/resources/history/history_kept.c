@@ -65,7 +65,7 @@ static void submit(struct request *request, enum op_type type, void (*finish)(st
     struct problem problem = {0};
 
     if (!request->trailing_slash) {
-        submit_op(request, &op, type == OP_HISTORY_FORGET, finish);
+        submit_op(request, &op, finish);
         return;
     }
     problem_set(&problem, ERROR_BAD_PATH, "the path ends with a slash");

@@ -21,6 +21,10 @@
 // slot, but entries get their slots in order. So only this node's first waiting stream watches the
 // whole queue, and it wakes the next one when it stops waiting. Heartbeats check the queue too.
 //
+// A node that lags or is cut off does not see its waiting entries become first, so they would block
+// their locks. It falls silent towards clients that can move to another node, and later lets the
+// entries expire.
+//
 // The stream belongs to its connection's thread. A renewal can complete on another thread, perhaps
 // after the stream was closed. Whichever finishes last frees the memory.
 #include "api/resources/locks/entry_stream.h"
@@ -43,6 +47,7 @@ enum {
     SILENCE_MS = 5000, // time between the heartbeats sent to a waiting client
     HEARD_MS = 8000,   // SILENCE_MS plus one heartbeat interval, with a margin
     PROOF_MS = 5000,   // how long FIRST and PROVING may last beyond the client's ?wait
+    STALE_MS = 7000,   // a node whose state is older renews no waiting entry
     AHEAD_REPORTED_MAX = 1000,
 };
 
@@ -172,7 +177,6 @@ static void extend(struct lock_entry *entry)
         (struct submission){.command = submission_encode(&op),
                             .received_ns = entry->sent_ns,
                             .deadline_ns = entry->sent_ns + LOCK_ENTRY_WAITING_MS * ns_per_ms / 3,
-                            .shrinks = true, // needs no space
                             .complete = extended};
     backend->submit(backend->context, &entry->extension);
 }
@@ -182,10 +186,12 @@ static void keep_alive(struct tether *tether)
 {
     struct lock_entry *entry = entry_of(tether);
     uint64_t due_ns = atomic_load(&entry->confirmed_ns) + timeout_ns(entry) / RENEWALS;
+    const struct backend *backend = &tether->request->service->backend;
+    bool holds = atomic_load(&entry->state) == HOLDING;
 
-    if (atomic_load(&entry->state) != HOLDING)
+    if (!holds && backend->staleness_ms(backend->context) < STALE_MS)
         tether_touch(tether);
-    else if (clock_monotonic_ns() >= due_ns)
+    else if (holds && clock_monotonic_ns() >= due_ns)
         renew(entry);
 }
 
@@ -245,7 +251,10 @@ static void write_heartbeat(struct lock_entry *entry)
     struct tether *tether = &entry->tether;
     uint64_t now_ns = clock_monotonic_ns();
     bool holds = atomic_load(&entry->state) == HOLDING;
+    const struct backend *backend = &tether->request->service->backend;
 
+    if (!holds && entry->settings.can_move && !backend->in_contact(backend->context))
+        return;
     if ((!holds && now_ns - entry->heartbeat_ns < SILENCE_MS * ns_per_ms) ||
         !tether->request->carrier->has_room(tether->request))
         return;

@@ -13,6 +13,7 @@ struct entry_settings {
     uint64_t give_up_ns; // when to stop waiting, in clock_monotonic_ns; UINT64_MAX: never
     // The client has reconnected, and its earlier stream may have granted it the lock.
     bool reconnected;
+    bool can_move; // the client has an Idempotency-Key, so it can reconnect to any node
 };
 
 // Turns the reply into such a stream. The session must exist.

@@ -161,7 +161,8 @@ static void open_stream(struct request *request, uint64_t token)
         .grace_ms =
             reconnected ? tether_grace_ms(request, op.session.grace_ms) : op.session.grace_ms,
         .give_up_ns = query_has(query, QUERY_WAIT) ? clock_monotonic_ns() + wait_ns : UINT64_MAX,
-        .reconnected = reconnected};
+        .reconnected = reconnected,
+        .can_move = request->headers.value[HEADER_IDEMPOTENCY_KEY] != NULL};
     entry_stream_open(request, &settings);
 }
 
@@ -188,7 +189,7 @@ static void finish_bind(struct request *request)
 // command. `entry` is as in submit_op_within. If `actor` is not NULL, the command acts as that
 // session, and needs its generation to be unchanged.
 static void submit_keyless(struct request *request, const struct op *op, uint64_t entry,
-                           const struct session_info *actor, bool shrinks,
+                           const struct session_info *actor,
                            void (*finish)(struct request *request))
 {
     struct command command = {.op_count = 1};
@@ -209,7 +210,7 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
     }
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, op);
-    submit_command(request, &encoded, shrinks, finish);
+    submit_command(request, &encoded, finish);
     buffer_deinit(&encoded);
 }
 
@@ -227,7 +228,7 @@ static void rebind_session(struct request *request, const struct session_info *s
     if (op.session.grace_ms < promised_ms)
         op.session.grace_ms = promised_ms;
     backend->name_stream(backend->context, &op.session.binding);
-    submit_keyless(request, &op, 0, session, true, finish_bind); // needs no space
+    submit_keyless(request, &op, 0, session, finish_bind);
 }
 
 static void reply_token(struct request *request, uint64_t token)
@@ -287,7 +288,7 @@ static void resume_entry(struct request *request, uint64_t token)
         rebind_session(request, &session);
 }
 
-static void finish_enter(struct request *request)
+static void answer_enter(struct request *request)
 {
     struct problem problem = {0};
     struct result result;
@@ -305,6 +306,26 @@ static void finish_enter(struct request *request)
     } else {
         open_stream(request, result.zxid);
     }
+}
+
+static void find_earlier_entry(struct request *request, struct view *view)
+{
+    struct command command = submit_last_command(request);
+    struct hash128 identity;
+    enum error error = view_key(view, command.key, command.key_length, &identity, &request->result);
+    bool found = error == ERROR_OK && hash128_equal(identity, command.identity);
+
+    request->outcome = found ? ERROR_OK : ERROR_DISK_FULL;
+    answer_enter(request);
+}
+
+// A full cluster refuses a new entry, but a holder may return to the one that it has.
+static void finish_enter(struct request *request)
+{
+    if (request->outcome == ERROR_DISK_FULL && submit_last_command(request).key != NULL)
+        read_then(request, find_earlier_entry);
+    else
+        answer_enter(request);
 }
 
 void lock_post(struct request *request)
@@ -332,7 +353,7 @@ void lock_post(struct request *request)
     op.session.address_length = strlen(address);
     random_bytes(proof, sizeof proof);
     backend->name_stream(backend->context, &op.session.binding);
-    submit_op(request, &op, false, finish_enter);
+    submit_op(request, &op, finish_enter);
 }
 
 // ---- Renewing an entry --------------------------------------------------------------------------
@@ -381,7 +402,7 @@ static void release(struct request *request, const struct session_info *session)
 
     backend->name_stream(backend->context, &op.session.binding);
     op.session.binding.counter = 0;
-    submit_keyless(request, &op, 0, NULL, true, finish_release); // needs no space
+    submit_keyless(request, &op, 0, NULL, finish_release);
 }
 
 // Without a body, sets the entry's current value again, which restarts its TTL. That command has no
@@ -395,13 +416,13 @@ static void set_value(struct request *request, const struct lock_entry_info *inf
     if (request->body.length > 0) {
         op.data = request->body.data;
         op.data_length = request->body.length;
-        submit_op_within(request, &op, queue_token(request), false, finish_put);
+        submit_op_within(request, &op, queue_token(request), finish_put);
         return;
     }
     op.data_length = info->node.stat.data_length;
     op.data = op.data_length > 0 ? info->node.data : NULL;
     op.match[op.match_count++] = info->node.stat.mzxid;
-    submit_keyless(request, &op, queue_token(request), NULL, true, finish_put); // the value stays
+    submit_keyless(request, &op, queue_token(request), NULL, finish_put);
 }
 
 // Performs the next step of a renewal. After each step it is called again with a newer view.
@@ -424,8 +445,23 @@ static void put_entry(struct request *request, struct view *view)
         queue_reply_entry(request, &info);
 }
 
+// Returns whether the entry waits as far as this node knows, but that knowledge is old.
+static bool may_miss_its_turn(const struct request *request, uint64_t token)
+{
+    const struct backend *backend = &request->service->backend;
+    struct live *live = service_live(request->service);
+    struct live_view view;
+
+    if (backend->in_contact(backend->context) || live_acquire(live, &view) != ERROR_OK)
+        return false;
+    bool waits = queue_entry_waits(view.view, token);
+    live_release(live, &view);
+    return waits;
+}
+
 // The session is renewed first only if this node knows that the entry is in this queue. Otherwise a
-// barrier comes first, so that a user cannot keep a lock at another path alive.
+// barrier comes first, so that a user cannot keep a lock at another path alive. The same keeps
+// a node that hangs from renewing an entry to which it cannot grant the lock.
 void lock_put(struct request *request)
 {
     uint64_t token = queue_token(request);
@@ -440,7 +476,7 @@ void lock_put(struct request *request)
              check_value(request, &problem) == ERROR_OK)
         problem.error = find_locally(request, token, &session, &problem);
     if (problem.error == ERROR_OK)
-        read_after_renewal(request, token, put_entry);
+        read_after_renewal(request, may_miss_its_turn(request, token) ? 0 : token, put_entry);
     else if (problem.error == ERROR_LOCK_LOST)
         read_after_renewal(request, 0, put_entry);
     else if (!problem_is_refusal(problem.error) || !read_ask_rights(request, lock_put))
@@ -502,7 +538,7 @@ static void free_entry(struct request *request, struct view *view)
         reply_problem(request, &problem);
         return;
     }
-    submit_op_within(request, &op, token, true, finish_delete);
+    submit_op_within(request, &op, token, finish_delete);
 }
 
 void lock_delete(struct request *request)

@@ -275,6 +275,21 @@ bool queue_find_readable(struct request *request, struct view *view, struct lock
     return problem.error == ERROR_OK;
 }
 
+bool queue_entry_waits(struct view *view, uint64_t token)
+{
+    struct lock_entry_ahead ahead;
+    struct lock_entry_info info;
+    struct lock_entry_name name;
+
+    if (view_lock_entry(view, token, &info) != ERROR_OK)
+        return false;
+    size_t start = path_parent_length(info.path, info.path_length) + 1;
+    return lock_entry_name_read(info.path + start, info.path_length - start, &name) &&
+           view_lock_entry_ahead(view, token, name.sort == LOCK_ENTRY_SLOT ? name.slots : 1,
+                                 &ahead) == ERROR_OK &&
+           !lock_entry_holds(&name, &ahead);
+}
+
 void queue_reply_entry(struct request *request, const struct lock_entry_info *info)
 {
     struct json_writer json = reply_json(request, 200);

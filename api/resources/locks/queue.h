@@ -19,6 +19,8 @@ enum error queue_find(const struct request *request, struct view *view, uint64_t
 // Finds the entry that ?token names. If it does not exist or the user may not read it, replies with
 // a problem and returns false.
 bool queue_find_readable(struct request *request, struct view *view, struct lock_entry_info *info);
+// Returns whether the entry with this token exists, and others block it.
+bool queue_entry_waits(struct view *view, uint64_t token);
 void queue_reply_entry(struct request *request, const struct lock_entry_info *info);
 // Replies with the entry that ?token names.
 void queue_show(struct request *request, struct view *view);

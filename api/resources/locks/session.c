@@ -161,7 +161,7 @@ void sessions_post(struct request *request)
         client_address_write(request->client, address);
         op.session.address_length = strlen(address);
         credential_make(request->secret, proof);
-        submit_op(request, &op, false, finish_open);
+        submit_op(request, &op, finish_open);
     }
     json_free(document);
 }
@@ -380,7 +380,7 @@ void session_delete(struct request *request)
     if (precondition_refuse(&request->headers, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, true, finish_close);
+        submit_op(request, &op, finish_close);
 }
 
 // ---- All sessions -------------------------------------------------------------------------------

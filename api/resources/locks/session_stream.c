@@ -146,7 +146,7 @@ static void bind_session(struct request *request, uint64_t generation)
     backend->name_stream(backend->context, &op.session.binding);
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, &op);
-    submit_command(request, &encoded, true, finish_bind); // needs no space
+    submit_command(request, &encoded, finish_bind);
     buffer_deinit(&encoded);
 }
 

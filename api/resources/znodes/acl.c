@@ -93,7 +93,7 @@ void acl_put(struct request *request)
     if (znode_refuse_slash(request, &problem) == ERROR_OK &&
         precondition_refuse(&request->headers, &problem) == ERROR_OK &&
         parse(request, &list, &op, &problem) == ERROR_OK)
-        submit_op(request, &op, false, finish_put);
+        submit_op(request, &op, finish_put);
     else
         reply_problem(request, &problem);
     buffer_deinit(&list);

@@ -174,7 +174,6 @@ static void submit_writes(struct request *request, const struct multi *multi)
     struct buffer *encoded = &request->reply.body;
     struct command command = {.multi = true, .op_count = (uint32_t)multi->count};
     struct problem problem = {0};
-    bool shrinks = true;
 
     if (check_owner(request, multi, &problem) != ERROR_OK ||
         submit_prepare(request, &command, &problem) != ERROR_OK ||
@@ -185,9 +184,8 @@ static void submit_writes(struct request *request, const struct multi *multi)
     command_encode_begin(encoded, &command);
     for (size_t i = 0; i < multi->count; i++) {
         command_encode_op(encoded, &multi->ops[i].op);
-        shrinks &= multi->ops[i].type == MULTI_DELETE || multi->ops[i].type == MULTI_CHECK;
     }
-    submit_command(request, encoded, shrinks, finish_multi);
+    submit_command(request, encoded, finish_multi);
 }
 
 // Parses the body, unless it is already parsed. On an error, replies with a problem and returns

@@ -48,7 +48,7 @@ static void add(struct request *request, struct op *op)
         (size_t)snprintf(number, sizeof number, "%" PRId64, request->query.value[QUERY_ADD]);
     op->data = (const uint8_t *)number;
     op->flags |= OP_ADDS;
-    submit_op(request, op, false, znode_written);
+    submit_op(request, op, znode_written);
 }
 
 // ---- Taking turns -------------------------------------------------------------------------------

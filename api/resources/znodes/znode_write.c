@@ -161,7 +161,7 @@ void znode_put(struct request *request)
         return;
     }
     znode_take_query(&request->query, &op);
-    submit_op(request, &op, false, znode_written);
+    submit_op(request, &op, znode_written);
 }
 
 static enum error set_lifetime(const struct request *request, struct op *op,
@@ -197,7 +197,7 @@ void znode_post(struct request *request)
         reply_problem(request, &problem);
         return;
     }
-    submit_op(request, &op, false, znode_written);
+    submit_op(request, &op, znode_written);
 }
 
 static enum error set_delete_limit(const struct request *request, struct op *op,
@@ -234,5 +234,5 @@ void znode_delete(struct request *request)
     }
     if (query_has(query, QUERY_VERSION))
         op.version = (int32_t)query->value[QUERY_VERSION];
-    submit_op(request, &op, true, finish_delete);
+    submit_op(request, &op, finish_delete);
 }

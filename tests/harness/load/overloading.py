@@ -62,11 +62,11 @@ def asking(node, method, target, body=None, headers=None):
     return lambda: connection.request(method, target, body, headers).problem or 'ok'
 
 
-def zookeeper(node):
+def zookeeper(node, timeout_s=10):
     with node.cluster.network.switch.entered():
         client = raw.Raw(CLIENT_PORT, node.address)
     client.socket.settimeout(PATIENCE_S)
-    assert client.hello() > 0
+    assert client.hello(timeout_ms=1000 * timeout_s) > 0
     return client
 
 

@@ -599,7 +599,6 @@ static void submit(struct node *node, struct client *client, const struct operat
     }
     request->submission.command = blob_ref(operation->command);
     request->submission.deadline_ns = request->read.deadline_ns;
-    request->submission.shrinks = operation->asks == ASKS_CLOSE;
     request->submission.bulk = operation->command->length > SUBMISSION_SMALL_BYTES;
     request->submission.heavy = request->submission.bulk && operation->command_hash % 8 == 0;
     request->submission.client = client->index % 3;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "server/room/fullness.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/network.h"
 #include "tests/sim/checks/oracle.h"
@@ -21,6 +22,7 @@ static void look_later(struct node *node)
 
 void bulk_start(struct node *node)
 {
+    node->room = (struct room){.command_bytes = UINT64_MAX};
     look_later(node);
 }
 
@@ -49,6 +51,8 @@ static enum error write_checkpoint(struct node *node, bool again)
     struct checkpoint_info info;
     struct view *view;
 
+    if (!room_fits_checkpoint(&node->room))
+        return ERROR_OK;
     enum error error = view_open(node->state, &view);
     if (error != ERROR_OK)
         return error;
@@ -120,20 +124,45 @@ static void maybe_force_catch_up(struct node *node)
         bulk_force_catch_up(node);
 }
 
-// Reports the disk as full when its free space is below the reserve. The disk can still fill up
-// between two checks.
+// The disk can still fill up between two checks. The database is in memory, and a simulated disk
+// that fills has less room than a segment, so only the reserve and the checkpoint count.
+static void measure_room(struct node *node)
+{
+    struct room_facts facts = {
+        .reserve = node->world->swarm.reserve,
+        .usage.znode_bytes = node->retention.newest.position.data_bytes,
+        .database = {.map_free_bytes = UINT32_MAX, .disk_free_bytes = UINT32_MAX}};
+
+    if (node->disk->operations->free_bytes(node->disk, "", &facts.disk_free) != ERROR_OK)
+        return;
+    facts.journal_free = facts.disk_free;
+    node->room = room_judge(&facts, &node->room);
+}
+
+// Reads the room of the other voters without the delay of reports.
 static void watch_space(struct node *node)
 {
-    uint64_t reserve = node->world->swarm.reserve;
-    uint64_t bytes;
+    struct world *world = node->world;
+    const struct paxos_members *voters = &node->status.members;
+    struct voter_room heard[NODES_MAX];
+    size_t count = 0, with_room = 0;
 
-    if (reserve == 0 || node->disk->operations->free_bytes(node->disk, "", &bytes) != ERROR_OK)
+    if (world->swarm.reserve == 0)
         return;
-    struct replica_room room = {.bulk_bytes = bytes - reserve + 1};
-    if (bytes < reserve)
-        room = (struct replica_room){.refuses =
-                                         bytes < reserve / 4 * 3 ? REFUSES_GROWTH : REFUSES_BULK};
-    replica_set_room(node->replica, room);
+    measure_room(node);
+    for (const struct node *peer = world->nodes; peer < world->nodes + world->swarm.nodes; peer++) {
+        if (!peer->up || !paxos_members_contain(voters, peer->id) ||
+            (peer != node && !network_passes(world, peer->index, node->index)))
+            continue;
+        heard[count++] = (struct voter_room){
+            .node = peer->id, .full = peer->room.full, .command_bytes = peer->room.command_bytes};
+        with_room += !peer->room.full;
+    }
+    struct fullness fullness = fullness_judge(heard, count, voters->count);
+    if (with_room > voters->count / 2u && (fullness.full_node != 0 || fullness.bulk_bytes == 0))
+        world_fail(world, SIM_CORRECTNESS, "room",
+                   "node %u holds writes back although a quorum has room", node->id);
+    replica_set_room(node->replica, fullness.full_node != 0, fullness.bulk_bytes);
 }
 
 void bulk_on_check(struct world *world, struct event *event)

@@ -9,6 +9,7 @@
 #include "server/replication/flush_group.h"
 #include "server/replication/pace.h"
 #include "server/replication/replica.h"
+#include "server/room/rules.h"
 #include "storage/durable/identity.h"
 #include "storage/view/live.h"
 #include "tests/lib/disk_fake.h"
@@ -77,6 +78,7 @@ struct node {
     paxos_slot installed_slot;   // the last installed checkpoint; the log starts after it
     uint64_t timer;              // number of the valid tick event
     uint64_t timer_at_ns;        // its due time, on the node's clock
+    struct room room;            // as of the last check
     struct pace pace;
     uint64_t handed[NODES_MAX]; // control and bulk bytes sent to each node
     uint64_t tick_ns;           // time of the last periodic work, on the node's clock

@@ -196,10 +196,13 @@ static void port_wake(void *context)
         node_wake(node);
 }
 
-static void port_expired(void *context)
+static void port_expired(void *context, const struct session_info *session, uint32_t ephemerals,
+                         uint64_t zxid)
 {
     struct node *node = context;
 
+    world_log(node->world, node, "session %" PRIu64 " has expired at %" PRIu64 " with %u znodes",
+              session->id, zxid, ephemerals);
     world_count(node->world, COUNT_EXPIRIES_REPORTED);
 }
 

@@ -45,6 +45,12 @@ static bool in_contact(void *context)
     return node->status.leader != 0;
 }
 
+static uint64_t staleness_ms(void *context)
+{
+    (void)context;
+    return 0; // simulated nodes exchange no reports
+}
+
 struct barrier {
     struct read_wait read;
     struct read_wait *wait;
@@ -223,6 +229,7 @@ void notifier_start(struct node *node)
                                                  .read_at_once = read_at_once,
                                                  .read = read_later,
                                                  .in_contact = in_contact,
+                                                 .staleness_ms = staleness_ms,
                                                  .submit = submit,
                                                  .touch = touch,
                                                  .depart = depart};

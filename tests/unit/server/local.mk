@@ -48,8 +48,6 @@ check_PROGRAMS += tests/unit/server/catchup/test_maintenance
 tests_unit_server_catchup_test_maintenance_SOURCES = tests/unit/server/catchup/test_maintenance.c $(STATE_FIXTURE)
 tests_unit_server_catchup_test_maintenance_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/catchup/test_growth
-tests_unit_server_catchup_test_growth_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/catchup/test_installer
 tests_unit_server_catchup_test_installer_SOURCES = tests/unit/server/catchup/test_installer.c $(STATE_FIXTURE)
@@ -68,8 +66,6 @@ tests_unit_server_members_test_bootstrap_LDADD = tests/lib/libdisk.a $(SERVER_LI
 check_PROGRAMS += tests/unit/server/replication/test_digests
 tests_unit_server_replication_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_fullness
-tests_unit_server_members_test_fullness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_handover
 tests_unit_server_members_test_handover_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
@@ -159,3 +155,9 @@ check_PROGRAMS += tests/unit/server/takeover/test_pact
 tests_unit_server_takeover_test_pact_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/takeover/test_zoo_cfg
 tests_unit_server_takeover_test_zoo_cfg_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/room/test_fullness
+tests_unit_server_room_test_fullness_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/room/test_growth
+tests_unit_server_room_test_growth_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/room/test_rules
+tests_unit_server_room_test_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

@@ -12,10 +12,10 @@ static void dropping_histories_is_advised_only_if_they_take_space(void **state)
 
     (void)state;
     usage.old_bytes = 900;
-    database_usage_describe(&usage, text);
+    database_usage_describe(&usage, false, text);
     assert_string_equal(text, "znodes take 60.0 MB, and old values in the histories 0.0 MB");
     usage.old_bytes = 900000;
-    database_usage_describe(&usage, text);
+    database_usage_describe(&usage, false, text);
     assert_non_null(strstr(text, "0.9 MB; `curlew api DELETE /v1/old-changes`"));
 }
 

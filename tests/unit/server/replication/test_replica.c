@@ -407,6 +407,33 @@ static void no_more_is_forwarded_than_the_leader_has_room_for(void **state)
     settle(fixture, tests, COUNT);
 }
 
+static void commands_are_resent_if_the_leader_connects_while_it_is_doubted(void **state)
+{
+    struct fixture *fixture = *state;
+    struct paxos_message heartbeat = {.type = MESSAGE_HEARTBEAT,
+                                      .epoch = 1,
+                                      .from = OTHER,
+                                      .to = NODE,
+                                      .ballot = {5, OTHER},
+                                      .leader = {5, OTHER},
+                                      .accepts_leader = true};
+    struct test_submission lost;
+
+    follow(fixture);
+    submit_and_run(fixture, &lost, 10);
+    assert_int_equal(fixture->forwarded, 1);
+    replica_peer_down(fixture->replica, OTHER, fixture->now);
+    assert_int_equal(replica_status(fixture->replica)->leader, 0);
+    replica_peer_up(fixture->replica, OTHER, fixture->now);
+    receive_message(fixture, &heartbeat);
+    assert_int_equal(replica_status(fixture->replica)->leader, OTHER);
+    replica_run(fixture->replica, fixture->now);
+    assert_int_equal(fixture->forwarded, 2);
+    struct origin origin = {.node = NODE, .boot = 4};
+    replica_result(fixture->replica, &origin, lost.submission.command, 0);
+    settle(fixture, &lost, 1);
+}
+
 static void full_disk_accepts_only_commands_that_free_space(void **state)
 {
     struct fixture *fixture = *state;
@@ -416,11 +443,13 @@ static void full_disk_accepts_only_commands_that_free_space(void **state)
     init_submission(&waits, 1, 10);
     replica_submit(fixture->replica, &waits.submission);
     assert_int_equal(waits.answers, 0);
-    replica_set_room(fixture->replica, (struct replica_room){.refuses = REFUSES_GROWTH});
+    replica_set_room(fixture->replica, true, 0);
     assert_int_equal(waits.error, ERROR_DISK_FULL);
     init_submission(&grows, 1, 10);
     init_submission(&shrinks, 2, 10);
-    shrinks.submission.shrinks = true;
+    blob_unref(shrinks.submission.command);
+    shrinks.submission.command =
+        submission_encode(&(struct op){.type = OP_DELETE, .path = "/a", .path_length = 2});
     replica_submit(fixture->replica, &grows.submission);
     replica_submit(fixture->replica, &shrinks.submission);
     assert_int_equal(grows.error, ERROR_DISK_FULL);
@@ -433,13 +462,13 @@ static void full_disk_accepts_only_commands_that_free_space(void **state)
     blob_unref(shrinks.submission.command);
 }
 
-static void bulk_waits_for_room_and_is_refused_for_a_full_voter(void **state)
+static void bulk_waits_for_room_and_is_refused_in_a_full_cluster(void **state)
 {
     struct fixture *fixture = *state;
     struct test_submission bulk, small;
 
     become_leader(fixture);
-    replica_set_room(fixture->replica, (struct replica_room){.bulk_bytes = 0});
+    replica_set_room(fixture->replica, false, 0);
     init_submission(&bulk, 1, 10);
     init_submission(&small, 2, 10);
     bulk.submission.bulk = true;
@@ -448,11 +477,8 @@ static void bulk_waits_for_room_and_is_refused_for_a_full_voter(void **state)
     while (small.answers == 0)
         turn(fixture);
     assert_int_equal(replica_waiting_bulk(fixture->replica).count, 1);
-    replica_set_room(fixture->replica, (struct replica_room){.refuses = REFUSES_BULK});
+    replica_set_room(fixture->replica, true, 0);
     assert_int_equal(bulk.error, ERROR_DISK_FULL);
-    replica_submit(fixture->replica, &small.submission);
-    while (small.answers == 1)
-        turn(fixture);
     assert_int_equal(small.error, ERROR_OK);
     blob_unref(bulk.submission.command);
     blob_unref(small.submission.command);
@@ -597,8 +623,9 @@ int main(void)
         TEST(command_that_was_forwarded_after_a_gap_is_proposed_again),
         TEST(more_nodes_forward_in_a_ballot_than_are_members_at_a_time),
         TEST(no_more_is_forwarded_than_the_leader_has_room_for),
+        TEST(commands_are_resent_if_the_leader_connects_while_it_is_doubted),
         TEST(full_disk_accepts_only_commands_that_free_space),
-        TEST(bulk_waits_for_room_and_is_refused_for_a_full_voter),
+        TEST(bulk_waits_for_room_and_is_refused_in_a_full_cluster),
         TEST(reads_of_one_iteration_share_a_barrier),
         TEST(late_reply_to_a_repeated_read_request_counts),
         TEST(read_wakes_the_loop_only_when_a_request_can_be_sent),

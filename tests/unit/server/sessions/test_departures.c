@@ -21,7 +21,7 @@ static void submit(void *context, struct submission *submission)
 {
     struct stage *stage = context;
 
-    assert_true(submission->shrinks);
+    assert_false(submission_stores_data(submission));
     assert_true(submission->deadline_ns > stage->now_ns);
     fifo_push(&stage->submissions, &submission->link);
     stage->submitted++;

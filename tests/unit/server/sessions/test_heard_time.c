@@ -148,12 +148,11 @@ static uint64_t carried_ms(const struct threads *threads, uint64_t now_ms)
     return turn_ms(threads, 0, now_ms) + 2 * threads->length_ms;
 }
 
-static void note_end(void *context, uint64_t id, uint64_t generation)
+static void note_end(void *context, const struct session_info *session)
 {
     uint64_t *ended = context;
 
-    (void)generation;
-    ended[id]++;
+    ended[session->id]++;
 }
 
 // Session 1 belongs to a client that waits for each reply before it sends again, and session 2 to a

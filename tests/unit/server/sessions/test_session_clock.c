@@ -17,12 +17,12 @@ struct ended {
     uint64_t generation[IDS];
 };
 
-static void note(void *context, uint64_t id, uint64_t generation)
+static void note(void *context, const struct session_info *session)
 {
     struct ended *ended = context;
 
-    ended->count[id]++;
-    ended->generation[id] = generation;
+    ended->count[session->id]++;
+    ended->generation[session->id] = session->generation;
 }
 
 static void pass(struct session_clock *clock, unsigned ms, struct ended *ended)
@@ -99,6 +99,25 @@ static void suspended_process_ends_no_session_early(void **state)
     assert_int_equal(ended.count[1], 0);
 }
 
+static void stall_restarts_only_timeouts_below_three_times_its_length(void **state)
+{
+    struct ended ended = {0};
+
+    add(*state, 1, 4000, 0);
+    add(*state, 2, 5000, 0);
+    pass(*state, 3000, &ended);
+    assert_int_equal(session_clock_resume(*state, 1500), 5);
+    assert_int_equal(session_clock_resume(*state, 1000), 3);
+    pass(*state, 2000, &ended);
+    assert_int_equal(ended.count[2], 0);
+    pass(*state, 110, &ended);
+    assert_int_equal(ended.count[2], 1);
+    pass(*state, 1890, &ended);
+    assert_int_equal(ended.count[1], 0);
+    pass(*state, 110, &ended);
+    assert_int_equal(ended.count[1], 1);
+}
+
 static void new_leader_gives_every_session_its_full_timeout(void **state)
 {
     struct ended ended = {0};
@@ -106,7 +125,7 @@ static void new_leader_gives_every_session_its_full_timeout(void **state)
     add(*state, 1, 500, 0);
     add(*state, 2, 1000, 0);
     pass(*state, 490, &ended);
-    session_clock_restart(*state);
+    session_clock_resume(*state, UINT64_MAX);
     pass(*state, 500, &ended);
     assert_int_equal(ended.count[1], 0);
     assert_int_equal(ended.count[2], 0);
@@ -159,12 +178,11 @@ static void removed_sessions_leave_the_others_where_they_are(void **state)
         assert_int_equal(ended.count[id], id % 2 == 0);
 }
 
-static void count_ended(void *context, uint64_t id, uint64_t generation)
+static void count_ended(void *context, const struct session_info *session)
 {
     size_t *ended = context;
 
-    (void)id;
-    (void)generation;
+    (void)session;
     (*ended)++;
 }
 
@@ -175,7 +193,7 @@ static void many_silent_sessions_end_in_several_steps(void **state)
 
     for (uint64_t id = 1; id <= 2 * SESSIONS_CHECKED_PER_STEP + 1; id++)
         add(*state, id, 500, 0);
-    session_clock_restart(*state);
+    session_clock_resume(*state, UINT64_MAX);
     for (int i = 0; i < 11; i++)
         session_clock_advance(*state, SESSION_STEP_NS, count_ended, &ended);
     assert_int_equal(ended, SESSIONS_CHECKED_PER_STEP);
@@ -226,6 +244,7 @@ int main(void)
         TEST(touched_session_stays_alive),
         TEST(suspended_process_ends_no_session_early),
         TEST(new_leader_gives_every_session_its_full_timeout),
+        TEST(stall_restarts_only_timeouts_below_three_times_its_length),
         TEST(expired_session_is_reported_again_until_it_is_removed),
         TEST(removed_session_takes_no_memory_where_no_time_passes),
         TEST(removed_sessions_leave_the_others_where_they_are),

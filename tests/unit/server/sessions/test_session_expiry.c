@@ -310,6 +310,24 @@ static void only_a_leader_in_contact_lets_time_pass(void **state)
     assert_int_equal(stage->submitted, 1);
 }
 
+static void short_stalls_pause_the_clock_and_lose_no_touch(void **state)
+{
+    struct stage *stage = *state;
+    uint64_t dead = open_one(stage), near = open_one(stage), far = open_one(stage);
+
+    for (int i = 0; i < 4; i++) {
+        lead(stage, 5);
+        pass(stage, 3000);
+        assert_int_equal(stage->submitted, i == 3);
+        stage->status.confirmed_us = 0;
+        pass(stage, 1000);
+        touch(stage, near);
+        receive(stage, LEADER, &(struct touch_frame){.kind = FRAME_TOUCH, .count = 1}, &far);
+        pass(stage, 500);
+    }
+    assert_int_equal(execute(stage).session.id, dead);
+}
+
 static void new_leadership_gives_the_full_timeout(void **state)
 {
     struct stage *stage = *state;
@@ -661,6 +679,7 @@ int main(void)
         TEST(leader_proposes_the_end_of_a_silent_session),
         TEST(touched_session_is_left_alone),
         TEST(only_a_leader_in_contact_lets_time_pass),
+        TEST(short_stalls_pause_the_clock_and_lose_no_touch),
         TEST(new_leadership_gives_the_full_timeout),
         TEST(ends_are_proposed_a_few_at_a_time),
         TEST(unproposed_expiries_are_dropped_with_the_leadership),

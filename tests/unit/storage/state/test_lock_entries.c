@@ -301,6 +301,32 @@ static void idempotency_key_is_kept_as_long_as_its_entry(void **context)
     assert_true(take(fixture, enter("/l", LOCK_ENTRY_WRITER)) > token);
 }
 
+// Expired keys are examined a few at a time, so a view can meet one that is about to be extended.
+static void view_finds_the_overdue_key_of_a_living_entry(void **context)
+{
+    struct fixture *fixture = *context;
+    struct hash128 identity;
+    struct blob *result;
+    struct view *view;
+    uint32_t key;
+
+    fixture->keyed = (struct command){.key = (const uint8_t *)&key,
+                                      .key_length = sizeof key,
+                                      .key_retention_us = 60000000,
+                                      .key_capacity = 2000};
+    for (key = 0; key < 2000; key++)
+        take(fixture, enter("/l", LOCK_ENTRY_MEMBER));
+    fixture->log_time_us += 2 * fixture->keyed.key_retention_us;
+    fixture->keyed = (struct command){0};
+    take(fixture, enter("/other", LOCK_ENTRY_WRITER));
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    for (key = 0; key < 2000; key++) {
+        assert_int_equal(view_key(view, &key, sizeof key, &identity, &result), ERROR_OK);
+        blob_unref(result);
+    }
+    view_close(view);
+}
+
 // ---- Lock queues -------------------------------------------------------------------------------
 
 enum { STANDING_MAX = 40, STEPS = 400, SEEDS = 10 };
@@ -574,6 +600,7 @@ int main(void)
         TEST(write_with_a_fencing_token_fails_after_its_entry_ends),
         TEST(entry_ends_when_its_znode_is_deleted),
         TEST(idempotency_key_is_kept_as_long_as_its_entry),
+        TEST(view_finds_the_overdue_key_of_a_living_entry),
         TEST(lock_holders_match_a_naive_evaluation),
         TEST(order_of_arrival_holds_past_the_counter),
         TEST(of_two_entries_with_the_last_number_the_older_holds),

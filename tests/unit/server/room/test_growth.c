@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // When the database's growth makes a checkpoint hurry, and when it cancels the checkpoint.
-#include "server/catchup/growth.h"
+#include "server/room/growth.h"
 
 #include "tests/unit/cmocka_test.h"
 

@@ -2,7 +2,12 @@
 // The database may take half of its disk's free space above the reserve. The other half is for the
 // journal, which grows until a later checkpoint succeeds. That checkpoint starts with the database
 // pages that this one has left free.
-#include "server/catchup/growth.h"
+#include "server/room/growth.h"
+
+bool growth_is_tight(const struct room *room, uint64_t journal_bytes)
+{
+    return room->full || room->disk.spare / 2 < journal_bytes;
+}
 
 struct growth growth_begin(const struct growth_start *start)
 {

@@ -3,7 +3,7 @@
 //
 // Writes free database pages, but LMDB cannot reuse them while the checkpoint's view is open, so
 // the database grows. When the view closes the pages become reusable, but the file does not shrink.
-// These rules decide when a checkpoint hurries, and when the node cancels it to keep space for
+// These pure rules decide when a checkpoint hurries, and when the node cancels it to keep space for
 // writes.
 //
 // A checkpoint that hurries copies its rows without waiting for the disk. A cancelled one is
@@ -12,10 +12,7 @@
 // must refuse writes. It is then cancelled only if the database has used half of its reserve.
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "storage/state/state.h"
+#include "server/room/rules.h"
 
 // The situation when the view is opened.
 struct growth_start {
@@ -34,5 +31,7 @@ struct growth {
 
 enum growth_advice { GROWTH_FINE, GROWTH_HURRY, GROWTH_GIVE_UP };
 
+// Returns whether the node is full, or may be before its journal has grown by `journal_bytes`.
+bool growth_is_tight(const struct room *room, uint64_t journal_bytes);
 struct growth growth_begin(const struct growth_start *start);
 enum growth_advice growth_advise(const struct growth *growth, const struct state_room *room);
