@@ -15,6 +15,9 @@ import pytest
 from harness.needs import need
 
 from .day import Day
+from .diary import FULL, SIGNS
+from .holders import LOSS_S
+from .troubles import ACCIDENTS
 
 
 def minutes(text):
@@ -23,12 +26,19 @@ def minutes(text):
     return float(text)
 
 
-def soak(directory, seed, seconds):
+def print_shares(day):
+    print(f'{"share of the time in which it excuses":<40}{"any failure":>14}{"a 507":>10}{"a lost lock":>14}')
+    for tool in day.tools + day.confined:
+        failure, full = (day.diary.share(tool, excuses) for excuses in (tool.excuses - set(SIGNS), {FULL}))
+        print(f'{tool.name:<40}{failure:>14.0%}{full:>10.0%}{day.diary.share(tool, tool.loses, LOSS_S):>14.0%}')
+
+
+def soak(directory, seed, seconds, accidents):
     """Returns the findings."""
     need('root', 'git clone', 'network namespaces', 'mount namespace', 'certtool', 'curl', 'nginx', 'node')
     logging.basicConfig(filename=directory / 'kazoo.log', level=logging.INFO, format='%(asctime)s %(message)s')
     with contextlib.ExitStack() as stack:
-        day = Day(directory, seed, seconds, stack)
+        day = Day(directory, seed, seconds, accidents, stack)
         try:
             day.run()
         except Exception:  # noqa: B902 the day cannot go on
@@ -37,6 +47,7 @@ def soak(directory, seed, seconds):
         print(f'{"user":<50}{"successes":>10}{"excused":>10}')
         for name in sorted(actor.name for actor in day.actors):
             print(f'{name:<50}{day.diary.successes[name]:>10}{day.diary.excused[name]:>10}')
+        print_shares(day)
         return day.diary.findings
 
 
@@ -44,11 +55,12 @@ def main():
     parser = argparse.ArgumentParser('./dev soak', description='Uses a cluster with all kinds of clients while faults hit it, and checks the guarantees.')
     parser.add_argument('minutes', type=minutes, nargs='?', default=2, help='how long faults come; 2 by default')
     parser.add_argument('--seed', type=int, default=random.randrange(10**6), help='chooses the faults and operations; random by default')
+    parser.add_argument('--only', action='append', choices=ACCIDENTS, metavar='ACCIDENT', help='after the first two, only this accident comes; may be repeated')
     options = parser.parse_args()
     directory = pathlib.Path(tempfile.mkdtemp(prefix='curlew-soak-'))
     print(f'./dev soak {options.minutes:g} --seed {options.seed}; the logs are in {directory}', flush=True)
     try:
-        findings = soak(directory, options.seed, 60 * options.minutes)
+        findings = soak(directory, options.seed, 60 * options.minutes, options.only or ACCIDENTS)
     except pytest.skip.Exception as reason:
         shutil.rmtree(directory)
         print(f'SKIPPED: {reason}\n1 skipped')

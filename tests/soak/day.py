@@ -8,18 +8,23 @@ from harness.load.clients import Client
 from harness.load.workload import MIX, Workload
 
 from . import growth, holders, operators, troubles, watchers, writers
-from .diary import FLOOD, HANG, KILL, STOP, TIMEOUT_S, Diary
+from .diary import FLOOD, HANG, KILL, OUTAGE, STALL, STOP, TIMEOUT_S, Diary
 from .plant import Plant, ProxyNode
 from .tools import Command, Curl, Library
 from .zookeeper_tool import Kazoo
 
 NEWEST_FORMAT = 20
+LONG = 1.4  # timeouts; a lock moves during such an accident
+# A node that returns has much to catch up, and the elections after a stall take seconds on full links.
+WORSE_IN_A_FLOOD = {STOP: HANG, KILL: HANG, STALL: OUTAGE}
 # What nodes log as errors because of the troubles.
 EXPECTED_ERRORS = r'damaged|is nearly full|is completely full|No space left on device'
 
 
 class Day:
-    def __init__(self, directory, seed, seconds, stack):
+    def __init__(self, directory, seed, seconds, accidents, stack):
+        self.accidents, self.harm, self.spares_leader = accidents, None, True
+        self.tools, self.confined = [], []
         self.seed, self.seconds, self.stack = seed, seconds, stack
         self.chance, self.diary = random.Random(f'day/{seed}'), Diary(directory / 'diary')
         self.plant = Plant.build(directory, self.chance, stack)
@@ -41,16 +46,25 @@ class Day:
         nodes = self.plant.others(self.veteran) if ends and self.spares_veteran() else list(self.plant)
         leader, other, wants_leader = self.plant.current_leader(), self.chance.choice(nodes), self.chance.random() < 0.4
         node = leader if wants_leader and leader in nodes else other
+        if self.spares_leader and node is leader:
+            node = self.plant.others(leader)[0]
         self.diary.note(f'    {node}, {"the leader" if node is leader else "a follower"}, with {self.plant.rates[node.number]}')
+        return self.hit(node)
+
+    def hit(self, node):
+        self.harm.nodes.add(node.number)
         return node
 
     def run(self):
         self.start_first_users()
         self.upgrade()
         self.start_other_users()
-        accidents, burdens = troubles.deck(troubles.ACCIDENTS, self.chance), troubles.deck(troubles.BURDENS, self.chance)
+        for accident in troubles.FIRST_ACCIDENTS:
+            self.suffer(accident, 'new certificates', LONG)
+        self.spares_leader = False
+        accidents, burdens = troubles.deck(self.accidents, self.chance), troubles.deck(troubles.BURDENS, self.chance)
         while self.elapsed_s() < self.seconds:
-            self.suffer(next(accidents), next(burdens))
+            self.suffer(next(accidents), next(burdens), self.chance.choice([0.2, 0.4, LONG]))
         self.finish()
 
     # ---- The users ----
@@ -61,10 +75,11 @@ class Day:
             self.stack.callback(actor.stopping.set)
             actor.start()
 
-    def await_successes(self):
+    def await_successes(self, kind=object):
         before = self.diary.successes.copy()
         for actor in self.actors:
-            actor.wait(lambda: self.diary.successes[actor.name] > before[actor.name], 'succeeds')
+            if isinstance(actor, kind):
+                actor.wait(lambda: self.diary.successes[actor.name] > before[actor.name], 'succeeds')
 
     def start_first_users(self):
         """These use only what the old release has."""
@@ -84,30 +99,44 @@ class Day:
 
     def start_other_users(self):
         self.shared_lock, self.publisher = holders.SharedLock(self.plant), watchers.Publisher(self)
-        self.hire(self.publisher, writers.Stranger(self), holders.Election(self), watchers.Group(self),
-                  *(holders.Keeper(self, tool) for tool in self.libraries), *(holders.Contender(self, tool) for tool in self.tools),
+        self.confine_tools()
+        self.hire(holders.Evictor(self), writers.Pipeline(self, self.confined[0]), self.publisher,
+                  writers.Stranger(self), holders.Election(self), watchers.Group(self),
+                  *(holders.Keeper(self, tool) for tool in self.libraries + self.confined), *(holders.Contender(self, tool) for tool in self.tools),
                   watchers.CurlWatcher(self), watchers.KazooWatcher(self, self.kazoo),
                   *(watchers.CommandWatcher(self, tool) for tool in self.commands),
                   *(watchers.LibraryWatcher(self, tool) for tool in self.libraries),
                   *(operators.Importer(self, tool) for tool in self.commands), operators.Backup(self, Command(self.plant, True, 'ops')),
                   operators.Script(self, self.commands[0]))
+        self.await_successes(holders.Keeper)
+
+    def confine_tools(self):
+        """Each node gets one of each tool for itself."""
+        plant = self.plant
+        announced = {member['client'] for member in plant.insist('GET', '/v1/cluster').json['members']}
+        for node in plant:
+            assert node.url not in announced, 'the libraries would learn the other nodes'
+            kazoo = Kazoo(plant, node)
+            self.stack.callback(kazoo.client.stop)
+            self.confined += [kazoo, Curl(plant, node), Command(plant, False, node=node),
+                              *(Library(each.language, plant, False, node, each) for each in self.libraries[::2])]
 
     # ---- The troubles ----
 
     def upgrade(self):
         self.diary.note('the upgrade')
-        with self.diary.harming({STOP}):
+        with self.diary.harming({STOP}, self.plant.nodes):
             for node in self.chance.sample(list(self.plant), 3):
                 self.plant.upgrade(node)
             self.plant.recover()
         self.plant.insist('PUT', '/v1/cluster/format', {'format': NEWEST_FORMAT})
 
-    def suffer(self, accident, burden):
+    def suffer(self, accident, burden, timeouts):
         (harms, happen), (more_harms, bear) = troubles.ACCIDENTS[accident], troubles.BURDENS[burden]
-        seconds = self.chance.choice([0.2, 0.4, 1.2]) * TIMEOUT_S
+        seconds = timeouts * TIMEOUT_S
         self.diary.note(f'{accident} for {seconds:.0f} s, with {burden}')
-        lagging = {HANG} if FLOOD in more_harms and harms & {STOP, KILL} else set()  # the node has much to catch up
-        with self.diary.harming(harms | more_harms | lagging):
+        lagging = {WORSE_IN_A_FLOOD.get(harm, harm) for harm in harms if FLOOD in more_harms}
+        with self.diary.harming(harms | more_harms | lagging) as self.harm:
             with bear(self), happen(self):
                 time.sleep(seconds)
             self.plant.recover()
@@ -134,7 +163,8 @@ class Day:
         self.await_successes()
         for actor in self.actors:
             actor.stopping.set()
-        for check in (*(actor.finish for actor in self.actors), *(tool.close for tool in self.tools), *(actor.audit for actor in self.actors),
+        for check in (*(actor.finish for actor in self.actors), *(tool.close for tool in self.confined + self.tools),
+                      *(actor.audit for actor in self.actors),
                       lambda: self.shared_lock.audit(self.plant), self.workload.finish, lambda: self.growth.check(self.diary), self.check_leftovers):
             with self.checking():
                 check()

@@ -4,6 +4,7 @@
 A client's failure is a finding, unless a harm that excuses it has lasted during the request."""
 import collections
 import contextlib
+import dataclasses
 import math
 import re
 import threading
@@ -14,23 +15,42 @@ from harness.pace import leisure
 TIMEOUT_S = round(leisure(10))  # of locks, sessions and members; the default
 MOST_FINDINGS = 20
 
-STOP = 'stop'      # one node stops cleanly
-KILL = 'kill'      # one node ends without notice
-HANG = 'hang'      # one node is silent, slow or cut off
-OUTAGE = 'outage'  # there may be no majority
-FULL = 'full'      # a disk is short of space
+STOP = 'stop'      # a node stops cleanly
+KILL = 'kill'      # a node ends without notice
+HANG = 'hang'      # a node is silent, slow or cut off
+SHORT = 'short'    # a node is short of space; that alone excuses no write
+STALL = 'stall'    # there is no majority for a moment
+OUTAGE = 'outage'  # there may be no majority for longer
+FULL = 'full'      # the nodes that work and have room are no majority
 FLOOD = 'flood'    # large writes overload the cluster
 TOKEN = 'token'    # a token is revoked
-ANY = frozenset({STOP, KILL, HANG, OUTAGE, FULL, FLOOD, TOKEN})
+DOWN = frozenset({STOP, KILL, HANG})
+ANY = DOWN | {STALL, OUTAGE, FULL, FLOOD, TOKEN}
+NOTICED_S = 1  # some harms are found by looking at the nodes, which takes this long
 # These harms excuse only a failure that names them. kazoo has no error for a full disk.
-SIGNS = {FULL: r'full|507|OperationTimeoutError|not kept|history', TOKEN: r'401|unauthenticated|token is|new token'}
+SIGNS = {SHORT: r'full|507', FULL: r'full|507|OperationTimeoutError|not kept|history', TOKEN: r'401|unauthenticated|token is|new token'}
+
+
+@dataclasses.dataclass
+class Harm:
+    kinds: set
+    nodes: set  # the numbers of the nodes that it hits, one at a time
+    begin: float
+    end: float = math.inf
+
+    def with_other(self, other):
+        """Returns what follows if both come at the same time."""
+        if self is other or len(self.nodes | other.nodes) < 2 or max(self.begin, other.begin) > min(self.end, other.end):
+            return set()
+        full = SHORT in self.kinds and other.kinds & (DOWN | {SHORT})
+        return {FULL} if full else {OUTAGE} if self.kinds & DOWN and other.kinds & DOWN else set()
 
 
 class Diary:
     def __init__(self, file):
         self.began = time.monotonic()
         self.file = file
-        self.harms = []  # [harms, begin, end]
+        self.harms = []
         self.findings, self.closed = [], False
         self.successes, self.excused = collections.Counter(), collections.Counter()
         self._writing = threading.Lock()
@@ -42,16 +62,29 @@ class Diary:
             if shown:
                 print(line, flush=True)
 
-    @contextlib.contextmanager
-    def harming(self, harms):
-        """The block must include the cluster's recovery."""
-        entry = [set(harms), time.monotonic(), math.inf]
-        self.harms.append(entry)
-        yield
-        entry[2] = time.monotonic()
+    def begin(self, kinds, nodes=()):
+        self.harms.append(harm := Harm(set(kinds), set(nodes), time.monotonic()))
+        return harm
 
-    def harms_since(self, since):
-        return {harm for harms, _, end in self.harms if end >= since for harm in harms}
+    @contextlib.contextmanager
+    def harming(self, kinds, nodes=()):
+        """The block must include the cluster's recovery."""
+        harm = self.begin(kinds, nodes)
+        yield harm
+        harm.end = time.monotonic()
+
+    def harms_during(self, since, until, tool=None):
+        """Leaves out the troubles of single nodes that the tool has not used."""
+        harms = [harm for harm in self.harms if harm.end >= since and harm.begin <= until]
+        used = tool and tool.nodes_during(since, until)
+        return set().union(*(harm.kinds - DOWN if used and not harm.nodes & used else harm.kinds for harm in harms),
+                           *(one.with_other(other) for one in harms for other in harms))
+
+    def share(self, tool, excuses, tail_s=0):
+        """Returns the share of the time since the first harm in which one of these excuses holds."""
+        first, now = self.harms[0].begin if self.harms else self.began, time.monotonic()
+        moments = [first + (now - first) * step / 500 for step in range(500)]
+        return sum(bool(self.harms_during(moment - tail_s, moment, tool) & excuses) for moment in moments) / len(moments)
 
     def finding(self, text):
         if not self.is_full():
@@ -66,11 +99,14 @@ class Diary:
             self.finding(text)
         return condition
 
-    def failure(self, name, text, since, excuses):
+    def failure(self, actor, text, since, excuses):
         """Records the failure of a request that began at `since`."""
-        harms = self.harms_since(since)
-        if any(re.search(SIGNS.get(harm, ''), str(text)) for harm in harms & excuses):
-            self.excused[name] += 1
-            self.note(f'excused: {name}: {text}', shown=False)
-        else:
-            self.finding(f'{name}: {text}, after {time.monotonic() - since:.1f} s with {", ".join(sorted(harms)) or "no fault"}')
+        seconds = time.monotonic() - since
+        for pause_s in (0, NOTICED_S):
+            time.sleep(pause_s)
+            harms = self.harms_during(since, time.monotonic(), actor.tool)
+            if any(re.search(SIGNS.get(harm, ''), str(text)) for harm in harms & excuses):
+                self.excused[actor.name] += 1
+                self.note(f'excused: {actor.name}: {text}', shown=False)
+                return
+        self.finding(f'{actor.name}: {text}, after {seconds:.1f} s with {", ".join(sorted(harms)) or "no fault"}')

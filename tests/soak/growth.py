@@ -8,7 +8,8 @@ import re
 Sample = collections.namedtuple('Sample', 'kib descriptors')
 ALLOWED = Sample(kib=6144, descriptors=16)
 # With fewer samples, the first ones may come before the first flood has filled the buffers, or before the clients have moved in.
-ENOUGH, ALLOWED_AT_FIRST = 36, Sample(kib=32768, descriptors=160)
+# The last one may come right after a flood.
+ENOUGH, ALLOWED_AT_FIRST = 36, Sample(kib=49152, descriptors=300)
 
 
 def measure(pid):

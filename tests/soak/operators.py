@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports, undoes and backups with `curlew`. These are bulk, so any fault may make them fail. But their exit status
-must be true."""
+"""Imports, undoes and backups with `curlew`. These are bulk, so other large writes may make them fail. But their
+exit status must be true."""
 import itertools
 import json
 import shutil
@@ -11,7 +11,7 @@ from harness.checkers.history import NOT_APPLIED
 from harness.node import binary
 
 from .actor import Actor
-from .diary import ANY, FULL
+from .diary import ANY, FLOOD, FULL, SHORT
 from .tools import Failed
 
 
@@ -22,7 +22,7 @@ class Importer(Actor):
 
     def __init__(self, day, tool):
         super().__init__(day, 'import and undo', tool)
-        self.excuses, self.rounds = ANY, itertools.count()
+        self.excuses, self.rounds = tool.excuses | {FLOOD}, itertools.count()
         self.directory = self.plant.directory / f'import-{tool.slug}'
 
     def step(self):
@@ -73,7 +73,7 @@ class Importer(Actor):
         try:
             self.tool.run('rm', '-r', top, also=[1])
         except Failed as failure:
-            self.diary.failure(self.name, failure, began, ANY - {FULL})
+            self.diary.failure(self, failure, began, self.excuses - {FULL})
             self.plant.insist('DELETE', f'/v1/znodes{top}?recursive', also=[404])
 
 
@@ -83,7 +83,7 @@ class Backup(Actor):
 
     def __init__(self, day, tool):
         super().__init__(day, 'backup', tool)
-        self.excuses, self.file = ANY, self.plant.directory / 'backup'
+        self.excuses, self.file = ANY | {SHORT}, self.plant.directory / 'backup'  # it is one long reply, from a file of one node
 
     def step(self):
         before, (path, value) = self.file.exists() and self.file.read_bytes(), self.day.newest

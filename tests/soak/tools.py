@@ -4,6 +4,7 @@ failure, and AssertionError for a result that its manual does not allow.
 
 A lease has `fence`, `put`, `release` and `holds`. That returns whether the holder believes in its lock, or None while it
 is in doubt. `excuses` has the harms during which a tool's requests may fail, and `loses` those that may cost it a lock."""
+import contextlib
 import json
 import subprocess
 import threading
@@ -16,7 +17,7 @@ from harness.command import command
 from harness.node import environment
 from harness.pace import patience
 
-from .diary import FULL, HANG, KILL, OUTAGE, TIMEOUT_S, TOKEN
+from .diary import DOWN, FULL, HANG, KILL, OUTAGE, STALL, TIMEOUT_S, TOKEN
 
 WAIT_S = 5 * TIMEOUT_S  # for a lock
 END_S = patience(120)  # a program that runs for longer hangs
@@ -29,15 +30,21 @@ class Failed(Exception):
 
 
 class Tool:
-    """nginx has no health checks, so it can choose a silent node for all attempts of a request."""
+    """It knows all nodes, or the proxy, or only one `node`. The README promises it nothing while that node fails. The
+    proxy has no health checks, so it can choose a silent node for all attempts of a request."""
 
-    def __init__(self, name, plant, proxied, user='app'):
-        self.name, self.plant = f'{name} behind the proxy' if proxied else name, plant
-        self.slug = self.name.replace(' ', '-')
-        self.urls = [plant.proxy_url] if proxied else [node.url for node in plant]
+    def __init__(self, name, plant, proxied, user='app', node=None):
+        self.name = f'{name} at {node}' if node else f'{name} behind the proxy' if proxied else name
+        self.slug, self.plant, self.node = self.name.replace(' ', '-'), plant, node
+        self.nodes = [node] if node else list(plant)
+        self.urls = [plant.proxy_url] if proxied else [each.url for each in self.nodes]
         self.token_file = plant.token_file(user)
-        self.loses = {OUTAGE, HANG} if proxied else {OUTAGE}
-        self.excuses = self.loses | {FULL, TOKEN}
+        self.loses = {OUTAGE, *(DOWN if node else [HANG] if proxied else [])}
+        self.excuses = self.loses | {STALL, FULL, TOKEN}
+
+    def nodes_during(self, since, until):
+        """Returns the numbers of the nodes that it may have used."""
+        return {node.number for node in self.nodes}
 
     def close(self):
         pass
@@ -48,8 +55,9 @@ class Tool:
 class Curl(Tool):
     """Makes one attempt, and believes the `outcome` of the reply."""
 
-    def __init__(self, plant):
-        super().__init__('curl', plant, True)
+    def __init__(self, plant, node=None):
+        """A revoked token would end the stream by which it holds a lock at one node."""
+        super().__init__('curl', plant, not node, 'steady' if node else 'app', node)
         self.excuses |= {KILL}
 
     def words(self, method, target, *headers):
@@ -82,16 +90,17 @@ class Curl(Tool):
         return body if status == 200 else None
 
     def lock(self, path, alone=False):
-        """A lock that no other client wants has a `ttl`. Otherwise the request waits."""
-        if alone:
+        """Behind the proxy, a lock that should be free has a `ttl`. Otherwise the request waits."""
+        if alone and not self.node:
             status, body = self.request('POST', f'/v1/locks{path}?ttl={TIMEOUT_S}s', 'curl', key(), 'Accept: text/plain', also=[409])
             return CurlLease(self, path, int(body), None) if status < 300 else None
         target = f'/v1/locks{path}?timeout={TIMEOUT_S}s&wait={WAIT_S}s'
-        stream = subprocess.Popen([*self.words('POST', target, key(), 'Accept: text/plain'), '-fd', 'curl', '-m', str(2 * WAIT_S)],
+        limit = ['--keepalive-time', '2'] if self.node else ['-m', str(2 * WAIT_S)]
+        stream = subprocess.Popen([*self.words('POST', target, key(), 'Accept: text/plain'), '-fd', 'curl', *limit],
                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         line = stream.stdout.readline()
         if line.endswith('\n') and line.strip():
-            return CurlLease(self, path, int(line), stream)
+            return (StreamLease if self.node else CurlLease)(self, path, int(line), stream)
         errors = stream.communicate()[1]
         if stream.returncode != 0:
             raise self.broken_stream(stream, errors)
@@ -133,11 +142,29 @@ class CurlLease:
             self.stream.communicate()
 
 
+class StreamLease(CurlLease):
+    """Never renews. It believes in its lock while the node sends heartbeats."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.heard, self.reader = self.made, threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
+
+    def read(self):
+        with contextlib.suppress(ValueError):  # release() has closed the pipe
+            for _ in self.stream.stdout:
+                self.heard = time.monotonic()
+
+    def holds(self):
+        silence_s = time.monotonic() - self.heard
+        return self.reader.is_alive() and silence_s < TIMEOUT_S and (silence_s < TIMEOUT_S / 8 or None)
+
+
 # ---- curlew ----
 
 class Command(Tool):
-    def __init__(self, plant, proxied, user='app'):
-        super().__init__('curlew', plant, proxied, user)
+    def __init__(self, plant, proxied, user='app', node=None):
+        super().__init__('curlew', plant, proxied, user, node)
         self.environ = environment(CURLEW_URL=','.join(self.urls), CURLEW_AUTHORITY=str(plant.authority), HOME=str(plant.directory),
                                    CURLEW_TOKEN_FILE=str(self.token_file), XDG_CONFIG_HOME='', XDG_STATE_HOME='')
 
@@ -209,14 +236,18 @@ class SharedDriver(driver.Driver):
 
 
 class Library(Tool):
-    def __init__(self, language, plant, proxied):
-        super().__init__(language, plant, proxied)
-        self.driver = SharedDriver(language, plant.directory / self.slug, plant.authority)
+    def __init__(self, language, plant, proxied, node=None, beside=None):
+        """It runs in the process of the library `beside`, if that is given."""
+        super().__init__(language, plant, proxied, node=node)
+        self.language, self.beside = language, beside
+        self.driver = beside.driver if beside else SharedDriver(language, plant.directory / self.slug, plant.authority)
         self.client = self.driver.client(self.urls, token=self.token_file, timeout=TIMEOUT_S)
 
     def call(self, remote, name, *args, **options):
-        call = remote.start(name, *args, **options)
-        self.driver.wait(call.done, f'the reply to {name}', END_S)
+        return self.result(remote.start(name, *args, **options))
+
+    def result(self, call):
+        self.driver.wait(call.done, f'the reply to {call.name}', END_S)
         try:
             return call.result()
         except driver.Failure as failure:
@@ -241,7 +272,7 @@ class Library(Tool):
 
     def close(self):
         self.call(self.client, 'close')
-        status = self.driver.finish()
+        status = 0 if self.beside else self.driver.finish()
         assert status == 0, f'{self.name} ended with {status}: {self.driver.errors.read_text()}'
 
 

@@ -15,7 +15,7 @@ from harness.faults.cramped import MIB, cut_power, free_bytes
 from harness.node import LISTENING
 
 from .actor import Actor
-from .diary import FLOOD, FULL, HANG, KILL, OUTAGE, STOP, TIMEOUT_S, TOKEN
+from .diary import FLOOD, HANG, KILL, OUTAGE, SHORT, STALL, STOP, TIMEOUT_S, TOKEN
 from .plant import DISK_MIB
 
 
@@ -33,30 +33,40 @@ class SlowStarts(Actor):
             if process in self.listening or LISTENING.search(node.log()):
                 self.listening.add(process)
             elif time.monotonic() > self.first_seen.setdefault(process, time.monotonic()) + TIMEOUT_S / 3 and node.alive():
-                with self.diary.harming({HANG}):
+                with self.diary.harming({HANG}, [node.number]):
                     pass
         return True
 
 
 class SmallDisks(Actor):
-    """The day's own data can fill half of a disk. The rest is then little more than a node's reserve, so the node may be
-    full until its next checkpoint."""
+    """Notes which nodes are short of space. A node is believed only if half of its disk is in use."""
     pause_s = (0.2, 0.2)
 
     def __init__(self, day):
         super().__init__(day, 'notice small disks')
-
-    def is_short(self):
-        """The disk of a node that does not run may be about to be unmounted."""
-        return any(node.alive() and free_bytes(node.directory.parent) < DISK_MIB * MIB / 2 for node in self.plant)
+        self.harms, self.complaints = {}, {}
 
     def step(self):
-        if self.is_short():
-            with self.diary.harming({FULL}):
-                while self.is_short() and not self.stopping.wait(0.2):
-                    self.diary.successes[self.name] += 1
-                self.stopping.wait(2)  # the other nodes learn late that there is room again
+        for node in self.plant:
+            if not node.alive():  # its disk may be about to be unmounted
+                continue
+            free, log = free_bytes(node.directory.parent), node.log()
+            complaints = log.count('is nearly full')
+            says_so = complaints > min(log.count('has room again'), self.complaints.get(node.process, 0))
+            self.complaints[node.process] = complaints
+            if says_so and free < DISK_MIB * MIB / 2:
+                self.prolong(SHORT, node)
+            if free < 16 * MIB:  # less than a segment of the journal, so the node may wait for space
+                self.prolong(HANG, node)
         return True
+
+    def prolong(self, kind, node):
+        """The other nodes learn late that there is room again."""
+        harm = self.harms.get((kind, node))
+        if harm is None or harm.end < time.monotonic():
+            harm = self.harms[kind, node] = self.diary.begin({kind}, [node.number])
+            self.diary.note(f'    {node}: {kind}', shown=False)
+        harm.end = time.monotonic() + 2
 
 
 # ---- Accidents ----
@@ -88,7 +98,7 @@ def power_loss(day):
 @contextlib.contextmanager
 def rolling_restart(day):
     for node in day.chance.sample(two(day), 2):
-        node.terminate()
+        day.hit(node).terminate()
         day.plant.start(node.number)
     yield
 
@@ -131,6 +141,21 @@ def damaged_file(day):
     node.spawn()
 
 
+def cut_link(day):
+    one, bridge, other = day.chance.sample(list(day.plant), 3)
+    return nemesis.split(day.plant, [day.hit(one), bridge], [bridge, day.hit(other)])
+
+
+@contextlib.contextmanager
+def stalls(day):
+    """All nodes or the followers pause for 1.5 s, three times. That must cost no holder its lock."""
+    for pause_s in (0, 3, 3):
+        time.sleep(pause_s)
+        with nemesis.paused(*day.plant.others(day.chance.choice([None, None, day.plant.current_leader()]))):
+            time.sleep(1.5)
+    yield
+
+
 @contextlib.contextmanager
 def narrow_link(day):
     node = day.victim()
@@ -154,18 +179,22 @@ ACCIDENTS = {
     'a rolling restart': ({STOP}, rolling_restart),
     'a node pauses': ({HANG}, lambda day: nemesis.paused(day.victim())),
     'a node is cut off': ({HANG}, lambda day: day.chance.choice([nemesis.isolated, nemesis.deaf, nemesis.mute])(day.plant, day.victim())),
-    'a link is cut': ({HANG}, lambda day: nemesis.FAULTS['bridge'](day.plant, day.chance)),
+    'a link is cut': ({HANG}, cut_link),
     'a link is narrow': ({HANG}, narrow_link),
     'a link loses packets': ({HANG}, lambda day: nemesis.lost(day.plant, day.chance.uniform(0.05, 0.3), day.plant.network.links([day.victim().number]))),
-    'a disk has no byte left': ({HANG, FULL}, lambda day: filled([day.victim()], 0)),
+    'a disk has no byte left': ({HANG}, lambda day: filled([day.victim()], 0)),
     'a disk hangs': ({HANG}, lambda day: nemesis.hanging(day.victim().process, 'journal')),
     'a node gets new addresses': ({STOP, HANG}, new_addresses),
     'a node is replaced': ({KILL, HANG}, lost_disk),
     'a file is damaged': ({STOP, HANG}, damaged_file),
+    'short stalls recur': ({STALL}, stalls),
     'all links are cut': ({OUTAGE}, lambda day: nemesis.split(day.plant)),
     'the power fails': ({OUTAGE}, power_loss),
     'the leader is moved': (set(), new_leader),
 }
+
+# Each day begins with these, at a follower and for longer than a timeout. They are the most likely to show two holders.
+FIRST_ACCIDENTS = ('a node is cut off', 'a disk hangs')
 
 # ---- Burdens ----
 
@@ -231,8 +260,8 @@ def new_tokens(day):
 
 
 BURDENS = {
-    'large writes': ({FLOOD, FULL}, flood),  # the disks are small
-    'full disks': ({FULL}, full_disks),
+    'large writes': ({FLOOD}, flood),
+    'full disks': (set(), full_disks),  # SmallDisks notes the harm
     'new certificates': (set(), new_certificates),
     'new tokens': ({TOKEN}, new_tokens),
 }

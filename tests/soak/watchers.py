@@ -8,7 +8,7 @@ import threading
 from clients.driver import texts
 
 from .actor import Actor
-from .diary import ANY, TIMEOUT_S
+from .diary import ANY, FLOOD, FULL, TIMEOUT_S
 
 PAIR = ('/feed/a', '/feed/b')
 
@@ -35,7 +35,7 @@ class Watcher(Actor):
 
     def __init__(self, day, job, tool):
         super().__init__(day, job, tool)
-        self.excuses, self.seen = ANY, -1
+        self.excuses, self.seen = ANY - {FLOOD, FULL}, -1
 
     def see(self, number):
         assert number >= self.seen, f'went back from {self.seen} to {number}'

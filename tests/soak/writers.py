@@ -4,12 +4,15 @@ one was applied."""
 import itertools
 import time
 
+from kazoo.exceptions import BadVersionError
+
 from harness.checkers.history import NOT_APPLIED, OK, UNKNOWN
 from harness.connection import Connection, Lost, NotSent
 
 from .actor import Actor
-from .diary import ANY
+from .diary import ANY, TIMEOUT_S
 from .tools import Failed
+from .zookeeper_tool import outcomes
 
 
 class Ledger:
@@ -62,6 +65,26 @@ class Writer(Actor):
 
     def audit(self):
         self.ledger.audit(self.plant)
+
+
+class Pipeline(Actor):
+    """kazoo sends writes of mixed sizes without waiting. Each names the version that the one before it makes."""
+    pause_s = (1, 3)
+
+    def __init__(self, day, tool):
+        super().__init__(day, 'pipeline', tool)
+        self.path = '/ledger/pipeline'
+        self.plant.insist('PUT', f'/v1/znodes{self.path}?parents')
+
+    def step(self):
+        client = self.tool.client
+        with outcomes():
+            first = client.set_async(self.path, b'').get(timeout=TIMEOUT_S).version
+            calls = [client.set_async(self.path, bytes(self.chance.choice([1, 90, 3000, 9000])), first + number) for number in range(12)]
+            try:
+                return [call.get(timeout=TIMEOUT_S) for call in calls]
+            except BadVersionError:
+                raise AssertionError('the writes of a session were applied out of order') from None
 
 
 class Stranger(Actor):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """kazoo, with the interface of tools.py."""
 import contextlib
+import time
 
 from kazoo import exceptions
 from kazoo.client import KazooClient
@@ -10,7 +11,7 @@ from kazoo.retry import KazooRetry, RetryFailedError
 from harness.checkers.history import NOT_APPLIED, UNKNOWN
 from harness.wait import wait_until
 
-from .diary import HANG, KILL, STOP, TIMEOUT_S
+from .diary import DOWN, TIMEOUT_S
 from .tools import END_S, WAIT_S, Failed, Tool
 
 INTERRUPTED = (exceptions.ConnectionLoss, exceptions.SessionExpiredError, exceptions.OperationTimeoutError, KazooTimeoutError, RetryFailedError)
@@ -28,13 +29,14 @@ def outcomes():
 
 
 class Kazoo(Tool):
-    """It repeats no request. After a silence it can choose the same node again, and lose its session."""
+    """It repeats no request, so one fails if its node does. With `randomize_hosts` it could choose a silent node again."""
 
-    def __init__(self, plant):
-        super().__init__('kazoo', plant, False, 'steady')
-        self.loses |= {HANG}
-        self.excuses |= {HANG, KILL, STOP}
-        self.client = KazooClient(','.join(f'{node.host}:{node.port}' for node in plant), timeout=TIMEOUT_S, use_ssl=True, ca=str(plant.authority),
+    def __init__(self, plant, node=None):
+        super().__init__('kazoo', plant, False, 'steady', node)
+        self.excuses |= DOWN
+        self.visits = []  # (time, the number of the node that it has connected to)
+        self.client = KazooClient(','.join(f'{each.host}:{each.port}' for each in self.nodes), timeout=TIMEOUT_S,
+                                  use_ssl=True, ca=str(plant.authority), randomize_hosts=False,
                                   auth_data=[('digest', f'steady:{self.token_file.read_text()}')],
                                   connection_retry=KazooRetry(max_tries=-1, max_delay=0.3))
         self.expiries = 0
@@ -43,6 +45,13 @@ class Kazoo(Tool):
 
     def _count(self, state):
         self.expiries += state == 'LOST'
+        if state == 'CONNECTED':
+            names = [name for _, name in self.client._connection._socket.getpeercert()['subjectAltName']]
+            self.visits += [(time.monotonic(), node.number) for node in self.plant if node.host in names]
+
+    def nodes_during(self, since, until):
+        earlier = [number for at, number in self.visits if at < since]
+        return {*earlier[-1:], *(number for at, number in self.visits if since <= at <= until)}
 
     def put(self, path, value):
         with outcomes():
