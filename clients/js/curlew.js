@@ -32,6 +32,26 @@ export class CurlewError extends Error {
 	}
 }
 
+export class Unavailable extends CurlewError {}
+export class LockHeld extends CurlewError {}
+export class LockLost extends CurlewError {}
+export class SessionExpired extends CurlewError {}
+export class NoNode extends CurlewError {}
+export class NodeExists extends CurlewError {}
+export class NotEmpty extends CurlewError {}
+export class PreconditionFailed extends CurlewError {}
+export class Unauthenticated extends CurlewError {}
+export class NoAuth extends CurlewError {}
+
+const CLASSES = new Map(Object.entries({
+	'unavailable': Unavailable, 'lock-held': LockHeld, 'lock-lost': LockLost, 'session-expired': SessionExpired,
+	'no-node': NoNode, 'node-exists': NodeExists, 'not-empty': NotEmpty, 'precondition-failed': PreconditionFailed,
+	'unauthenticated': Unauthenticated, 'no-auth': NoAuth,
+}));
+
+/** @type {(...parts: ConstructorParameters<typeof CurlewError>) => CurlewError} */
+const makeError = (type, message, details) => new (CLASSES.get(type) ?? CurlewError)(type, message, details);
+
 /** @type {(error: unknown, ...types: string[]) => error is CurlewError} */
 const hasType = (error, ...types) => error instanceof CurlewError && types.includes(error.type);
 
@@ -39,6 +59,9 @@ const hasType = (error, ...types) => error instanceof CurlewError && types.inclu
 const isLoss = error => hasType(error, 'lock-lost', 'session-expired');
 
 const closedError = () => new DOMException('the client is closed', 'AbortError');
+
+/** @param {string} text */
+const warn = text => console.warn('%s', `curlew: ${text}`);
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', {ignoreBOM: true});
@@ -115,7 +138,7 @@ class Znode {
 function encodePath(path) {
 	if (typeof path !== 'string') throw new TypeError('a path must be a string');
 	if (path === '/') return path;
-	const refuse = (/** @type {string} */ reason) => new CurlewError('bad-path', `${JSON.stringify(path)} ${reason}`);
+	const refuse = (/** @type {string} */ reason) => makeError('bad-path', `${JSON.stringify(path)} ${reason}`);
 	if (!path.startsWith('/')) throw refuse('must begin with /');
 	if (/\/\.{0,2}(\/|$)/.test(path)) throw refuse('has a component that is empty, "." or ".."');
 	if (/[^ -~\u00a0-\ud7ff\uf900-\uffef]/.test(path)) throw refuse('has a character that paths cannot have');
@@ -127,7 +150,8 @@ function encodePath(path) {
  * @template {object} T @param {T} options @param {...keyof T} names @returns {T}
  */
 function only(options, ...names) {
-	const unknown = typeof options === 'object' ? Object.keys(options).find(name => !names.some(n => n === name)) : options;
+	const unknown = typeof options === 'object' ?
+		Object.keys(options).find(name => !names.some(n => n === name)) : options;
 	if (unknown !== undefined) throw new TypeError(`unknown option ${unknown}; use an object with ${names.join(', ')}`);
 	return options;
 }
@@ -203,7 +227,8 @@ function nodeAgent() {
 
 /**
  * The last good addresses of a host, in Node. `fetch` looks a name up for each connection, so a slow
- * name server would use up every attempt. While lookups are quick, `fetch` is left alone.
+ * name server would use up every attempt: with lookups of 5 s, no call succeeds. `fetch` has no
+ * option for its lookups. While they are quick, it is left alone.
  */
 class Name {
 	/** @type {{address: string, family: number}[]} */
@@ -224,7 +249,8 @@ class Name {
 	 */
 	async refresh(ageMs) {
 		const {hostname} = this.url, library = 'node:dns';
-		if (this.#isPending || now() - this.#lookedUpAt < ageMs || /^(\[|[\d.]+$)/.test(hostname) || !nodeAgent()) return;
+		const isNumber = /^(\[|[\d.]+$)/.test(hostname);
+		if (this.#isPending || now() - this.#lookedUpAt < ageMs || isNumber || !nodeAgent()) return;
 		this.#isPending = true;
 		this.#lookedUpAt = now();
 		try {
@@ -245,13 +271,18 @@ class Name {
 	async options(signal) {
 		const until = this.#found.length > 0 ? this.#lookedUpAt + SLOW_LOOKUP_MS : Infinity;
 		if (this.#isPending && now() < until) await this.#bell.wait(until, signal);
-		if (signal.aborted) throw new Error(this.#isPending ? `cannot find ${this.url.hostname}: no answer from the name server` : signal.reason.message);
-		const found = this.#found[this.failures % this.#found.length], agent = found && (this.#isPending || this.#isSlow) && nodeAgent();
+		if (signal.aborted && this.#isPending)
+			throw new Error(`cannot find ${this.url.hostname}: no answer from the name server`);
+		signal.throwIfAborted();
+		const found = this.#found[this.failures % this.#found.length];
+		const agent = found && (this.#isPending || this.#isSlow) && nodeAgent();
 		if (!agent) return {};
 		const {protocol, host, port} = this.url;
 		const origin = `${protocol}//${found.family === 6 ? `[${found.address}]` : found.address}${port && `:${port}`}`;
 		const dispatch = (/** @type {Json} */ {headers, ...rest}, /** @type {unknown} */ handler) =>
-			agent.dispatch({...rest, origin, headers: Array.isArray(headers) ? [...headers, 'host', host] : {...headers, host}}, handler);
+			agent.dispatch({
+				...rest, origin, headers: Array.isArray(headers) ? [...headers, 'host', host] : {...headers, host},
+			}, handler);
 		return {dispatcher: {dispatch}};
 	}
 }
@@ -273,6 +304,9 @@ const REPLY_MAX = 64 << 20; // the most characters in a reply, or in one line of
 const KEY_MS = 540000; // a little less than the ten minutes for which the cluster keeps a key
 const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unknown
 const LEARN_MS = 60000;
+const FIRST_PATIENCE_MS = 10000 / 6; // a long timeout must not keep a call at a node that hangs
+const IN_A_BROWSER = 'isSecureContext' in globalThis; // also in its workers
+const CALLS_AT_ONCE = IN_A_BROWSER ? 4 : 32; // a browser has six connections to a host
 const TOKEN_FILE_MAX = 65536;
 const JSON_LINES = 'application/x-ndjson';
 const CUT = 'the reply is cut short';
@@ -292,8 +326,10 @@ const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#
 function toUrl(address) {
 	const scheme = home?.startsWith('https') ? 'https' : 'http';
 	const isUrl = address.includes('://');
-	if (!isUrl && /\/./.test(address)) throw new TypeError('an address has no chroot; for the path of a proxy, write a whole URL');
-	const text = isUrl ? address : `${scheme}://${address.replace(/\/$/, '')}${/:\d+\/?$/.test(address) ? '' : ':2181'}`;
+	if (!isUrl && /\/./.test(address))
+		throw new TypeError('an address has no chroot; for the path of a proxy, write a whole URL');
+	const port = /:\d+\/?$/.test(address) ? '' : ':2181';
+	const text = isUrl ? address : `${scheme}://${address.replace(/\/$/, '')}${port}`;
 	if (!/^https?:\/\/[^/@?#]+(\/[^?#]*)?$/i.test(text))
 		throw new TypeError('an address must be like n1, n1:2181 or https://n1:2181, without a user or query');
 	return new URL(text).href.replace(/\/+$/, '');
@@ -318,7 +354,8 @@ const linesOf = text => text.split(/[\r\n]/).map(unwrap).filter(line => line && 
 async function readTokenFile() {
 	const path = unwrap(environment.CURLEW_TOKEN_FILE ?? ''), library = 'node:fs';
 	if (!path) return null;
-	const refuse = (/** @type {string} */ reason) => new CurlewError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${reason}`);
+	const refuse = (/** @type {string} */ reason) =>
+		makeError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${reason}`);
 	const {createReadStream} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
 	const file = createReadStream(path, {encoding: 'utf8', end: TOKEN_FILE_MAX});
 	let text = '';
@@ -327,7 +364,8 @@ async function readTokenFile() {
 	} catch (error) {
 		throw refuse(`${/** @type {Json} */ (error).code}; it must name a file that contains the token`);
 	}
-	if (file.bytesRead > TOKEN_FILE_MAX) throw refuse('the file is larger than 64 KiB; name the file that contains the token');
+	if (file.bytesRead > TOKEN_FILE_MAX)
+		throw refuse('the file is larger than 64 KiB; name the file that contains the token');
 	if (text.includes('\0')) throw refuse('the file is UTF-16 or binary; save it as UTF-8');
 	const [token] = linesOf(text);
 	if (!token) throw refuse('the file is empty or has only comments; save the token in it');
@@ -390,8 +428,12 @@ class Exchange {
 		this.sentAt = now();
 		this.mayApply = true;
 		const response = await fetch(this.url + target, {
-			...options, method, body, signal, redirect: 'manual', cache: 'no-store', credentials: secret ? 'omit' : 'same-origin',
-			headers: {accept: 'application/json', prefer: `wait=${wait}, route`, ...secret && {authorization: `Bearer ${secret}`}, ...headers},
+			...options, method, body, signal, redirect: 'manual', cache: 'no-store',
+			credentials: secret ? 'omit' : 'same-origin',
+			headers: {
+				accept: 'application/json', prefer: `wait=${wait}, route`,
+				...secret && {authorization: `Bearer ${secret}`}, ...headers,
+			},
 		}).catch(error => {
 			this.mayApply = !neverConnected(error.cause);
 			throw signal.reason ?? new Error(error.cause?.message || error.cause?.code || error.message);
@@ -399,7 +441,8 @@ class Exchange {
 		this.#reader = response.body?.getReader();
 		// For an error page, nginx can send a node a GET of another target, and pass on that reply (rule 2).
 		const route = response.headers.get('curlew-route'), asked = /^\/v1\/[^/?]*/.exec(target)?.[0];
-		if (asked && ![null, method, `${method} ${asked}`].includes(route)) throw new Error(`the reply is for another request, ${route}; check the proxy`);
+		if (asked && ![null, method, `${method} ${asked}`].includes(route))
+			throw new Error(`the reply is for another request, ${route}; check the proxy`);
 		if ((response.ok || response.status === 304) && response.headers.has('x-zxid')) return response;
 		throw await this.#failure(response);
 	}
@@ -408,11 +451,12 @@ class Exchange {
 		const {token} = this, {signal} = this.#controller;
 		const closed = new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 		const asked = (async () => typeof token === 'function' ? token() : token)().catch(error => {
-			throw error instanceof CurlewError ? error : new Error(`the function for the token has failed: ${error?.message ?? error}`);
+			if (error instanceof CurlewError) throw error;
+			throw new Error(`the function for the token has failed: ${error?.message ?? error}`);
 		});
 		const secret = await Promise.race([closed, asked]) ?? '';
 		if (typeof secret === 'string' && /^[!-~]*$/.test(secret.trim())) return secret.trim();
-		throw new CurlewError('unauthenticated', 'a token must be one word of ASCII characters');
+		throw makeError('unauthenticated', 'a token must be one word of ASCII characters');
 	}
 
 	/**
@@ -426,11 +470,14 @@ class Exchange {
 		if (!type) {
 			this.mayApply = !NOT_PASSED_ON.includes(status);
 			this.isDeclined = status === 429;
-			return new Error(`the reply with ${status ? `status ${status}` : 'a redirect'} is not from Curlew; check the address and the proxy`);
+			const kind = status ? `status ${status}` : 'a redirect';
+			return new Error(`the reply with ${kind} is not from Curlew; check the address and the proxy`);
 		}
 		this.isDeclined = BEFORE_THE_KEY.includes(status);
-		this.mayApply = problem.outcome !== 'not_applied' || (this.isDeclined && (headers.has('server') || headers.has('via')));
-		return new CurlewError(type, problem.detail ?? problem.title, {problem, outcome: this.mayApply ? 'unknown' : 'not_applied'});
+		const isProxied = headers.has('server') || headers.has('via');
+		this.mayApply = problem.outcome !== 'not_applied' || (this.isDeclined && isProxied);
+		const outcome = this.mayApply ? 'unknown' : 'not_applied';
+		return makeError(type, problem.detail ?? problem.title, {problem, outcome});
 	}
 
 	async *#pieces() {
@@ -453,7 +500,8 @@ class Exchange {
 		if (/^application\/json\b/.test(type)) return parseJson(text);
 		const length = /datalength=(\d+)/.exec(headers.get('curlew-stat') ?? '')?.[1];
 		const hasLines = type.startsWith('text/plain') || type.startsWith(JSON_LINES);
-		const isWhole = length ? this.#bytes === Number(length) : !hasLines || text.endsWith('\n') || (!text && method === 'GET');
+		const isWhole = length ? this.#bytes === Number(length) :
+			!hasLines || text.endsWith('\n') || (!text && method === 'GET');
 		if (!isWhole) throw new Error(CUT);
 		return text || null;
 	}
@@ -510,6 +558,8 @@ class Nodes {
 	/** @type {Map<string, Name>} */
 	#names = new Map();
 	#closed = new AbortController();
+	/** For new entries, until a node has placed them. */
+	turns = new Queue();
 
 	/** @param {string[]} urls @param {Token} token @param {number} timeoutMs */
 	constructor(urls, token, timeoutMs) {
@@ -541,10 +591,11 @@ class Nodes {
 		if (seed === null || now() < this.#learnAt) return;
 		this.#learnAt = now() + LEARN_MS;
 		try {
-			const {value} = await this.call({method: 'GET', target: '/v1/cluster'}, this.#closed.signal);
+			const {value} = await this.call({method: 'GET', target: '/v1/cluster'}, {signal: this.#closed.signal});
 			const scheme = seed.slice(0, seed.indexOf('/'));
 			/** @type {string[]} */
-			const urls = value.members.flatMap((/** @type {Json} */ {client}) => client?.startsWith(scheme) ? toUrl(client) : []);
+			const urls = value.members.flatMap((/** @type {Json} */ {client}) =>
+				client?.startsWith(scheme) ? toUrl(client) : []);
 			if (urls.includes(seed) || this.urls.length > 1) this.urls = [...new Set([seed, ...urls])];
 			else if (urls.length === value.members.length) this.#seed = null;
 			this.lookUp();
@@ -555,33 +606,37 @@ class Nodes {
 
 	/**
 	 * Repeats a request until a node decides it, or the time runs out (rules 2 and 4).
-	 * @param {Request} request @param {AbortSignal} [signal] @param {number} [timeoutMs] @param {number[]} [plan]
+	 * @param {Request} request
+	 * @param {{signal?: AbortSignal, timeoutMs?: number, since?: number, plan?: number[]}} options
 	 * @returns {Promise<{value: any, sentAt: number, tookMs: number}>}
 	 */
-	async call(request, signal, timeoutMs = this.timeoutMs, plan = undefined) {
+	async call(request, {signal, timeoutMs = this.timeoutMs, since = now(), plan} = {}) {
 		const tour = new Tour(this, timeoutMs, plan), writes = !['GET', 'HEAD'].includes(request.method);
-		let deadline = now() + timeoutMs + waitOf(request), unknown = false, problem = {}, reason = '';
-		do {
-			signal?.throwIfAborted();
+		let deadline = since + timeoutMs + waitOf(request), unknown = false, problem = {};
+		let reason = 'earlier calls have got no answer';
+		while (deadline - now() > ATTEMPT_MIN_MS && !signal?.aborted) {
 			const exchange = new Exchange(tour.url, this), began = now();
 			try {
-				const value = await attempt(exchange, request, request.once ? Infinity : tour.patience, deadline, signal);
+				const patience = request.once ? Infinity : tour.patience;
+				const value = await attempt(exchange, request, patience, deadline, signal);
 				tour.succeeded();
 				return {value, sentAt: exchange.sentAt, tookMs: now() - began};
 			} catch (error) {
 				unknown ||= writes && exchange.mayApply;
 				if (error instanceof CurlewError) problem = error.problem;
-				if (error instanceof CurlewError && !isPassing(error)) {
+				if (error instanceof CurlewError && tour.endsWith(error)) {
 					tour.succeeded();
-					throw Object.assign(error, {outcome: unknown && !isStored(request, error) ? 'unknown' : 'not_applied'});
+					error.outcome = unknown && !isStored(request, error) ? 'unknown' : 'not_applied';
+					throw error;
 				}
 				reason = `${tour.url}: ${error instanceof Error ? error.message : error}`;
 			}
 			if (unknown) deadline = Math.min(deadline, exchange.sentAt + KEY_MS);
 			if (request.once && exchange.mayApply && !exchange.isDeclined) break;
 			await tour.next(signal, deadline);
-		} while (deadline - now() > ATTEMPT_MIN_MS);
-		throw new CurlewError('unavailable', `no node answered in time; ${reason}`, {problem, outcome: unknown ? 'unknown' : 'not_applied'});
+		}
+		const outcome = unknown ? 'unknown' : 'not_applied';
+		throw makeError('unavailable', `no node answered in time; ${reason}`, {problem, outcome});
 	}
 
 	/**
@@ -642,9 +697,13 @@ async function attempt(exchange, request, patience, deadline, signal) {
 class Tour {
 	#failures = 0;
 	#movedAt = -Infinity;
+	#failsSince = -Infinity;
 
-	/** @param {Nodes} nodes @param {number} timeoutMs @param {number[]} plan the limits of attempts that replace the first one */
-	constructor(nodes, timeoutMs, plan = [timeoutMs / 6]) {
+	/**
+	 * @param {Nodes} nodes @param {number} timeoutMs
+	 * @param {number[]} plan the limits of attempts that replace the first one
+	 */
+	constructor(nodes, timeoutMs, plan = [Math.min(timeoutMs / 6, FIRST_PATIENCE_MS)]) {
 		this.plan = plan;
 		this.planEnds = now() + plan.reduce((sum, ms) => sum + ms);
 		this.nodes = nodes;
@@ -655,8 +714,19 @@ class Tour {
 
 	get #round() { return Math.floor(Math.max(this.#failures + 1 - this.plan.length, 0) / this.nodes.urls.length); }
 
-	/** For how long this address may be silent. */
-	get patience() { return this.plan[this.#failures] ?? this.timeoutMs / 6 * Math.min(2 ** this.#round, 6); }
+	/** For how long this address may be silent. It grows, because the request itself may be slow. */
+	get patience() {
+		const most = 2 * FIRST_PATIENCE_MS + now() - this.#failsSince;
+		return this.plan[this.#failures] ?? Math.min(this.timeoutMs / 6 * Math.min(2 ** this.#round, 6), most);
+	}
+
+	/**
+	 * Whether the error is the result. After a 507, the other addresses get one attempt.
+	 * @param {CurlewError} error
+	 */
+	endsWith(error) {
+		return !isPassing(error) && (error.type !== 'disk-full' || this.#failures + 1 >= this.nodes.urls.length);
+	}
 
 	succeeded() {
 		this.#failures = 0;
@@ -669,6 +739,7 @@ class Tour {
 		const {urls} = this.nodes, failed = this.url;
 		const flaps = this.#failures === 0 && now() - this.#movedAt < 1000; // streams begin, and are cut again
 		this.#movedAt = now();
+		if (this.#failures === 0) this.#failsSince = now();
 		this.nodes.nameOf(failed).failures++;
 		this.nodes.lookUp(LOOKUP_AFTER_FAILURE_MS);
 		this.url = urls[(urls.indexOf(failed) + 1) % urls.length];
@@ -678,6 +749,34 @@ class Tour {
 		if (++this.#failures % urls.length !== 0 && !flaps) return;
 		const longest = Math.min(flaps ? 250 : 25 * 2 ** this.#round, 1000, this.timeoutMs / 6);
 		await sleep(Math.min(longest * (1 + Math.random()) / 2, deadline - now()), signal);
+	}
+}
+
+/**
+ * Lets a program's calls run a few at a time (rule 11). Otherwise a burst would wait inside `fetch`,
+ * time out there, and hold up the renewals.
+ */
+class Queue {
+	#free = CALLS_AT_ONCE;
+	/** @type {((value?: unknown) => void)[]} */
+	#waiting = [];
+	#answeredAt = -Infinity;
+
+	/** @param {(since: number) => Promise<any>} call gets the time from which its timeout counts */
+	async run(call) {
+		const began = now();
+		if (this.#free-- <= 0) await new Promise(resolve => this.#waiting.push(resolve));
+		let isAnswered = true;
+		try {
+			return await call(Math.max(began, this.#answeredAt));
+		} catch (error) {
+			isAnswered = !(error instanceof Unavailable);
+			throw error;
+		} finally {
+			if (isAnswered) this.#answeredAt = now();
+			this.#free++;
+			this.#waiting.shift()?.();
+		}
 	}
 }
 
@@ -695,10 +794,21 @@ function condition(mzxid) {
 
 /** The methods that a Client and a Lease have in common. */
 class Writer {
-	#send;
+	#queue = new Queue();
+	#requireOpen;
+	#call;
 
-	/** @param {(request: Request) => Promise<any>} send */
-	constructor(send) { this.#send = send; }
+	/** @param {() => void} requireOpen @param {(request: Request, since?: number) => Promise<any>} call */
+	constructor(requireOpen, call) {
+		this.#requireOpen = requireOpen;
+		this.#call = call;
+	}
+
+	/** @param {Request} request */
+	#send(request) {
+		this.#requireOpen();
+		return waitOf(request) > 0 ? this.#call(request) : this.#queue.run(since => this.#call(request, since));
+	}
 
 	/**
 	 * Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed.
@@ -706,7 +816,8 @@ class Writer {
 	 */
 	async put(path, data, options = {}) {
 		const {mzxid} = only(options, 'mzxid'), bytes = toBytes(data);
-		const {stat} = await this.request('PUT', `/v1/znodes${encodePath(path)}?parents`, bytes, {headers: condition(mzxid)});
+		const target = `/v1/znodes${encodePath(path)}?parents`;
+		const {stat} = await this.request('PUT', target, bytes, {headers: condition(mzxid)});
 		return new Znode(path, bytes, stat);
 	}
 
@@ -745,13 +856,15 @@ class Writer {
 		if (!Array.isArray(ops)) throw new TypeError('a transaction takes an array of operations');
 		const values = ops.map(op => {
 			encodePath(op.path);
-			if (op.op === 'children') throw new TypeError('a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)');
+			if (op.op === 'children') throw new TypeError(
+				'a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)');
 			if (!['put', 'create', 'set'].includes(op.op)) return null;
 			return toBytes(op.op === 'create' || op.encoding ? dataOf(op) : op.data);
 		});
 		const {results} = await this.request('POST', '/v1/multi', {ops: ops.map((op, index) => {
 			const bytes = values[index];
-			return bytes ? {...op.op !== 'set' && {parents: true}, ...op, data: toBase64(bytes), encoding: 'base64'} : op;
+			if (!bytes) return op;
+			return {...op.op !== 'set' && {parents: true}, ...op, data: toBase64(bytes), encoding: 'base64'};
 		})});
 		return results.map((/** @type {Json} */ result, /** @type {number} */ index) => {
 			const data = values[index] ?? (result.op === 'get' && result.stat ? dataOf(result) : null);
@@ -771,7 +884,7 @@ class Writer {
 		new Headers(only(options, 'headers').headers).forEach((value, name) => { headers[name] = value; });
 		if (!/^(GET|HEAD|PUT|POST|PATCH|DELETE)$/.test(method)) throw new TypeError(`the API has no method ${method}`);
 		if (!target.startsWith('/') || /[#\t\n\r]|^[^?]*(\\|\/(\.|%2e){1,2}([/?]|$))/i.test(target))
-			throw new CurlewError('bad-path', `${JSON.stringify(target)} must begin with /, and have no "..", "." or "#"`);
+			throw makeError('bad-path', `${JSON.stringify(target)} must begin with /, and have no "..", "." or "#"`);
 		if (method === 'GET' || method === 'HEAD') {
 			if (body !== null) throw new TypeError(`${method} takes no body`);
 			return this.#send({method, target, headers});
@@ -779,7 +892,8 @@ class Writer {
 		const once = TAKES_NO_KEY.test(`${method} ${target}`);
 		if (!once) headers['idempotency-key'] ??= newKey();
 		const fence = environment.CURLEW_FENCE; // under `curlew lock`
-		if (fence && !NAMES_ENTRY.test(`${method} ${target}`)) headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
+		if (fence && !NAMES_ENTRY.test(`${method} ${target}`))
+			headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
 		const isJson = Array.isArray(body) || body?.constructor === Object;
 		const bytes = body === null ? undefined : toBytes(isJson ? JSON.stringify(body) : /** @type {Data} */ (body));
 		return this.#send({method, target, headers, once, body: bytes});
@@ -792,18 +906,20 @@ const REFUSED_MS = 5000; // the pause before a watch or member asks again after 
 const SILENCE_MS = 7000; // a watch or a waiting client hears from its node at least every 5 s
 const WAITING_TIMEOUT_MS = 10000; // the longest timeout of an entry that waits
 const STREAMS_PER_ADDRESS = 3;
+const LAST_REPLY_MS = 500; // for a write that is under way when a node reports the loss, because it may be the cause
+const SILENT = 'the nodes are silent, or the event loop was blocked';
 // A browser has six connections to a host. The watches need up to two, and the renewals one.
 const ENTRIES_IN_A_BROWSER = 3;
 
 /**
  * What an Entry holds.
  * @typedef {object} Subject
+ * @property {'lock' | 'session' | 'membership'} kind
+ * @property {string} name for warnings
  * @property {Request} stream the request that holds it, without `passive`
  * @property {(id: string) => string} target where PUT renews it and DELETE removes it
  * @property {Record<string, string>} headers for these two requests
  * @property {string | null} id null until the reply to the stream names it
- * @property {string} loss the type of the error that reports its end
- * @property {boolean} leased whether the program relies on it, so that it needs a deadline
  */
 
 /** One entry of a lock or group, or one session, from its first request to its end (rules 5 to 8). */
@@ -812,36 +928,49 @@ class Entry {
 	#streams = new Map();
 	#bell = new Bell();
 	#ended = new AbortController();
-	#passive = true;
-	#reconnects = true;
+	/** @type {Request | null} that of the next stream, or null if no further stream can hold the entry */
+	#request;
 	#mayExist = false;
-	#granted = false;
 	#renewAt = Infinity;
 	#deadline = Infinity;
-	/** Why a node has refused the last renewal, such as for an expired token. */
-	#refusal = '';
+	/** @type {CurlewError | null} that of the last renewal */
+	#failure = null;
 	/** @type {number | null} the duration of the last successful attempt to renew */
 	#tookMs = null;
-	/** Whether a node has said that other clients come first. */
-	hasWaited = false;
-	/** Whether a renewal has confirmed the grant. */
-	begun = false;
+	/**
+	 * `granted`: a node has said so, perhaps long ago. `held`: a renewal has confirmed that.
+	 * `failed`: it has ended before it was held. `closed`: the program has ended it.
+	 * @type {'asking' | 'waiting' | 'granted' | 'held' | 'failed' | 'lost' | 'closed'}
+	 */
+	state = 'asking';
 	/** Why the last stream failed. */
-	trouble = 'no node answers';
+	trouble = 'earlier entries of this client wait for an answer';
+	/** When its turn came. */
+	askedAt = Infinity;
+	/** @type {Set<AbortController>} the program's calls through the lease, which a loss ends */
+	calls = new Set();
 
 	/** @param {Nodes} nodes @param {Subject} subject */
 	constructor(nodes, subject) {
 		this.nodes = nodes;
 		this.subject = subject;
 		this.id = subject.id;
+		this.#request = {...subject.stream, target: `${subject.stream.target}&passive`};
+		/** The type of the error that reports its end. */
+		this.loss = subject.kind === 'session' ? 'session-expired' : 'lock-lost';
 		this.signal = this.#ended.signal;
 		/** Resolves when the entry has ended and is removed. */
-		this.gone = Promise.all([this.#keepStream(), this.#keepRenewing(), this.#guardDeadline()]).then(() => this.#remove());
+		this.gone = Promise.all([this.#keepStream(), this.#keepRenewing(), this.#guardDeadline()])
+			.then(() => this.#remove());
 	}
 
-	/** Ends the entry first if its deadline has passed, because timers can be late. */
+	/** Timers can be late, as after a blocked event loop. */
+	checkDeadline() {
+		if (now() >= this.#deadline) this.lose(`it was not renewed in time; ${this.#failure?.message ?? this.trouble}`);
+	}
+
 	get alive() {
-		if (now() >= this.#deadline) this.lose(this.#refusal ? `its renewal was refused: ${this.#refusal}` : 'no node confirmed it in time');
+		this.checkDeadline();
 		return !this.signal.aborted;
 	}
 
@@ -850,7 +979,8 @@ class Entry {
 	 * @returns {Outcome}
 	 */
 	get outcome() {
-		const mayExist = this.id !== null || this.#mayExist || [...this.#streams.keys()].some(stream => stream.mayApply);
+		const mayExist = this.id !== null || this.#mayExist ||
+			[...this.#streams.keys()].some(stream => stream.mayApply);
 		return mayExist ? 'unknown' : 'not_applied';
 	}
 
@@ -860,30 +990,53 @@ class Entry {
 	 */
 	changed(until, signal) { return this.#bell.wait(until, signal); }
 
-	/** @param {unknown} reason */
-	end(reason) {
-		this.#ended.abort(reason);
+	/** @param {CurlewError} error @param {Entry['state']} state */
+	#end(error, state = this.state === 'held' ? 'lost' : 'failed') {
+		if (this.signal.aborted) return;
+		this.state = state;
+		this.#ended.abort(error);
 		this.#bell.ring();
+		if (state === 'lost') warn(`${this.subject.name}: ${error.message}`);
 	}
 
-	/** @param {string} why */
-	lose(why) {
-		const {loss} = this.subject;
-		this.end(new CurlewError(loss, `the ${loss === 'lock-lost' ? 'lock' : 'session'} has ended: ${why}`));
+	/** @param {string | CurlewError} why @param {Entry['state']} [state] */
+	lose(why, state) {
+		const {type, message, problem} = typeof why === 'string' ? {type: this.loss, message: why, problem: {}} : why;
+		this.#end(makeError(type, `the ${this.subject.kind} has ended: ${message}`, {problem}), state);
 	}
+
+	close(why = 'it was closed') {
+		if (this.alive) this.lose(why, 'closed');
+	}
+
+	get #granted() { return this.state === 'granted' || this.state === 'held'; }
 
 	async #guardDeadline() {
 		while (this.alive) await this.changed(Math.min(this.#deadline, now() + TIMER_MAX_MS));
+		if (this.state !== 'lost' || this.calls.size === 0) return;
+		await sleep(Math.min(LAST_REPLY_MS, this.#deadline - now()));
+		for (const call of this.calls) call.abort();
+	}
+
+	async #takeTurn() {
+		this.askedAt = now();
+		this.trouble = SILENT;
+		this.#bell.ring();
+		while (this.state === 'asking' || this.state === 'granted') await this.changed(Infinity);
 	}
 
 	/** Opens another stream whenever all are broken or silent. */
 	async #keepStream() {
+		if (this.id === null) this.nodes.turns.run(() => this.#takeTurn());
+		else this.#takeTurn(); // a session exists already, and must not expire in the queue
+		while (this.alive && this.askedAt === Infinity) await this.changed(Infinity);
 		const tour = new Tour(this.nodes, this.#timeoutMs);
-		const hasRoom = (/** @type {string} */ url) => [...this.#streams.keys()].filter(s => s.url === url).length < STREAMS_PER_ADDRESS;
+		const hasRoom = (/** @type {string} */ url) =>
+			[...this.#streams.keys()].filter(s => s.url === url).length < STREAMS_PER_ADDRESS;
 		const silentAt = () => Math.max(0, ...this.#streams.values());
-		while (this.alive && this.#reconnects) {
+		while (this.alive && this.#request) {
 			if (now() >= silentAt()) { // or else an older stream has woken up during the pause
-				if (hasRoom(tour.url)) this.#follow(tour);
+				if (hasRoom(tour.url)) this.#follow(tour, this.#request);
 				else if (!this.#granted && !this.nodes.urls.some(hasRoom)) this.lose('no stream is answered');
 			}
 			while (this.alive && now() < silentAt()) await this.changed(silentAt());
@@ -893,17 +1046,18 @@ class Entry {
 
 	/**
 	 * Reads one stream until the node ends it, even after it was silent (rule 6).
-	 * @param {Tour} tour
+	 * @param {Tour} tour @param {Request} request
 	 */
-	async #follow(tour) {
-		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes), passive = this.#passive;
+	async #follow(tour, request) {
+		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes);
 		const heard = () => {
 			this.#streams.set(exchange, now() + (this.#granted ? this.nodes.timeoutMs / 2 : SILENCE_MS));
+			this.trouble = SILENT;
 			this.#bell.ring(); // this also wakes renewals in a hidden tab, where timers hardly run
 		};
 		this.#streams.set(exchange, now() + tour.patience);
 		try {
-			const response = await exchange.send({...stream, target: stream.target + (passive ? '&passive' : '')}, tour.patience);
+			const response = await exchange.send(request, tour.patience);
 			if (!this.#accept(response)) return;
 			heard();
 			await exchange.events(event => {
@@ -914,10 +1068,10 @@ class Entry {
 		} catch (error) {
 			this.#mayExist ||= exchange.mayApply;
 			this.trouble = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
-			if (passive && hasType(error, 'bad-query')) this.#passive = false; // a node of release 0.3.0
-			else if (isLoss(error)) this.end(error);
-			else if (error instanceof CurlewError && !isPassing(error) && !this.begun)
-				this.end(Object.assign(error, {outcome: this.outcome}));
+			if (request !== stream && hasType(error, 'bad-query')) this.#request &&= stream; // a node of release 0.3.0
+			else if (isLoss(error)) this.lose(error);
+			else if (error instanceof CurlewError && tour.endsWith(error) && this.state !== 'held')
+				this.#end(Object.assign(error, {outcome: this.outcome}));
 		} finally {
 			exchange.close();
 			this.#streams.delete(exchange);
@@ -939,16 +1093,16 @@ class Entry {
 		// renewals alone keep the first.
 		if (id !== null) this.#delete(id);
 		if (!this.#granted) this.lose('its entry is gone');
-		this.#reconnects = false;
+		this.#request = null;
 		this.#renewAt = 0;
 		return false;
 	}
 
 	/** @param {Json} event */
 	#handle({event, reason}) {
-		if (event === 'waiting') this.hasWaited = true;
-		if ((event === 'held' || event === 'bound') && !this.#granted) {
-			this.#granted = true;
+		if (event === 'waiting' && this.state === 'asking') this.state = 'waiting';
+		if ((event === 'held' || event === 'bound') && ['asking', 'waiting'].includes(this.state)) {
+			this.state = 'granted';
 			this.#renewAt = 0;
 		}
 		if (event === 'expired' || (event === 'lost' && reason !== 'replaced'))
@@ -972,25 +1126,29 @@ class Entry {
 	 * @param {string} id
 	 */
 	async #renew(id) {
-		const {target, headers, leased} = this.subject, granted = this.#granted;
+		const {target, headers, kind} = this.subject, granted = this.#granted;
 		let next = now() + this.#interval / 2;
 		this.#renewAt = Infinity;
 		try {
 			const renewal = {method: 'PUT', target: target(id), headers, body: new Uint8Array()};
 			// Until a renewal has confirmed the grant, the short timeout of a waiting entry may still apply.
-			const timeoutMs = Math.min(this.nodes.timeoutMs, this.begun ? Infinity : WAITING_TIMEOUT_MS);
-			const {sentAt, tookMs} = await this.nodes.call(renewal, this.signal, timeoutMs, this.nodes.planRenewal(timeoutMs, this.#tookMs));
+			const timeoutMs = Math.min(this.nodes.timeoutMs, this.state === 'held' ? Infinity : WAITING_TIMEOUT_MS);
+			const plan = this.nodes.planRenewal(timeoutMs, this.#tookMs);
+			const {sentAt, tookMs} = await this.nodes.call(renewal, {signal: this.signal, timeoutMs, plan});
 			this.#tookMs = tookMs;
 			const deadline = sentAt + 0.9 * this.nodes.timeoutMs;
 			next = sentAt + this.#interval;
-			this.#refusal = '';
+			this.#failure = null;
 			if (granted && this.alive && now() < deadline) {
-				this.begun = true;
-				if (leased) this.#deadline = deadline;
+				this.state = 'held';
+				if (kind !== 'membership') this.#deadline = deadline; // no program relies on a membership
 			}
 		} catch (error) {
-			if (isLoss(error)) this.end(error);
-			this.#refusal = error instanceof CurlewError && error.type !== 'unavailable' ? error.message : '';
+			if (isLoss(error)) this.lose(error);
+			if (this.alive && error instanceof CurlewError && error.type !== this.#failure?.type) {
+				this.#failure = error;
+				warn(`cannot renew ${target(id)}: ${error.message}`);
+			}
 		}
 		this.#renewAt = Math.min(this.#renewAt, next);
 		this.#bell.ring();
@@ -999,7 +1157,8 @@ class Entry {
 	/** Closes the streams and deletes the entry. A request that is under way first reveals its id. */
 	async #remove() {
 		const tour = new Tour(this.nodes, this.#timeoutMs), until = now() + this.#timeoutMs / 3;
-		if (this.id === null && this.#mayExist && this.#streams.size === 0) this.#follow(tour);
+		if (this.id === null && this.#mayExist && this.#request && this.#streams.size === 0)
+			this.#follow(tour, this.#request);
 		while (this.id === null && this.#streams.size > 0 && now() < until) await this.changed(until);
 		for (const exchange of this.#streams.keys()) exchange.close();
 		if (this.id !== null) await this.#delete(this.id);
@@ -1015,42 +1174,55 @@ class Entry {
 	}
 }
 
+/**
+ * Makes a call that the cluster refuses after the end of a lease, and that ends with the lease.
+ * @param {Entry} entry @param {Request} request @param {number} [since]
+ */
+async function callThrough(entry, request, since) {
+	const isLost = () => !entry.alive && entry.state === 'lost', isLock = entry.subject.kind === 'lock';
+	if (isLost()) throw entry.signal.reason;
+	const headers = {...request.headers, ...entry.subject.headers}, otherFence = isLock && headers['curlew-lock'];
+	if (isLock) headers['curlew-lock'] = [entry.id, otherFence].filter(Boolean).join();
+	const call = new AbortController();
+	entry.calls.add(call);
+	try {
+		return (await entry.nodes.call({...request, headers}, {signal: call.signal, since})).value;
+	} catch (error) {
+		if (error instanceof Unavailable && isLost()) throw makeError(entry.loss, entry.signal.reason.message, error);
+		const namesOther = otherFence || /^\/v1\/(locks|groups|sessions)/.test(request.target);
+		if (hasType(error, entry.loss) && !namesOther) entry.lose(error);
+		throw error;
+	} finally {
+		entry.calls.delete(call);
+	}
+}
+
 /** A lock or session: held, then lost for good. The cluster refuses its writes after the loss. */
 class Lease extends Writer {
 	#entry;
 
-	/** @param {Entry} entry @param {Record<string, string>} proof @param {number | null} fence */
-	constructor(entry, proof, fence) {
-		super(async request => {
-			if (!entry.alive) throw entry.signal.reason;
-			const headers = {...request.headers, ...proof}, otherFence = fence !== null && request.headers?.['curlew-lock'];
-			if (otherFence) headers['curlew-lock'] += `,${otherFence}`;
-			try {
-				return (await entry.nodes.call({...request, headers})).value;
-			} catch (error) {
-				const namesOther = otherFence || /^\/v1\/(locks|groups|sessions)/.test(request.target);
-				if (hasType(error, entry.subject.loss) && !namesOther) entry.lose(error.message);
-				throw error;
-			}
-		});
+	/** @param {Entry} entry */
+	constructor(entry) {
+		super(() => this.signal.throwIfAborted(), (request, since) => callThrough(entry, request, since));
 		this.#entry = entry;
 		/**
 		 * The number of a lock, greater than that of all earlier holders; null for a session.
 		 * @readonly
 		 */
-		this.fence = fence;
-		/**
-		 * Aborts when the lease ends. Its `reason` is the error.
-		 * @readonly
-		 */
-		this.signal = entry.signal;
+		this.fence = entry.subject.kind === 'lock' ? Number(entry.id) : null;
 	}
 
 	get held() { return this.#entry.alive; }
 
+	/** Aborts when the lease ends. Its `reason` is the error. */
+	get signal() {
+		this.#entry.checkDeadline();
+		return this.#entry.signal;
+	}
+
 	/** Frees the lock or ends the session. Never rejects. */
 	async close() {
-		this.#entry.lose('it was closed');
+		this.#entry.close();
 		await this.#entry.gone;
 	}
 }
@@ -1070,9 +1242,15 @@ class Member {
 	/** @param {() => Entry} enter */
 	async #stay(enter) {
 		const {signal} = this.#closed;
-		for (; ; this.#entry = enter()) {
+		for (let reported = ''; ; this.#entry = enter()) {
 			while (this.#entry.alive) await this.#entry.changed(Infinity);
-			await sleep(isLoss(this.#entry.signal.reason) ? Math.random() * 100 : REFUSED_MS, signal);
+			const {state, subject, signal: {reason}} = this.#entry;
+			if (state === 'lost') reported = '';
+			if (!isLoss(reason) && reason.type !== reported) {
+				reported = reason.type;
+				warn(`cannot join ${subject.name} again, and keeps trying: ${reason.message}`);
+			}
+			await sleep(isLoss(reason) ? Math.random() * 100 : REFUSED_MS, signal);
 			if (signal.aborted) return;
 		}
 	}
@@ -1080,7 +1258,7 @@ class Member {
 	/** Leaves the group. Never rejects. */
 	async close() {
 		this.#closed.abort();
-		this.#entry.lose('it was closed');
+		this.#entry.close();
 		await this.#entry.gone;
 	}
 }
@@ -1120,10 +1298,13 @@ class Copy {
 	liveUntil = 0;
 	/** `new`: has to catch up, `settled`: has caught up since it was subscribed, `resting`: was refused */
 	phase = 'new';
+	/** The last state that a warning has shown. */
+	reported = 'live';
 	/** @type {Set<(snapshot: Snapshot) => void>} */
 	listeners = new Set();
 	/** @type {Snapshot} */
 	snapshot = Object.freeze({state: 'loading', znodes: this.#znodes, members: Object.freeze([]), error: null});
+	#published = this.snapshot;
 
 	/** @param {string} path @param {(copy: Copy) => void} onListeners */
 	constructor(path, onListeners) {
@@ -1138,19 +1319,27 @@ class Copy {
 		} catch (error) {
 			if (!hasType(error, 'bad-path')) throw error;
 			this.refuse(error);
+			report([this], 'refused', error.message);
 			this.update();
 		}
 		/** @type {Watch} */
 		this.watch = Object.freeze({
-			getSnapshot: () => this.snapshot,
+			getSnapshot: () => this.#current(),
 			subscribe: listener => {
 				const own = (/** @type {Snapshot} */ snapshot) => listener(snapshot);
-				own(this.snapshot);
+				own(this.#current());
 				this.listeners.add(own);
 				onListeners(this);
 				return () => { if (this.listeners.delete(own)) onListeners(this); };
 			},
 		});
+	}
+
+	/** After a blocked event loop, the program can ask before the timer has run. */
+	#current() {
+		if (this.snapshot.state === 'live' && now() >= this.liveUntil)
+			this.snapshot = Object.freeze({...this.snapshot, state: 'stale'});
+		return this.snapshot;
 	}
 
 	/**
@@ -1165,7 +1354,8 @@ class Copy {
 		let same = old.size === this.#znodes.size;
 		for (const [path, znode] of this.#znodes) {
 			const known = old.get(path);
-			if (known && known.mzxid === znode.mzxid && known.mtime === znode.mtime && known.text === znode.text) this.#znodes.set(path, known);
+			if (known && known.mzxid === znode.mzxid && known.mtime === znode.mtime && known.text === znode.text)
+				this.#znodes.set(path, known);
 			else same = false;
 		}
 		if (same) this.#znodes = old;
@@ -1183,7 +1373,8 @@ class Copy {
 			return;
 		}
 		this.#znodes.set(path, new Znode(path, dataOf(event), stat));
-		if ((path.slice(0, slash) || '/') === this.path && (stat.ephemeralOwner || ENTRY_NAME.test(path.slice(slash + 1))))
+		const isChild = (path.slice(0, slash) || '/') === this.path;
+		if (isChild && (stat.ephemeralOwner || ENTRY_NAME.test(path.slice(slash + 1))))
 			this.#ages.set(path, stat.czxid);
 	}
 
@@ -1195,18 +1386,20 @@ class Copy {
 		Object.assign(this, {position: null, liveUntil: 0, phase: 'resting'});
 	}
 
-	/** Replaces the snapshot if something differs, and returns whether it did. */
+	/** Replaces the snapshot if something differs. */
 	update() {
 		const old = this.snapshot, error = this.#error, znodes = this.#znodes;
 		const state = error ? 'refused' : !this.#loaded ? 'loading' : now() < this.liveUntil ? 'live' : 'stale';
-		if (state === old.state && error === old.error && znodes === old.znodes) return false;
-		const texts = [...this.#ages].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1)).map(([path]) => znodes.get(path)?.text ?? '');
+		if (state === old.state && error === old.error && znodes === old.znodes) return;
+		const texts = [...this.#ages].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1))
+			.map(([path]) => znodes.get(path)?.text ?? '');
 		const same = texts.length === old.members.length && texts.every((text, index) => text === old.members[index]);
 		this.snapshot = Object.freeze({state, znodes, members: same ? old.members : Object.freeze(texts), error});
-		return true;
 	}
 
 	notify() {
+		if (this.#published === this.snapshot) return;
+		this.#published = this.snapshot;
 		for (const listener of [...this.listeners]) {
 			try {
 				if (this.listeners.has(listener)) listener(this.snapshot);
@@ -1215,6 +1408,18 @@ class Copy {
 			}
 		}
 	}
+}
+
+/**
+ * Warns once of a new state, in one line for all copies.
+ * @param {Copy[]} copies @param {Snapshot['state']} state @param {string} [reason]
+ */
+function report(copies, state, reason) {
+	const [first, ...others] = copies.filter(copy => copy.reported !== state);
+	if (!first) return;
+	const more = others.length > 0 ? ` and ${others.length} more` : '';
+	warn(`${first.path}${more}: the watch is ${state === 'live' ? 'live again' : `${state}: ${reason}`}`);
+	for (const copy of copies) copy.reported = state;
 }
 
 /** One stream that keeps several copies current, at any node (rules 9 and 10). */
@@ -1236,12 +1441,14 @@ class Feed {
 
 	/** @param {Tour} tour */
 	async #run(tour) {
-		const {signal} = this.#closed;
+		const {signal} = this.#closed, quietUntil = now() + BREAK_MS; // a quick change of the node is no trouble
 		while (!signal.aborted) {
 			const exchange = this.#exchange = new Exchange(tour.url, tour.nodes);
+			let reason = 'the stream has ended';
 			try {
 				await this.#read(exchange, tour);
 			} catch (error) {
+				if (error instanceof Error) reason = error.message;
 				if (!signal.aborted && error instanceof CurlewError && !isPassing(error)) {
 					const copy = this.copies.get(error.problem.path);
 					this.watches.refuse(copy ? [copy] : [...this.copies.values()], error);
@@ -1251,6 +1458,9 @@ class Feed {
 			exchange.close();
 			if (signal.aborted) return;
 			this.#doubt();
+			const late = [...this.copies.values()].filter(copy => now() >= Math.max(copy.liveUntil, quietUntil));
+			for (const state of /** @type {const} */ (['loading', 'stale']))
+				report(late.filter(copy => copy.watch.getSnapshot().state === state), state, `${tour.url}: ${reason}`);
 			await tour.next(signal);
 		}
 	}
@@ -1258,8 +1468,10 @@ class Feed {
 	/** @param {Exchange} exchange @param {Tour} tour */
 	async #read(exchange, tour) {
 		const copies = [...this.copies.values()], patience = Math.min(tour.patience, SILENCE_MS);
-		const oldest = copies.map(copy => copy.position).reduce((a, b) => a && b && a.cluster === b.cluster ? (a.zxid < b.zxid ? a : b) : null);
-		const target = `/v1/watch?recursive&data&${oldest ? `since=${oldest.id}` : 'initial'}${copies.map(copy => copy.query).join('')}`;
+		const oldest = copies.map(copy => copy.position)
+			.reduce((a, b) => a && b && a.cluster === b.cluster ? (a.zxid < b.zxid ? a : b) : null);
+		const paths = copies.map(copy => copy.query).join('');
+		const target = `/v1/watch?recursive&data&${oldest ? `since=${oldest.id}` : 'initial'}${paths}`;
 		this.#phase = oldest ? 'resumed' : 'snapshot';
 		this.#pending = [];
 		exchange.expect(patience);
@@ -1374,7 +1586,8 @@ function pack(copies) {
 class Watches {
 	/** @type {Map<string, WeakRef<Copy>>} */
 	#known = new Map();
-	#forget = new FinalizationRegistry((/** @type {string} */ path) => this.#known.get(path)?.deref() || this.#known.delete(path));
+	#forget = new FinalizationRegistry((/** @type {string} */ path) =>
+		this.#known.get(path)?.deref() || this.#known.delete(path));
 	/** @type {Set<Copy>} the copies with listeners, and those that have just lost the last one */
 	#active = new Set();
 	/** @type {Feed[]} */
@@ -1407,12 +1620,14 @@ class Watches {
 	confirm(copies) {
 		this.#regroups ||= copies.some(copy => copy.phase === 'new');
 		for (const copy of copies) Object.assign(copy, {liveUntil: now() + LIVE_MS, phase: 'settled'});
+		report(copies, 'live');
 		this.changed();
 	}
 
 	/** @param {Copy[]} copies @param {CurlewError} error */
 	refuse(copies, error) {
 		for (const copy of copies) copy.refuse(error);
+		report(copies, 'refused', error.message);
 		this.#retryAt = Math.min(this.#retryAt, now() + REFUSED_MS);
 		this.#regroupSoon();
 	}
@@ -1439,11 +1654,13 @@ class Watches {
 			this.#regroups = true;
 		}
 		if (this.#regroups) this.#regroup();
-		const updated = copies.filter(copy => copy.update()); // all first, so that listeners see one moment
-		const next = copies.reduce((first, copy) => copy.snapshot.state === 'live' ? Math.min(first, copy.liveUntil) : first, this.#retryAt);
+		for (const copy of copies) copy.update(); // all first, so that listeners see one moment
+		const next = copies.filter(copy => copy.snapshot.state === 'live')
+			.reduce((first, copy) => Math.min(first, copy.liveUntil), this.#retryAt);
 		this.#soon = false;
-		if (next < Infinity && this.#active.size > 0) this.#timer = setTimeout(() => this.#publish(), Math.min(next - now() + 1, TIMER_MAX_MS));
-		for (const copy of updated) copy.notify();
+		if (next < Infinity && this.#active.size > 0)
+			this.#timer = setTimeout(() => this.#publish(), Math.min(next - now() + 1, TIMER_MAX_MS));
+		for (const copy of copies) copy.notify();
 	}
 
 	/** Opens and closes feeds. A hidden tab has none, so that the visible ones get a connection. */
@@ -1455,7 +1672,8 @@ class Watches {
 			Object.assign(copy, {liveUntil: 0, phase: 'new'});
 			this.#active.delete(copy);
 		}
-		const groups = hidden ? [] : ['settled', 'new'].flatMap(phase => pack([...this.#active].filter(copy => copy.phase === phase)));
+		const groups = hidden ? [] :
+			['settled', 'new'].flatMap(phase => pack([...this.#active].filter(copy => copy.phase === phase)));
 		const old = new Set(this.#feeds);
 		this.#feeds = groups.map(copies => {
 			const feed = [...old].find(candidate => candidate.narrow(copies)) ?? new Feed(this, copies);
@@ -1497,15 +1715,15 @@ export class Client extends Writer {
 	constructor(urls = null, options = {}) {
 		const {token = readTokenFile, timeoutMs = 10000, linger = true} = only(options, 'token', 'timeoutMs', 'linger');
 		const given = urls ?? (environment.CURLEW_URL || home || '127.0.0.1');
-		if (typeof given !== 'string' && !Array.isArray(given)) throw new TypeError('give addresses first: new Client(null, options) uses the default');
-		const addresses = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/)).filter(Boolean).map(toUrl);
+		if (typeof given !== 'string' && !Array.isArray(given))
+			throw new TypeError('give addresses first: new Client(null, options) uses the default');
+		const addresses = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/))
+			.filter(Boolean).map(toUrl);
 		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
 		checkRange('timeoutMs', timeoutMs, 500, 86400000);
 		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs)), closed = new AbortController();
-		super(async request => {
-			closed.signal.throwIfAborted();
-			return (await nodes.call(request)).value;
-		});
+		super(() => closed.signal.throwIfAborted(),
+			async (request, since) => (await nodes.call(request, {since})).value);
 		this.#nodes = nodes;
 		this.#closed = closed;
 		this.#watches = new Watches(nodes);
@@ -1549,14 +1767,13 @@ export class Client extends Writer {
 	watch(path) { return this.#watches.watch(path); }
 
 	/**
-	 * Waits for a lock, also through outages. After `waitMs` it rejects with `lock-held`.
+	 * Waits for a lock, also through outages. It gives up after `waitMs`.
 	 * @param {string} path @param {{label?: string, waitMs?: number, signal?: AbortSignal}} [options]
 	 */
 	async lock(path, options = {}) {
 		const {label = '', waitMs = Infinity, signal} = only(options, 'label', 'waitMs', 'signal');
 		checkRange('waitMs', waitMs, 0, Infinity);
-		const entry = await this.#acquire(() => this.#queueSubject('locks', path, label), waitMs, signal);
-		return new Lease(entry, {'curlew-lock': String(entry.id)}, Number(entry.id));
+		return new Lease(await this.#acquire(() => this.#queueSubject('locks', path, label), waitMs, signal));
 	}
 
 	/** Opens a session, which can create ephemeral znodes. */
@@ -1567,11 +1784,12 @@ export class Client extends Writer {
 			const body = toBytes(JSON.stringify({timeout_ms: this.#nodes.timeoutMs}));
 			const {id, credential} = (await this.#nodes.call({method: 'POST', target: '/v1/sessions', body})).value;
 			const headers = {'curlew-session': credential}, target = () => `/v1/sessions/${id}`;
-			const stream = {method: 'GET', target: `${target()}/stream?${this.#grace}`, headers: {...headers, accept: JSON_LINES}};
-			return {stream, target, headers, id, loss: 'session-expired', leased: true};
+			const stream = {
+				method: 'GET', target: `${target()}/stream?${this.#grace}`, headers: {...headers, accept: JSON_LINES},
+			};
+			return {kind: 'session', name: `session ${id}`, stream, target, headers, id};
 		};
-		const entry = await this.#acquire(subject, 0);
-		return new Lease(entry, entry.subject.headers, null);
+		return new Lease(await this.#acquire(subject, 0));
 	}
 
 	/**
@@ -1589,7 +1807,7 @@ export class Client extends Writer {
 		this.#watches.close();
 		this.#nodes.close();
 		for (const member of this.#members) member.close();
-		for (const entry of this.#entries) entry.lose('the client was closed');
+		for (const entry of this.#entries) entry.close('the client was closed');
 		await Promise.all([...this.#entries].map(entry => entry.gone));
 	}
 
@@ -1600,7 +1818,8 @@ export class Client extends Writer {
 			method: 'POST', target: `${base}?timeout=${this.#nodes.timeoutMs}ms&${this.#grace}`, body: toBytes(label),
 			headers: {accept: JSON_LINES, 'idempotency-key': newKey()},
 		};
-		return {stream, target: id => `${base}?token=${id}`, headers: {}, id: null, loss: 'lock-lost', leased: kind === 'locks'};
+		const target = (/** @type {string} */ id) => `${base}?token=${id}`;
+		return {kind: kind === 'locks' ? 'lock' : 'membership', name: path, stream, target, headers: {}, id: null};
 	}
 
 	/**
@@ -1608,9 +1827,9 @@ export class Client extends Writer {
 	 * @param {Subject} subject
 	 */
 	#admit(subject) {
-		const inBrowser = 'isSecureContext' in globalThis; // also in its workers
-		if (inBrowser && [...this.#entries].filter(entry => entry.alive).length >= ENTRIES_IN_A_BROWSER)
-			throw new RangeError(`in a browser, a client can have ${ENTRIES_IN_A_BROWSER} locks, sessions and members; close one first`);
+		if (IN_A_BROWSER && [...this.#entries].filter(entry => entry.alive).length >= ENTRIES_IN_A_BROWSER)
+			throw new RangeError(
+				`in a browser, a client can have ${ENTRIES_IN_A_BROWSER} locks, sessions and members; close one first`);
 		return this.#enter(subject);
 	}
 
@@ -1628,21 +1847,29 @@ export class Client extends Writer {
 	 * @param {() => Subject | Promise<Subject>} subject @param {number} waitMs @param {AbortSignal} [signal]
 	 */
 	async #acquire(subject, waitMs, signal) {
-		const waitUntil = now() + waitMs, deadline = now() + Math.max(waitMs, this.#nodes.timeoutMs);
+		const {timeoutMs} = this.#nodes, waitUntil = now() + waitMs, deadline = now() + Math.max(waitMs, timeoutMs);
 		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
+		let askedAt = Infinity, warnAfter = waitMs > timeoutMs ? Math.min(timeoutMs, WAITING_TIMEOUT_MS) : Infinity;
 		for (let waited = false; ;) {
 			stopped()?.throwIfAborted();
 			const entry = this.#admit(await subject());
 			const limit = () => {
-				waited ||= entry.hasWaited;
+				waited ||= entry.state === 'waiting';
 				return waited ? waitUntil : deadline;
 			};
-			while (!stopped() && entry.alive && !entry.begun && now() < limit()) await entry.changed(limit(), signal);
-			if (!stopped() && entry.alive && entry.begun) return entry;
-			if (stopped()) entry.end(stopped()?.reason);
-			else if (waited) entry.end(new CurlewError('lock-held', 'other clients hold the lock or wait for it'));
-			else entry.end(new CurlewError('unavailable', `no node answered in time; ${entry.trouble}`, {outcome: entry.outcome}));
-			const failure = stopped()?.reason ?? entry.signal.reason;
+			while (!stopped() && entry.alive && entry.state !== 'held' && now() < limit()) {
+				askedAt = Math.min(askedAt, entry.askedAt);
+				if (now() >= askedAt + warnAfter) {
+					if (!waited) warn(`${entry.subject.name}: still waiting for a node to answer; ${entry.trouble}`);
+					warnAfter = Infinity;
+				}
+				await entry.changed(Math.min(limit(), askedAt + warnAfter), signal);
+			}
+			if (!stopped() && entry.alive && entry.state === 'held') return entry;
+			const failure = stopped()?.reason ?? entry.signal.reason ?? (waited ?
+				makeError('lock-held', 'other clients hold the lock or wait for it') :
+				makeError('unavailable', `no node answered in time; ${entry.trouble}`, {outcome: entry.outcome}));
+			entry.close();
 			if (!stopped() && isLoss(failure) && now() < deadline) {
 				await sleep(Math.random() * 100, signal);
 				continue;
@@ -1650,7 +1877,8 @@ export class Client extends Writer {
 			const removed = new AbortController();
 			entry.gone.then(() => removed.abort());
 			await sleep(1000, removed.signal); // in an outage, the removal goes on in the background
-			throw isLoss(failure) && !stopped() ? new CurlewError('unavailable', failure.message, {outcome: entry.outcome}) : failure;
+			if (stopped() || !isLoss(failure)) throw failure;
+			throw makeError('unavailable', failure.message, {outcome: entry.outcome});
 		}
 	}
 }
@@ -1699,11 +1927,9 @@ class ValueElement extends (globalThis.HTMLElement ?? /** @type {never} */ (clas
 	#subscribe() {
 		const path = this.getAttribute('path') ?? '';
 		this.#unsubscribe?.();
-		this.#unsubscribe = ValueElement.client.watch(path).subscribe(({state, znodes, error}) => {
+		this.#unsubscribe = ValueElement.client.watch(path).subscribe(({state, znodes}) => {
 			this.#show(znodes.get(path)?.text);
-			if (this.getAttribute('state') === state) return;
-			this.setAttribute('state', state);
-			if (error) console.warn('<curlew-value path="%s">: %s', path, error.message);
+			if (this.getAttribute('state') !== state) this.setAttribute('state', state);
 		});
 	}
 
@@ -1723,5 +1949,7 @@ class ValueElement extends (globalThis.HTMLElement ?? /** @type {never} */ (clas
 }
 
 // A page can load this module from two nodes. Both must then export the class that is in use.
-if (globalThis.customElements && !customElements.get('curlew-value')) customElements.define('curlew-value', ValueElement);
-export const CurlewValue = /** @type {typeof ValueElement} */ (globalThis.customElements?.get('curlew-value') ?? ValueElement);
+if (globalThis.customElements && !customElements.get('curlew-value'))
+	customElements.define('curlew-value', ValueElement);
+export const CurlewValue =
+	/** @type {typeof ValueElement} */ (globalThis.customElements?.get('curlew-value') ?? ValueElement);

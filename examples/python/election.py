@@ -1,16 +1,18 @@
+import signal
 import socket
+import sys
 import curlew
 
+for number in (signal.SIGINT, signal.SIGTERM):
+    signal.signal(number, lambda *_: sys.exit())  # leaves the block, and so frees the lock
 client = curlew.Client()  # CURLEW_URL=n1,n2,n3
-config = client.watch("/app/config")
 
 while True:
     try:
-        with client.lock("/app/leader", label=socket.gethostname()) as leader:
+        with client.lock("/app/leader", label=socket.gethostname()) as leader, client.watch("/app/config") as config:
             while True:
                 plan = config.snapshot.znodes["/app/config/plan"].json()
                 leader.put("/app/result", plan["greeting"])  # fenced
                 leader.sleep(plan["seconds"])  # raises when the lock is lost
-    except curlew.Error as error:
-        if error.type not in ("lock-lost", "unavailable"):
-            raise
+    except (curlew.LockLost, curlew.Unavailable):
+        pass

@@ -55,3 +55,16 @@ def test_a_page_gets_no_more_locks_than_it_can_renew(cluster, dashboard, top):
     tab.wait(shows(['done']), 30)
     assert tab.run(f'locks[0].close().then(() => client.lock("{top}/5")).then(lock => lock.held)')
     tab.run('client.close()')
+
+
+def test_2000_reads_at_once_succeed_beside_a_lock(cluster, dashboard, top):
+    cluster.grant(top[1:], {top: 'write'})
+    cluster.put({f'{top}/{number}': str(number) for number in range(2000)})
+    tab = dashboard(values([f'{top}/0']))
+    tab.run(f'''client.lock("{top}/lock").then(lock => {{
+        self.lock = lock;
+        Promise.all(Array.from({{length: 2000}}, (_, number) => client.get(`{top}/${{number}}`).then(znode => znode.json(), String)))
+            .then(results => {{ self.results = results; }}); }})''')
+    tab.wait('self.results', 180)
+    assert tab.run('[results, lock.held]') == [list(range(2000)), True]
+    tab.run('client.close()')

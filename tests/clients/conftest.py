@@ -7,6 +7,7 @@ import pytest
 
 from harness.cluster import ROOT_TOKEN, Cluster
 from harness.needs import need
+from harness.node import Daemon
 from harness.pace import patience
 from .driver import LANGUAGES, Driver
 from .network import Network
@@ -19,6 +20,14 @@ def trio(module_path):
     """Three nodes that the tests of a file share. A file whose tests harm nodes replaces this fixture."""
     with Cluster.closed(module_path) as nodes:
         yield nodes
+
+
+@pytest.fixture(scope='module')
+def url(module_path):
+    """A single node without tokens."""
+    node = Daemon(module_path / 'data').start()
+    yield f'http://127.0.0.1:{node.port}'
+    node.stop()
 
 
 @pytest.fixture

@@ -16,7 +16,8 @@ function decode(_, value) {
 function encode(value) {
 	if (value === null || typeof value !== 'object') return value ?? null;
 	if (value instanceof Uint8Array) return {$bytes: Buffer.from(value).toString('base64')};
-	if (value instanceof CurlewError) return {type: value.type, outcome: value.outcome, problem: value.problem, message: value.message};
+	if (value instanceof CurlewError)
+		return {type: value.type, class: value.constructor.name, outcome: value.outcome, problem: value.problem, message: value.message};
 	if (value instanceof Error) return {type: value.name, message: value.stack};
 	if (Array.isArray(value)) return value.map(encode);
 	if (value instanceof Map) return encode(Object.fromEntries(value));

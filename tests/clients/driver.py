@@ -8,7 +8,7 @@ and forces no exit. Names and units are those of the Python client: `timeout` an
 
   call    {"id": 7, "on": 3, "name": "lock", "args": ["/a"], "options": {"wait": 2}}
   reply   {"id": 7, "at": T, "result": VALUE}
-          {"id": 7, "at": T, "error": {"type": "lock-held", "outcome": "not_applied", "problem": {...}}}
+          {"id": 7, "at": T, "error": {"type": "lock-held", "class": "LockHeld", "outcome": "not_applied", "problem": {...}}}
   events  {"on": 7, "at": T, "snapshot": {"state": "live", "znodes": {PATH: ZNODE}, "members": [...], "error": ERROR}}
           {"on": 7, "at": T, "lost": ERROR, "held_until": T}
 
@@ -43,10 +43,12 @@ from harness.processes import is_suspended
 from harness.wait import wait_until
 
 HERE = pathlib.Path(__file__).parent
+PYTHON = ['env', f'PYTHONPATH={SOURCE}/clients/python', sys.executable, '-B']
 # The command of each driver, and the variable that names a file of trusted certificates.
 LANGUAGES = {
     'js': (['node', HERE / 'driver.mjs'], 'NODE_EXTRA_CA_CERTS'),
-    'python': (['env', f'PYTHONPATH={SOURCE}/clients/python', sys.executable, '-B', HERE / 'python_driver.py'], 'CURLEW_AUTHORITY'),
+    'python': ([*PYTHON, HERE / 'python_driver.py'], 'CURLEW_AUTHORITY'),
+    'asyncio': ([*PYTHON, HERE / 'asyncio_driver.py'], 'CURLEW_AUTHORITY'),
 }
 MAKERS = ('Client', 'lock', 'session', 'join', 'watch')
 
@@ -57,6 +59,7 @@ class Failure(Exception):
     def __init__(self, error):
         super().__init__(error)
         self.type, self.outcome, self.problem = error['type'], error.get('outcome'), error.get('problem')
+        self.class_name = error.get('class')
 
 
 def encode(value):
@@ -107,6 +110,10 @@ class Driver:
             assert value or running, f'the driver ended before {what}:\n{self.errors.read_text()}'
             return value
         return wait_until(check, deadline_s, what)
+
+    def warnings(self, text=''):
+        """Returns the lines of the standard error that have this text."""
+        return [line for line in self.errors.read_text().splitlines() if text in line]
 
     def suspend(self):
         self.process.send_signal(signal.SIGSTOP)

@@ -41,7 +41,8 @@ function namesOf(object) {
 
 const cases = {
 	async the_public_names_are_exactly_the_promised_ones() {
-		assert.deepEqual(Object.keys(curlew), ['Client', 'CurlewError', 'CurlewValue']);
+		assert.equal(Object.keys(curlew).join(' '), 'Client CurlewError CurlewValue LockHeld LockLost NoAuth NoNode NodeExists NotEmpty ' +
+			'PreconditionFailed SessionExpired Unauthenticated Unavailable');
 		assert.equal(namesOf(client), 'children close create delete get join lock put request session transaction watch');
 		assert.equal(namesOf(await client.session()), 'close create delete fence held put request signal transaction');
 		assert.equal(namesOf(await client.join(root, 'a:1')), 'close');
@@ -163,6 +164,54 @@ const cases = {
 		Date.now = () => wall() + 60000;
 		assert.equal(lease.held, false);
 		assert.equal(lease.signal.reason.type, 'lock-lost');
+	},
+
+	async a_blocked_event_loop_hides_no_loss() {
+		const warnings = [], leases = await Promise.all([1, 2, 3].map(number => client.lock(`${root}/${number}`)));
+		const signals = leases.map(lease => lease.signal), watch = await live(root), steady = performance.now.bind(performance);
+		console.warn = (_, text) => warnings.push(text);
+		performance.now = () => steady() + 60000; // no timer has run in this minute
+		assert.equal(watch.getSnapshot().state, 'stale');
+		assert.equal(leases[0].signal.aborted, true);
+		await Promise.all([leases[1].close(), client.close()]);
+		for (const {reason} of signals) assert.match(reason.message, /not renewed in time/);
+		assert.deepEqual(warnings, signals.map(({reason}, index) => `curlew: ${root}/${index + 1}: ${reason.message}`));
+	},
+
+	async ten_thousand_reads_succeed_beside_a_lock() {
+		const paths = Array.from({length: 100}, (_, index) => `${root}/${index}`), lock = await client.lock(`${root}/lock`);
+		process.on('warning', assert.fail);
+		await Promise.all(paths.map(path => lock.put(path, path)));
+		let open = 0, most = 0, done = 0;
+		globalThis.fetch = (target, init) => {
+			if (init.method !== 'GET' || !target.includes(root)) return realFetch(target, init);
+			most = Math.max(most, ++open);
+			return realFetch(target, init).finally(() => { open--; done++; });
+		};
+		const asked = Array(100).fill(paths).flat(), reads = Promise.all(asked.map(path => client.get(path)));
+		await lock.put(root, 'does not wait for the reads');
+		assert.ok(done < asked.length);
+		assert.deepEqual((await reads).map(({text}) => text), asked);
+		assert.deepEqual([most, lock.held], [32, true]);
+	},
+
+	async a_burst_may_last_longer_than_the_timeout() {
+		let time = performance.now();
+		performance.now = () => time;
+		spy(() => { time += 100; return new Response(null, {status: 204, headers: {'x-zxid': '1'}}); });
+		assert.deepEqual(await Promise.all(Array.from({length: 1000}, () => client.delete(root))), Array(1000).fill(true));
+	},
+
+	async watches_that_cannot_load_share_one_warning() {
+		const warnings = [];
+		console.warn = (_, text) => warnings.push(text);
+		const sent = spy(() => new Response('', {status: 502}));
+		for (const name of 'abc') client.watch(`${root}/${name}`).subscribe(() => {});
+		await until(() => warnings.length > 0);
+		const attempts = sent('/watch').length;
+		await until(() => sent('/watch').length > attempts + 1);
+		assert.equal(warnings.length, 1);
+		assert.match(warnings[0], /\/a and 2 more: the watch is loading: .*status 502/);
 	},
 
 	async a_new_watch_joins_the_stream_and_reloads_no_other() {

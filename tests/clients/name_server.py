@@ -4,6 +4,7 @@ import os
 import pathlib
 import runpy
 import socket
+import sys
 import time
 
 folder = pathlib.Path(os.environ['NAME_SERVER'])
@@ -23,4 +24,4 @@ def look_up(host, port, **_):
 
 
 socket.getaddrinfo = look_up
-runpy.run_path(str(pathlib.Path(__file__).with_name('python_driver.py')))
+runpy.run_path(sys.argv[1], run_name='__main__')

@@ -28,7 +28,7 @@ def encode(value):
     if isinstance(value, collections.abc.Mapping):
         return dict(value)
     if isinstance(value, curlew.Error):
-        return {'type': value.type, 'outcome': value.outcome, 'problem': value.problem, 'message': str(value)}
+        return {'type': value.type, 'class': type(value).__name__, 'outcome': value.outcome, 'problem': value.problem, 'message': str(value)}
     if isinstance(value, Exception):
         return {'type': type(value).__name__, 'message': ''.join(traceback.format_exception(value))}
     names = ('path', 'data', 'text', 'mzxid', 'mtime') if isinstance(value, curlew.Znode) else ('state', 'znodes', 'members', 'error')
@@ -45,7 +45,8 @@ def spawn(function, *args):
     threading.Thread(target=function, args=args, daemon=True).start()
 
 
-def observe_lease(on, lease):
+def sample_held(lease):
+    """Returns a list whose only item is the last time at which the lease was held."""
     held_until = [0]
 
     def sample():
@@ -54,6 +55,11 @@ def observe_lease(on, lease):
             time.sleep(0.01)
 
     spawn(sample)
+    return held_until
+
+
+def observe_lease(on, lease):
+    held_until = sample_held(lease)
     try:
         lease.sleep()
     except curlew.Error as error:
@@ -68,25 +74,32 @@ def observe_watch(on, watch):
 OBSERVERS = {'Client': None, 'join': None, 'lock': observe_lease, 'session': observe_lease, 'watch': observe_watch}
 
 
-def invoke(on, name, args, options):
-    member = curlew.Client if name == 'Client' else getattr(objects[on], name)
+def invoke(client_class, on, name, args, options):
+    member = client_class if name == 'Client' else getattr(objects[on], name)
     return member(*args, **options) if callable(member) else member
+
+
+def say_failure(number, name, error):
+    if name == 'watch' and isinstance(error, curlew.Error):
+        say(on=number, snapshot={'state': 'refused', 'znodes': {}, 'members': [], 'error': error})
+        say(id=number, result=None)
+    else:
+        say(id=number, error=error)
+
+
+def say_result(number, name, result):
+    if name in OBSERVERS:
+        objects[number] = result
+    say(id=number, result=None if name in OBSERVERS else result)
 
 
 def run(call):
     number, name = call.pop('id'), call['name']
     try:
-        result = invoke(**call)
+        result = invoke(curlew.Client, **call)
     except Exception as error:
-        if name == 'watch' and isinstance(error, curlew.Error):
-            say(on=number, snapshot={'state': 'refused', 'znodes': {}, 'members': [], 'error': error})
-            say(id=number, result=None)
-        else:
-            say(id=number, error=error)
-        return
-    if name in OBSERVERS:
-        objects[number] = result
-    say(id=number, result=None if name in OBSERVERS else result)
+        return say_failure(number, name, error)
+    say_result(number, name, result)
     if OBSERVERS.get(name):
         OBSERVERS[name](number, result)
 
@@ -97,7 +110,12 @@ def crash(failure):
     os._exit(70)
 
 
-threading.excepthook = crash
-for line in sys.stdin:
-    spawn(run, json.loads(line, object_hook=decode))
-output.acquire()  # the interpreter cannot end cleanly while a thread prints
+def main(start):
+    threading.excepthook = crash
+    for line in sys.stdin:
+        start(json.loads(line, object_hook=decode))
+
+
+if __name__ == '__main__':
+    main(lambda call: spawn(run, call))
+    output.acquire()  # the interpreter cannot end cleanly while a thread prints

@@ -63,9 +63,9 @@ FAULTS = {
     'repeated-503-server': (after(problem(503, 'no-leader', more='Server: nginx\r\n')), 'unknown'),
     'repeated-429-via': (after(problem(429, 'rate-limited', more='Via: 1.1 edge\r\n')), 'unknown'),
 }
-QUICK = ['late-404', 'cut-token', 'cut-with-length', 'repeated-503-server']
 ENDINGS = {'pass': lambda _: None, 'refuse': lambda _: problem(401, 'unauthenticated'),
            'full': after(problem(507, 'disk-full', more='Server: nginx\r\n')),
+           'no-room': lambda _: problem(507, 'disk-full'),
            'busy': lambda _: problem(429, 'rate-limited', outcome='unknown', more='Server: nginx\r\n')}
 
 
@@ -171,11 +171,9 @@ def start_all(driver, proxy, api, top, fault, ending):
     return [(f'{name} after {fault}, then {ending}', making.result().start(*rows[name][2]), rows[name][1], rows[name][3]) for name, making in made.items()]
 
 
-@pytest.mark.parametrize('faults', [QUICK, pytest.param(sorted(set(FAULTS) - set(QUICK)), marks=pytest.mark.takes_turns)], ids=['quick', 'others'])
-def test_results_and_errors_agree_with_the_cluster(program, proxy, api, top, faults):
+def test_results_and_errors_agree_with_the_cluster(program, proxy, api, top):
     driver, wrong = program(), []
-    for fault in faults:
-        outcome = FAULTS[fault][1]
+    for fault, (_, outcome) in FAULTS.items():
         for what, call, is_change, is_true in [each for ending in ('pass', 'refuse') for each in start_all(driver, proxy, api, top, fault, ending)]:
             try:
                 agrees = is_true(call.result())
@@ -200,8 +198,16 @@ def test_the_error_names_a_foreign_reply(program, proxy, top):
 
 
 def test_a_full_disk_behind_a_proxy_leaves_a_doubt(program, proxy, api, top):
-    failure = program().client(proxy.urls('full', 'pass'), timeout=NEVER_S).fails('put', top, 'a')
+    failure = program().client(proxy.urls('full', 'no-room'), timeout=NEVER_S).fails('put', top, 'a')
     assert (failure.type, failure.outcome, api.data(top)) == ('disk-full', 'unknown', b'a')
+
+
+def test_a_client_leaves_a_node_that_is_full(program, proxy, api, top):
+    driver = program()
+    driver.client(proxy.urls('no-room', 'pass'), timeout=NEVER_S).put(top, 'a')
+    assert api.data(top) == b'a'
+    assert driver.client(proxy.urls('no-room', 'pass'), timeout=NEVER_S).lock(top + '/lock').held()
+    assert driver.client(proxy.urls('no-room'), timeout=NEVER_S).fails('lock', top + '/other').type == 'disk-full'
 
 
 @pytest.mark.parametrize('refusal', ['busy', '429'])

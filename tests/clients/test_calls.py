@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads and writes are exact, and a program can exit after close() (F1)."""
+import math
+import re
+
 import pytest
 
 from harness.client import expect
@@ -116,11 +119,48 @@ def test_absent_znodes_and_conditions(connect, api, top):
     assert client.delete(top, recursive=True) is True and api.stat(top) is None
 
 
+def test_the_common_errors_have_classes(connect, network, api, top):
+    client = connect()
+    reader = api.request('PUT', f'/v1/users{top}', b'{"grants":{"/":"read"}}').json['token']
+    lock, session = client.lock(top), client.session()
+    failures = [client.fails('lock', top, wait=0), client.fails('create', top), client.fails('delete', top),
+                client.fails('put', top, '', mzxid=1), client.fails('children', top + '/absent'),
+                *(client.driver.client(network.urls, token=token).fails('put', top, '') for token in (reader, 'not-the-token-of-any-user-at-all'))]
+    client.close()
+    with network.down():
+        failures += [writer.fails('put', top, '') for writer in (lock, session, client.driver.client(network.urls, timeout=0.5))]
+    assert [failure.class_name for failure in failures] == [failure.type.title().replace('-', '') for failure in failures] == [
+        'LockHeld', 'NodeExists', 'NotEmpty', 'PreconditionFailed', 'NoNode', 'NoAuth', 'Unauthenticated', 'LockLost', 'SessionExpired', 'Unavailable']
+
+
 def test_a_long_poll_may_wait_for_longer_than_the_timeout(connect, api, top):
     poll = connect(timeout=LEASE_S).start('request', 'GET', f'/v1/znodes{top}?raw&wait=5m&since={api.get(top).zxid}')
     outlast(LEASE_S)
     api.put(top, 'new')
     assert poll.result() == 'new'
+
+
+def test_a_long_timeout_keeps_no_call_at_a_node_that_hangs(connect, network, top):
+    network.inject(lambda request: request.node < 2, times=math.inf, delay=True)
+    assert connect(timeout=86400).get(top) is None
+    first, *_, last = (int(re.search(r'wait=(\d+)', request.headers['prefer'])[1]) for request in network.seen(read))
+    assert first < last  # so a slow request gets its time
+
+
+def test_a_burst_fails_in_an_outage_without_a_timeout_for_each_call(connect, network, top):
+    client = connect(timeout=LEASE_S)
+    with network.silent():
+        calls = [client.start('put', top, '') for _ in range(200)]
+        assert {call.failure().type for call in calls} == {'unavailable'}
+    ends = [call.reply()['at'] for call in calls]
+    assert max(ends) - min(ends) < 5 * LEASE_S  # seven groups of 32 would need six
+
+
+def test_long_polls_hold_up_no_other_call(connect, api, top):
+    client, since = connect(), api.get(top).zxid
+    polls = [client.start('request', 'GET', f'/v1/znodes{top}?raw&wait=1h&since={since}') for _ in range(40)]
+    client.put(top, 'new')
+    assert {poll.result() for poll in polls} == {'new'}
 
 
 def test_a_transaction_is_whole(connect, api, top):

@@ -78,7 +78,7 @@ class Scene:
         self.holder.wait_gone()
 
 
-@pytest.mark.parametrize('linger', [pytest.param(True, marks=pytest.mark.takes_turns), False])
+@pytest.mark.parametrize('linger', [True, False])
 def test_f5_the_entries_stay_if_their_node_is_killed(trio, connect, api, top, linger):
     scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
     kill(trio[1])
@@ -111,7 +111,7 @@ def test_f5_with_tls_and_one_address(trio, authority, connect, api, top):
     scene.assert_handover()
 
 
-@pytest.mark.parametrize('linger', [pytest.param(True, marks=pytest.mark.takes_turns), False])
+@pytest.mark.parametrize('linger', [True, False])
 def test_f6_the_entries_stay_if_their_node_hangs_and_wakes(trio, connect, api, top, linger):
     scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
     with hanging(trio[1]):

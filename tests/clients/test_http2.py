@@ -28,7 +28,6 @@ def connect(node, program, tmp_path):
     return lambda **options: program(authority=tmp_path / 'tls/authority.pem').client([f'https://{node.host}:{node.port}'], **options)
 
 
-@pytest.mark.takes_turns
 def test_entries_stay_beyond_their_timeout_and_through_a_restart(connect, node, api, top):
     holder = Holder(connect(timeout=LEASE_S), api, top)
     assert node.terminate() == 0

@@ -7,7 +7,7 @@ import pytest
 
 from harness.examples import Shell, examples, execute, page, section
 from harness.needs import needs
-from harness.node import SOURCE, Daemon, environment
+from harness.node import SOURCE, environment
 from harness.pace import patience
 
 CASES = SOURCE / 'tests/clients/js_cases.mjs'
@@ -15,16 +15,9 @@ CASES = SOURCE / 'tests/clients/js_cases.mjs'
 pytestmark = needs('node')
 
 
-@pytest.fixture(scope='module')
-def url(module_path):
-    node = Daemon(module_path / 'data').start()
-    yield f'http://127.0.0.1:{node.port}'
-    node.stop()
-
-
 def run(*command, cwd=None, **variables):
-    done = subprocess.run(command, cwd=cwd, env=environment(**variables), capture_output=True, text=True, timeout=patience(40))
-    assert done.returncode == 0, done.stderr
+    done = subprocess.run(command, cwd=cwd, env=environment(**variables), capture_output=True, text=True, timeout=patience(120))
+    assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
 

@@ -103,6 +103,36 @@ def test_f9_a_holder_in_a_silent_network_knows_before_its_successor_begins(conne
     assert api.data(top + '/result') == b'successor' and not lock.held()
 
 
+def test_f9_a_write_ends_with_its_lease(connect, network, top):
+    """The write has one attempt, and its own timeout would end half a timeout after the lease."""
+    lock = connect(timeout=2 * LEASE_S).lock(top)
+    with network.silent():
+        time.sleep(max(last_renewal(network) + LEASE_S - time.monotonic(), 0))
+        began, call = time.monotonic(), lock.start('request', 'POST', '/v1/tokens', {'user': 'root'})
+        poll = lock.start('request', 'GET', f'/v1/znodes{top}?wait=1h')
+        assert [(each.failure().type, each.failure().outcome) for each in (call, poll)] == [('lock-lost', 'unknown'), ('lock-lost', 'not_applied')]
+        assert call.reply()['at'] < began + 1.8 * LEASE_S
+
+
+def test_a_write_ends_when_a_node_reports_the_loss(connect, network, api, top):
+    lock = connect(timeout=NEVER_S).lock(top)
+    late = network.inject(lambda request: request.path == '/v1/tokens', delay=True)
+    call = lock.start('request', 'POST', '/v1/tokens', {'user': 'root'})
+    late.wait_hit()
+    expect(api.request('DELETE', f'/v1/locks{top}?token={lock.fence()}'), 204)
+    assert (call.failure().type, call.failure().outcome) == ('lock-lost', 'unknown')
+
+
+def test_a_write_gets_its_reply_after_close(connect, network, top):
+    lock = connect(timeout=NEVER_S).lock(top)
+    slow = network.inject(write, times=math.inf, pause=0)
+    call = lock.start('put', top, 'a')
+    slow.wait_hit()
+    lock.close()
+    slow.release()
+    assert call.result()['text'] == 'a'
+
+
 def test_f9_the_deadline_counts_from_the_sending_of_a_renewal(connect, network, top):
     """The stream stays in order, and its heartbeats must not count either."""
     lock = connect(timeout=LEASE_S).lock(top)
@@ -139,15 +169,19 @@ def test_the_first_renewal_passes_a_node_that_hangs_behind_the_only_address(conn
     assert [request.query['token'] for request in held.hit] == [str(lock.fence())] * 5
 
 
-@pytest.mark.takes_turns
 def test_a_lock_stays_if_the_only_address_holds_several_renewals(connect, network, top):
-    lock = connect(network.urls[:1], timeout=leisure(10)).lock(top)
+    def quick_lock():
+        """After a slow renewal, a client rightly makes no short attempts."""
+        taken = client.lock(top)
+        return taken if taken.began - network.seen(locking)[-1].arrived < leisure(10) / 70 else taken.close()
+
+    client = connect(network.urls[:1], timeout=leisure(10))
+    lock = wait_until(quick_lock, what='a quick renewal')
     last = network.inject(renewal, times=3, delay=True).wait_hit(3)
     wait_until(lambda: last_renewal(network) > last.arrived or lock.events, what='the fourth attempt')
     assert lock.held()
 
 
-@pytest.mark.takes_turns
 def test_a_renewal_after_a_slow_one_has_no_short_attempts(connect, network, top):
     timeout_s = leisure(10)
     slow = network.inject(renewal, pause=0)
@@ -159,7 +193,6 @@ def test_a_renewal_after_a_slow_one_has_no_short_attempts(connect, network, top)
     assert held.wait_hit(2).arrived - held.hit[0].arrived > timeout_s / 12
 
 
-@pytest.mark.takes_turns
 def test_a_holder_that_was_held_up_makes_no_more_short_attempts(connect, network, top):
     timeout_s = leisure(10)
     lock = connect(network.urls[:1], timeout=timeout_s).lock(top)
@@ -242,7 +275,6 @@ def test_a_waiter_keeps_its_place_for_longer_than_its_timeout(connect, rival, ap
     assert waiter.result().fence() == before[1]
 
 
-@pytest.mark.takes_turns
 def test_a_waiter_with_a_long_timeout_keeps_its_place(connect, rival, network, api, top):
     """A node gives an entry at most 10 s while it waits."""
     lock = rival.lock(top)
@@ -252,6 +284,18 @@ def test_a_waiter_with_a_long_timeout_keeps_its_place(connect, rival, network, a
     outlast(10)
     lock.close()
     assert waiter.result().fence() == before[1]
+
+
+def test_a_burst_of_locks_asks_a_few_at_a_time(connect, network, api, top):
+    """Entries that wait for their lock do not count."""
+    client = connect(timeout=NEVER_S)
+    late = network.inject(locking, times=math.inf, delay=True)
+    for _ in range(40):
+        client.start('lock', top)
+    wait_until(lambda: len({request.key for request in late.hit if request.node > 0}) >= 32, what='the second attempts')
+    assert len({request.key for request in late.hit}) == 32
+    late.release()
+    wait_until(lambda: api.stat(top) and len(api.children(top)) >= 40, what='all entries')
 
 
 def test_a_lock_waits_through_an_outage(connect, network, top):

@@ -30,9 +30,9 @@ def network(node):
 
 @pytest.fixture
 def start(program, tmp_path, monkeypatch):
-    for language, script in {'js': 'name_server.mjs', 'python': 'name_server.py'}.items():
+    for language, script in {'js': 'name_server.mjs', 'python': 'name_server.py', 'asyncio': 'name_server.py'}.items():
         command, trusted = LANGUAGES[language]
-        monkeypatch.setitem(LANGUAGES, language, ([*command[:-1], HERE / script], trusted))
+        monkeypatch.setitem(LANGUAGES, language, ([*command[:-1], HERE / script, command[-1]], trusted))
     return lambda **more: program(NAME_SERVER=str(tmp_path), **more)
 
 

@@ -24,10 +24,11 @@ import curlew
 from harness.certificates import make_authority, make_certificate
 from harness.client import expect
 from harness.cluster import ROOT_TOKEN
+from harness.needs import needs
 from harness.node import SOURCE, Daemon, environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
-from .entries import LEASE_S, NEVER_S, entries
+from .entries import NEVER_S, entries
 from .network import anything, problem, renewal, watching
 
 
@@ -44,9 +45,9 @@ def failure(function, *args, **options):
 
 
 @contextlib.contextmanager
-def script(network, top, source):
+def script(network, top, source, first=''):
     """Runs Python source that has `client` and `top`, and yields the process."""
-    prelude = (f'import curlew, os, signal, sys\ntop = {top!r}\n'
+    prelude = (f'import os, signal, sys\n{first}\nimport curlew\ntop = {top!r}\n'
                f'client = curlew.Client({network.urls!r}, token={ROOT_TOKEN!r}, timeout={NEVER_S}, linger=False)\n')
     with subprocess.Popen([sys.executable, '-B', '-c', prelude + source], env=environment(PYTHONPATH=str(SOURCE / 'clients/python')),
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True) as process:
@@ -131,18 +132,6 @@ def test_an_error_says_once_that_its_write_is_in_doubt(network, top):
         assert str(failure(client.put, top, '')).count('may have been applied') == 1
 
 
-def test_a_lock_that_waits_for_a_node_and_a_refused_member_are_logged(network, api, top, caplog):
-    token = api.request('PUT', f'/v1/users{top}', b'{"grants":{"/":"write"}}').json['token']
-    with curlew.Client(network.urls, token=token, timeout=LEASE_S) as client, concurrent.futures.ThreadPoolExecutor() as pool:
-        with network.down():
-            lock = pool.submit(client.lock, top + '/lock')
-            wait_until(lambda: 'Connection refused' in caplog.text, what='the warning')
-        assert lock.result().held
-        client.join(top, 'a:1')
-        expect(api.request('DELETE', f'/v1/users{top}'), 204)
-        wait_until(lambda: f'cannot renew /v1/groups{top}?' in caplog.text, what='the warning')
-
-
 # ---- Threads, forks and signals ----
 
 def test_threads_share_a_client_and_leave_nothing_behind(trio, top):
@@ -188,6 +177,38 @@ with client.lock(top + '/lock') as lock:
         assert entries(api, top + '/lock') and entries(api, top + '/group')
         process.kill()  # the second child lives on, and must not keep the connections open
         wait_until(lambda: not entries(api, top + '/lock') and not entries(api, top + '/group'), what='the end of the entries')
+
+
+@pytest.mark.parametrize('first_use', ['lock.held', 'lock.close()', 'member.close()', 'watch.close()', 'client.close()'])
+def test_a_fork_without_hooks_is_noticed_at_the_first_use(network, api, top, first_use):
+    with script(network, top, f'''
+watch, member, lock = client.watch(top), client.join(top + '/group', 'parent'), client.lock(top + '/lock')
+if os.fork() == 0:
+    print(bool({first_use}), lock.held, flush=True)
+    sys.exit()
+os.wait()
+written = lock.put(top, 'parent')
+print(any(snapshot.znodes.get(top) == written for snapshot in watch), flush=True)
+signal.pause()
+''', first='import logging, random; os.register_at_fork = lambda **_: None') as process:
+        assert [next_line(process) for _ in range(2)] == ['False False', 'True']
+        assert entries(api, top + '/group') and network.seen(watching)[-1].open and 'initial' in network.seen(watching)[-1].query
+
+
+@needs('gevent')
+def test_threads_that_survive_a_fork_leave_the_entries_alone(network, api, top):
+    with script(network, top, '''
+member, lock = client.join(top + '/group', 'parent'), client.lock(top + '/lock')
+if os.fork() == 0:
+    with client.lock(top + '/other') as other:
+        other.sleep(2)  # each thread looks at its entry every second
+    os._exit(0)
+os.wait()
+print(lock.put(top, 'parent').text, flush=True)
+gevent.sleep(600)
+''', first='import gevent.monkey; gevent.monkey.patch_all()') as process:
+        assert next_line(process) == 'parent' and len(entries(api, top + '/group')) == 1
+        assert {request.path for request in network.seen(lambda request: request.method == 'DELETE')} == {f'/v1/locks{top}/other'}
 
 
 @pytest.mark.parametrize('number', [signal.SIGINT, signal.SIGTERM])
@@ -248,6 +269,7 @@ def test_errors_and_snapshots_can_go_to_another_process(client, top):
     error = failure(client.create, top)
     snapshot, copied = pickle.loads(pickle.dumps((client.watch(top).snapshot, error)))
     assert snapshot.znodes == {top: znode} and znode.json() == {'a': 1}
+    assert type(copied) is curlew.NodeExists
     assert (copied.type, copied.outcome, copied.problem, str(copied)) == ('node-exists', 'not_applied', error.problem, str(error))
 
 

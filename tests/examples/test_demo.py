@@ -93,6 +93,7 @@ def test_the_page_shows_what_the_manual_says(demo, tab):
     demo.type(kill_leader)
     tab.wait(f'{rows("workers", ".bad")} === "worker-1" && /worker-[23]/.test({LEADER}) && {RESULT} === "Hi from " + {LEADER}', 30)
     leader = tab.run(LEADER)
+    assert "refuses a former leader's writes. Last written at" in tab.text()
 
     demo.type(kill_node)
     demo.type(put.replace('Hi', "'<img src=x>'"))

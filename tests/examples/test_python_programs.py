@@ -91,7 +91,7 @@ def test_the_election_has_at_most_20_lines_and_is_that_of_the_manual():
     assert f'takes {len(list(filter(None, text.splitlines())))} lines' in page('README.md')
 
 
-@pytest.mark.parametrize('fault', [signal.SIGKILL, pytest.param(signal.SIGSTOP, marks=pytest.mark.takes_turns)])
+@pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP])
 def test_the_leader_stays_when_its_node_fails(run, tmp_path, fault):
     with Cluster.closed(tmp_path) as trio, contextlib.closing(trio.client(3)) as api:
         def tokens():
@@ -121,6 +121,30 @@ def test_the_leader_stays_when_its_node_fails(run, tmp_path, fault):
         assert tokens() == queue[1:]
 
 
+def test_the_election_begins_in_an_outage_and_frees_its_lock_at_sigterm(run, node):
+    variables = {'CURLEW_URL': f'127.0.0.1:{node.port}'}
+    put_plan(variables)
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        leader = run(COMMANDS['election'], variables)
+        wait_until(lambda: 'still waiting' in leader.output.read_text(), 30, what='the warning', details=leader.output.read_text)
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+    with contextlib.closing(Client(node.port)) as api:
+        wait_until(lambda: api.data('/app/result') == b'hello', what='the leader')
+        fence = api.request('GET', '/v1/locks/app/leader').json['held'][0]['token']
+        leader.process.terminate()
+        assert leader.process.wait(patience(20)) == 0
+        assert fence not in [entry['token'] for entry in api.request('GET', '/v1/locks/app/leader').json['held']]
+
+
+def test_the_recipe_for_tests_works(tmp_path):
+    variables = {**PLAIN, 'PATH': f'{pathlib.Path(binary()).parent}:{PLAIN["PATH"]}', 'PYTHONPATH': CHECKOUT, 'TMPDIR': str(tmp_path)}
+    with contextlib.closing(Shell(tmp_path, environment(**variables))) as shell:
+        (command, _), = examples(section(page('docs/clients.md'), 'Test your application'))
+        assert '1 passed in' in shell.run(command)
+
+
 # ---- The manual, with each way to get the client ----
 
 def in_checkout(shell, _):
@@ -148,12 +172,15 @@ def by_debian_package(shell, directory):
     shell.run(f'export PYTHONPATH={directory}/root/usr/lib/python3/dist-packages')
 
 
-@pytest.mark.parametrize('install', [in_checkout, *(pytest.param(way, marks=pytest.mark.takes_turns) for way in (by_pip, by_debian_package))])
+@pytest.mark.parametrize('install', [in_checkout, by_pip, by_debian_package])
 def test_the_manual_works(node, tmp_path, install):
     with contextlib.closing(Shell(tmp_path, environment(**PLAIN, HOME=str(tmp_path)), deadline_s=patience(120))) as shell:
         install(shell, tmp_path)
         typed = shell.run('python3 -c "import curlew; print(curlew.__path__[0])"').strip() + '/py.typed'
         assert pathlib.Path(typed).exists() and typed.startswith(CHECKOUT if install is in_checkout else str(tmp_path))
-        assert len(examples(MANUAL)) == 2
+        if install is by_pip:
+            record, = pathlib.Path(typed).parent.parent.glob('curlew_client-*')
+            assert list(record.rglob('LICENSE')) and 'AsyncClient' in (record / 'METADATA').read_text()
+        assert len(examples(MANUAL)) == 3
         execute(shell, examples(MANUAL), lambda text: text.replace('127.0.0.1:2181', f'127.0.0.1:{node.port}'))
     assert Client(node.port).children('/workers') == []

@@ -67,6 +67,16 @@ def test_watch_py_misses_no_change(node, shell, tmp_path, end):
         'snapshot /settings/theme dark', 'changed /settings/theme light', 'changed /settings/theme blue']
 
 
+def test_output_from_a_curlrc_does_not_pass_for_a_token(node, shell, tmp_path):
+    (tmp_path / '.curlrc').write_text('write-out = "\\n"\n')
+    script(tmp_path / 'report', '#!/bin/sh\necho run >>started\n')
+    node.stop()
+    jobs = [block.replace('127.0.0.1', node.host) for block in BLOCKS if 'read -r token' in block]
+    for job in jobs:
+        shell.run(f'export CURL_HOME=.\n{job}')
+    assert jobs and not lines(tmp_path / 'started')
+
+
 def elect(shell, tmp_path):
     """Starts the recipe with a server that notes its starts. Returns a function that waits for a start, and returns
     its process and term."""

@@ -7,7 +7,7 @@ import pathlib
 import re
 import sys
 
-PROTOCOLS = ('__init__', '__enter__', '__exit__', '__iter__')
+PROTOCOLS = ('__init__', '__enter__', '__exit__', '__iter__', '__aenter__', '__aexit__', '__aiter__')
 JS_TYPES = ('Client', 'CurlewError', 'Lease', 'Member', 'Snapshot', 'ValueElement', 'Watch', 'Znode')
 JS_MEMBER = re.compile(r'^\t(?:(?:static|async|get|set) )*(#?\w+)(?:\(.*\) \{.*\}$|\((?s:.*?)^\t\})', re.M)
 
@@ -28,7 +28,7 @@ def python_names(package):
         for base in (base for base in kind.__mro__ if base.__module__.startswith('curlew')):
             methods = {member: value for member, value in vars(base).items() if member[0] != '_' or member in PROTOCOLS}
             assigned = re.findall(r'\bself\.([a-z]\w*) = ', inspect.getsource(base.__init__)) if issubclass(base, Exception) else ()
-            if name not in ('Client', 'Error'):  # the client makes the other objects
+            if name not in ('Client', 'AsyncClient', 'Error'):  # the client makes the other objects
                 methods.pop('__init__', None)
             yield from (f'{name}.{member}' for member in [*methods, *assigned, *inspect.get_annotations(base)] if member[0] != '_' or member in methods)
             for member, value in methods.items():

@@ -6,9 +6,17 @@
 
 docs/clients.md describes all names. "Rule N" in this source refers to its rules of a correct client.
 """
+from ._async import AsyncClient, AsyncLease, AsyncMember, AsyncWatch
 from ._client import Client
+from ._errors import (Error, LockHeld, LockLost, NoAuth, NodeExists, NoNode, NotEmpty, PreconditionFailed,
+                      SessionExpired, Unauthenticated, Unavailable)
 from ._lease import Lease, Member
-from ._values import Error, Znode
+from ._values import Znode
 from ._watch import Snapshot, Watch
 
-__all__ = ["Client", "Error", "Lease", "Member", "Snapshot", "Watch", "Znode"]
+__all__ = [
+    "Client", "Lease", "Member", "Snapshot", "Watch", "Znode",
+    "AsyncClient", "AsyncLease", "AsyncMember", "AsyncWatch",
+    "Error", "LockHeld", "LockLost", "NoAuth", "NodeExists", "NoNode", "NotEmpty", "PreconditionFailed",
+    "SessionExpired", "Unauthenticated", "Unavailable",
+]

@@ -8,19 +8,20 @@ import json
 import math
 import os
 import re
-import time
 import urllib.parse
 import weakref
 from ssl import SSLContext
 from typing import Any, Callable, Sequence
 
-from ._entry import Entry, Subject
+from ._entry import WAITING_SECONDS, Entry, State, Subject
+from ._errors import Error, NoNode, closed_error, is_loss, make_error
 from ._exchange import JSON_LINES, Request, TokenSource
 from ._lease import Lease, Member
 from ._nodes import Nodes, jitter
 from ._process import T, log, no_fork, now
 from ._settings import lines_of, read_token_file, variable
-from ._values import Error, Znode, check_seconds, closed_error, data_of, encode_path, is_loss, make_znode, to_bytes
+from ._stop import is_stopped, on_stop, pause
+from ._values import Znode, check_seconds, data_of, encode_path, make_znode, to_bytes
 from ._watch import Follower, Watch
 from ._wire import default_context, to_url
 from ._writer import Writer, new_key
@@ -82,9 +83,7 @@ class Client(Writer):
         """Reads a znode, or returns None if it is absent."""
         try:
             reply = self._send(Request("GET", "/v1/znodes" + encode_path(path)))
-        except Error as error:
-            if error.type != "no-node":
-                raise
+        except NoNode:
             return None
         return make_znode(path, data_of(reply), reply["stat"])
 
@@ -104,18 +103,20 @@ class Client(Writer):
         follower = Follower(self._nodes, path)
         watch = Watch(follower)
         try:
-            with no_fork:
+            with no_fork():
                 self._followers.add(follower)
             if self._nodes.closed:
                 raise closed_error()
-            follower.await_live()
+            self._nodes.refresh()  # in this thread, for `spawn_brief`
+            with on_stop(follower.close):
+                follower.await_live()
         except BaseException:
             follower.close()
             raise
         return watch
 
     def lock(self, path: str, *, label: str = "", wait: float | None = None) -> Lease:
-        """Waits for a lock, also through outages. After `wait` seconds it raises `lock-held`. It is not reentrant."""
+        """Waits for a lock, also through outages. It gives up after `wait` seconds. It is not reentrant."""
         seconds = math.inf if wait is None else check_seconds("wait", wait, 0, math.inf)
         return self._acquire(lambda: self._queue_subject("locks", path, to_bytes(label, "label")), seconds,
                              lambda entry: Lease(entry, {"curlew-lock": str(entry.id)}, int(str(entry.id))))
@@ -127,12 +128,16 @@ class Client(Writer):
     def join(self, path: str, address: str) -> Member:
         """Joins a group, and stays in it until `close`."""
         subject = functools.partial(self._queue_subject, "groups", path, to_bytes(address, "address"))
-        return self._acquire(subject, 0, lambda entry: Member(path, entry, lambda: self._start(Entry(self._nodes, subject()))))
+
+        def enter() -> Entry:
+            return self._start(Entry(self._nodes, subject()))
+
+        return self._acquire(subject, 0, lambda entry: Member(path, entry, enter))
 
     def close(self) -> None:
         """Ends all watches, leases and members. Calls that have begun go on. Never raises."""
         self._nodes.close()
-        with no_fork:
+        with no_fork():
             followers, entries = list(self._followers), list(self._entries)
         for follower in followers:
             follower.close()
@@ -146,37 +151,43 @@ class Client(Writer):
         base = f"/v1/{kind}{encode_path(path)}"
         stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._grace}", label,
                          {"accept": JSON_LINES, "idempotency-key": new_key()})
-        return Subject(stream, base + "?token=", {}, None, "lock-lost", leased=kind == "locks")
+        return Subject("lock" if kind == "locks" else "membership", path, stream, base + "?token=", {}, None)
 
     def _session_subject(self) -> Subject:
         # If a reply is lost, the session that it names times out.
         reply = self._send(Request("POST", "/v1/sessions", json.dumps({"timeout_ms": self._timeout_ms}).encode()))
         proof = {"curlew-session": reply["credential"]}
-        stream = Request("GET", f"/v1/sessions/{reply['id']}/stream?{self._grace}", None, {**proof, "accept": JSON_LINES})
-        return Subject(stream, "/v1/sessions/", proof, reply["id"], "session-expired", leased=True)
+        target = f"/v1/sessions/{reply['id']}/stream?{self._grace}"
+        stream = Request("GET", target, None, {**proof, "accept": JSON_LINES})
+        return Subject("session", f"session {reply['id']}", stream, "/v1/sessions/", proof, reply["id"])
 
     def _start(self, entry: Entry) -> Entry:
-        with no_fork:
+        with no_fork():
             self._entries.add(entry)  # first, so that a concurrent `close` finds it
         if self._nodes.closed:
             entry.close()
         else:
+            self._nodes.refresh()  # in this thread, for `spawn_brief`
             entry.start()
         return entry
 
     def _acquire(self, subject: Callable[[], Subject], seconds: float, wrap: Callable[[Entry], T]) -> T:
         """Makes entries until one has begun (rule 8). KeyboardInterrupt can come at any step, and must leave none."""
         attempt = _Attempt(seconds, self._nodes.timeout)
-        while not self._nodes.closed:
+        while not self._nodes.closed and not is_stopped():
             entry = Entry(self._nodes, subject())
             try:
-                if attempt.await_begin(self._start(entry)):
+                with on_stop(entry.close):
+                    is_held = attempt.await_begin(self._start(entry))
+                if is_held:
                     return wrap(entry)
+                if is_stopped():
+                    raise closed_error()
             except BaseException:
                 entry.close()
                 entry.await_removal(now() + 1)  # in an outage, the removal goes on in the background
                 raise
-            time.sleep(jitter() / 10)
+            pause(jitter() / 10)
         raise closed_error()
 
 
@@ -186,28 +197,30 @@ class _Attempt:
 
     def __init__(self, seconds: float, timeout: float):
         self._wait_until, self._deadline = now() + seconds, now() + max(seconds, timeout)
-        self._warn_at = now() + timeout if seconds > timeout else math.inf
+        self._asked_at = math.inf
+        self._warn_after = min(timeout, WAITING_SECONDS) if seconds > timeout else math.inf
         self._has_waited = False
 
     def await_begin(self, entry: Entry) -> bool:
         """Returns False if the entry has ended, and another one should follow."""
         with entry.changed:
-            while entry.alive and not entry.begun:
-                self._has_waited |= entry.has_waited
+            while entry.alive and entry.state is not State.HELD:
+                self._has_waited |= entry.state is State.WAITING
                 limit = self._wait_until if self._has_waited else self._deadline
                 if now() >= limit:
                     raise self._failure(entry)
-                if now() >= self._warn_at and not self._has_waited:
-                    self._warn_at = math.inf
-                    log.warning("still waiting for a node to answer; %s", entry.trouble)
+                self._asked_at = min(self._asked_at, entry.asked_at)
+                if now() >= self._asked_at + self._warn_after and not self._has_waited:
+                    self._warn_after = math.inf
+                    log.warning("%s: still waiting for a node to answer; %s", entry.subject.name, entry.trouble)
                 entry.wait(limit)
             if entry.error and not is_loss(entry.error):
                 raise copy.copy(entry.error)
-            if entry.error and not entry.closed and now() >= self._deadline:
+            if entry.error and entry.state is not State.CLOSED and now() >= self._deadline:
                 raise self._failure(entry)
             return entry.error is None
 
     def _failure(self, entry: Entry) -> Error:
         if self._has_waited:
-            return Error("lock-held", "other clients hold the lock or wait for it")
-        return Error("unavailable", f"no node answered in time; {entry.error or entry.trouble}", entry.outcome)
+            return make_error("lock-held", "other clients hold the lock or wait for it")
+        return make_error("unavailable", f"no node answered in time; {entry.error or entry.trouble}", entry.outcome)

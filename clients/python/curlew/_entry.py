@@ -7,76 +7,110 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import enum
 import http.client
 import math
 import threading
 from typing import Mapping
 
-from ._exchange import FAILURES, Exchange, Request, is_refusal, read_events
+from ._errors import Error, Outcome, is_loss, make_error
+from ._exchange import FAILURES, Exchange, Request, read_events
 from ._nodes import Nodes, Tour
-from ._process import ForkAware, log, now, spawn, track, wait
-from ._values import Error, Json, Outcome, is_loss
+from ._process import THREADS_NEED_TURNS, Monitor, is_before_raw_fork, log, now, spawn, wait
+from ._stop import Stop, pause
+from ._values import Json
 from ._wire import Address, Wire
 
 SILENCE_SECONDS = 7  # a watch or a waiting client hears from its node at least every 5 s
 WAITING_SECONDS = 10  # the longest timeout of an entry that waits
 STREAMS_PER_ADDRESS = 3
+LAST_REPLY_SECONDS = 0.5  # for a write that is under way when a node reports the loss, because it may be the cause
+LOG_SECONDS = 0.02
+SILENT = "the nodes are silent, or this process was held up"
 
 
 @dataclasses.dataclass
 class Subject:
     """What an Entry holds."""
 
+    kind: str  # "lock", "session" or "membership"
+    name: str  # for the log
     stream: Request  # holds it; without `passive`
     target: str  # with the id appended: where PUT renews it and DELETE removes it
     headers: Mapping[str, str]  # for these two requests
     id: str | None  # None if the reply to the stream names it
-    loss: str  # the type of the error that reports its end
-    leased: bool  # whether the program relies on it, so that it needs a deadline
+
+    @property
+    def loss(self) -> str:
+        """The type of the error that reports its end."""
+        return "session-expired" if self.kind == "session" else "lock-lost"
+
+    def error(self, why: str | Error) -> Error:
+        if isinstance(why, Error):
+            return make_error(why.type, f"the {self.kind} has ended: {why.args[1]}", problem=why.problem)
+        return make_error(self.loss, f"the {self.kind} has ended: {why}")
 
 
-class Entry(ForkAware):
+class State(enum.Enum):
+    """An entry only moves down this list. The last three are ends."""
+
+    ASKING = enum.auto()
+    WAITING = enum.auto()  # a node has said that other clients come first
+    GRANTED = enum.auto()  # a node has said `held` or `bound`, perhaps long ago
+    HELD = enum.auto()  # a renewal has confirmed the grant
+    FAILED = enum.auto()  # it has ended before it was held
+    LOST = enum.auto()
+    CLOSED = enum.auto()  # the program has ended it
+
+
+class Entry(Monitor):
     def __init__(self, nodes: Nodes, subject: Subject):
         self.nodes, self.subject, self.id = nodes, subject, subject.id
-        self.changed = threading.Condition()
+        self.state = State.ASKING
         self.error: Error | None = None  # why it has ended
-        self.closed = False  # the program has ended it
-        self.has_waited = False  # a node has said that other clients come first
-        self.begun = False  # a renewal has confirmed the grant
-        self.trouble = "no node answers"  # why the last stream failed
+        self.trouble = "earlier entries of this client wait for an answer"  # why the last stream failed
+        self.calls = Stop()  # ends the program's calls through a lost lease
+        self.asked_at = math.inf  # when its turn came
+        self._turn = threading.Event()
         self._running = False
         self._streams: dict[Exchange, float] = {}  # the open ones, and when each counts as silent
-        self._passive = self._reconnects = True
-        self._may_exist = self._granted = False
+        # The request of the next stream, or None if no further stream can hold the entry.
+        self._request: Request | None = dataclasses.replace(subject.stream, target=subject.stream.target + "&passive")
+        self._outcome: Outcome = "not_applied"  # of the streams that have ended
         self._renew_at = self._deadline = math.inf
-        self._refusal = ""  # why a node has refused the last renewal, such as for an expired token
+        self._ended_at = -math.inf
+        self._failure: Error | None = None  # of the last renewal
         self._took: float | None = None  # the duration of the last successful attempt to renew
-        track(self)
+        super().__init__()
 
     def start(self) -> None:
+        if THREADS_NEED_TURNS and is_before_raw_fork():
+            log.warning("%s: close this %s before the import ends, or start uWSGI with --enable-threads --lazy-apps",
+                        self.subject.name, self.subject.kind)
         spawn("entry", self._run)
 
     def _forked(self) -> None:
-        self.changed, self._running = threading.Condition(), False
-        self.lose("it belongs to the parent process")
+        super()._forked()
+        self._running = False
+        if not self.error:
+            self.state, self.error = State.LOST, self.subject.error("it belongs to the parent process")
 
     @property
     def alive(self) -> bool:
         """Ends the entry first if its deadline has passed, because threads can be late."""
         with self.changed:
-            if now() >= self._deadline:
-                self.lose(f"its renewal was refused: {self._refusal}" if self._refusal else "no node confirmed it in time")
+            if not self.error and now() >= self._deadline:
+                self.lose(f"it was not renewed in time; {self._failure or self.trouble}")
             return self.error is None
 
     @property
     def outcome(self) -> Outcome:
         """Is unknown if the cluster may have the entry. The caller holds `changed`."""
-        may_exist = self.id is not None or self._may_exist or any(stream.may_apply for stream in self._streams)
-        return "unknown" if may_exist else "not_applied"
+        return "unknown" if self.id is not None or any(stream.may_apply for stream in self._streams) else self._outcome
 
     def wait(self, until: float = math.inf) -> None:
         """Waits for any change. The caller holds `changed`."""
-        wait(self.changed, min(until, self._deadline))
+        wait(self.changed, until if self.error else min(until, self._deadline))
 
     def sleep(self, until: float) -> None:
         """Returns early if the entry ends."""
@@ -84,26 +118,33 @@ class Entry(ForkAware):
             while self.alive and now() < until:
                 self.wait(until)
 
-    def end(self, error: Error) -> None:
+    def _end(self, error: Error, state: State | None = None) -> None:
         with self.changed:
-            self.error, self._deadline = self.error or error, math.inf
-            self.changed.notify_all()
+            if not self.error:
+                self.state, self.error = state or (State.LOST if self.state is State.HELD else State.FAILED), error
+                self._ended_at = now()
+            self.nodes.turns.leave(self._turn)
+            self._notify()
 
-    def lose(self, why: str) -> None:
-        loss = self.subject.loss
-        self.end(Error(loss, f"the {'lock' if loss == 'lock-lost' else 'session'} has ended: {why}"))
+    def lose(self, why: str | Error) -> None:
+        self._end(self.subject.error(why))
 
     def close(self, why: str = "it was closed") -> None:
-        with self.changed:
-            self.closed = self.closed or self.alive
-            self.lose(why)
+        if self.alive:
+            self._end(self.subject.error(why), State.CLOSED)
 
     def await_removal(self, until: float | None = None) -> None:
-        """Does not wait after a loss, because the program must learn of it immediately."""
-        until = until or now() + self.nodes.timeout
+        """The program must learn of a loss immediately, so the thread then gets only a moment to log it."""
         with self.changed:
-            while self.closed and self._running and now() < until:
+            if self.state is not State.CLOSED:
+                until = self._ended_at + LOG_SECONDS
+            until = until or now() + self.nodes.timeout
+            while self._running and now() < until:
                 self.wait(until)
+
+    @property
+    def _granted(self) -> bool:
+        return self.state in (State.GRANTED, State.HELD)
 
     @property
     def _timeout(self) -> float:
@@ -114,11 +155,20 @@ class Entry(ForkAware):
 
     def _run(self) -> None:
         try:
+            if self.id is None:  # a session exists already, and must not expire here
+                self.nodes.turns.enter(self._turn)
+                self._turn.wait()
             with self.changed:
-                self._running = True
+                self._running, self.asked_at, self.trouble = True, now(), SILENT
                 spawn("renew", self._keep_renewing)
                 self._keep_stream()
                 self.sleep(math.inf)
+            if self.state is State.LOST and self.error:
+                if self.calls.actions:
+                    pause(min(LAST_REPLY_SECONDS, self._deadline - now()))
+                self.calls.set()
+                log.warning("%s: %s", self.subject.name, self.error.args[1])  # last, because a handler can block
+            with self.changed:
                 self._close_streams()
             if self.id is not None:
                 self._delete(self.id)
@@ -130,16 +180,18 @@ class Entry(ForkAware):
     def _keep_stream(self) -> None:
         """Opens another stream whenever all are broken or silent."""
         tour = Tour(self.nodes, self._timeout)
-        while self.alive and self._reconnects:
+        while self.alive and self._request:
             if now() >= self._silent_at():  # or else an older stream has woken up during the pause
                 if self._has_room(tour.address):
-                    self._open(tour)
+                    self._open(tour, self._request)
                 elif not self._granted and not any(map(self._has_room, self.nodes.addresses)):
                     self.lose("no stream is answered")
             while self.alive and now() < self._silent_at():
                 self.wait(self._silent_at())
             if self.alive:
                 self.sleep(now() + tour.advance())
+            elif self.id is None and self._streams:
+                tour.advance()  # or else a program that cancels each wait early would stay at a node that hangs
 
     def _silent_at(self) -> float:
         return max(self._streams.values(), default=0)
@@ -147,9 +199,8 @@ class Entry(ForkAware):
     def _has_room(self, address: Address) -> bool:
         return sum(stream.wire.address is address for stream in self._streams) < STREAMS_PER_ADDRESS
 
-    def _open(self, tour: Tour) -> None:
-        exchange, stream, patience = Exchange(Wire(tour.address), self.nodes.token), self.subject.stream, tour.patience
-        request = dataclasses.replace(stream, target=stream.target + "&passive") if self._passive else stream
+    def _open(self, tour: Tour, request: Request) -> None:
+        exchange, patience = Exchange(Wire(tour.address), self.nodes.token), tour.patience
         self._streams[exchange] = now() + patience
         spawn("stream", lambda: self._follow(exchange, request, patience, tour))
 
@@ -162,18 +213,21 @@ class Entry(ForkAware):
                     self._handle(exchange, event, tour)
         except FAILURES as error:
             with self.changed:
-                self._may_exist |= exchange.may_apply
+                if exchange.may_apply:
+                    self._outcome = "unknown"
                 self.trouble = f"{exchange.wire.address.url}: {error}"
                 if isinstance(error, Error) and error.type == "bad-query" and request is not self.subject.stream:
-                    self._passive = False  # a node of release 0.3.0
-                elif isinstance(error, Error) and (is_loss(error) or is_refusal(error) and not self.begun):
-                    error.outcome = "not_applied" if is_loss(error) else self.outcome
-                    self.end(error)
+                    self._request = self._request and self.subject.stream  # a node of release 0.3.0
+                elif isinstance(error, Error) and is_loss(error):
+                    self.lose(error)
+                elif isinstance(error, Error) and tour.ends_with(error) and self.state is not State.HELD:
+                    error.outcome = self.outcome
+                    self._end(error)
         finally:
             exchange.wire.release()
             with self.changed:
                 del self._streams[exchange]
-                self.changed.notify_all()
+                self._notify()
 
     def _accept(self, exchange: Exchange, response: http.client.HTTPResponse) -> bool:
         """Returns whether the reply is a stream of this entry."""
@@ -186,27 +240,29 @@ class Entry(ForkAware):
                 return True
             # The entry has ended, or the cluster has forgotten the key and made a second one. In that case renewals
             # alone keep the first.
-            self._reconnects, self._renew_at = False, 0
+            self._request, self._renew_at = None, 0
             if not self._granted:
                 self.lose("its entry is gone")
-            self.changed.notify_all()
+            self._notify()
         if named is not None:
             self._delete(named)
         return False
 
     def _heard(self, exchange: Exchange) -> None:
         self._streams[exchange] = now() + (self.nodes.timeout / 2 if self._granted else SILENCE_SECONDS)
-        self.changed.notify_all()
+        self.trouble = SILENT
+        self._notify()
 
     def _handle(self, exchange: Exchange, event: Json, tour: Tour) -> None:
         name, reason = event.get("event"), event.get("reason")
         with self.changed:
             if name in ("waiting", "held", "bound") and tour.address is exchange.wire.address:
                 tour.succeeded()
-            if name == "waiting":
-                self.has_waited = True
-            elif name in ("held", "bound") and not self._granted:
-                self._granted, self._renew_at = True, 0
+            if name == "waiting" and self.state is State.ASKING:
+                self.state = State.WAITING
+                self.nodes.turns.leave(self._turn)
+            elif name in ("held", "bound") and self.state in (State.ASKING, State.WAITING):
+                self.state, self._renew_at = State.GRANTED, 0
             elif name == "expired" or name == "lost" and reason != "replaced":
                 self.lose("it was deleted" if reason == "freed" else "it was closed or has timed out")
             self._heard(exchange)
@@ -214,8 +270,8 @@ class Entry(ForkAware):
     def _close_streams(self) -> None:
         """A request that is under way first reveals the id of the entry, so that it can be deleted."""
         until = now() + self._timeout / 3
-        if self.id is None and self._may_exist and not self._streams:
-            self._open(Tour(self.nodes, self._timeout))
+        if self.id is None and self._outcome == "unknown" and self._request and not self._streams:
+            self._open(Tour(self.nodes, self._timeout), self._request)
         while self.id is None and self._streams and now() < until:
             self.wait(until)
         for exchange in self._streams:
@@ -243,21 +299,23 @@ class Entry(ForkAware):
         """Returns when the next renewal is due."""
         began, request = now(), Request("PUT", f"{self.subject.target}{self.id}", b"", self.subject.headers)
         # Until a renewal has confirmed the grant, the short timeout of a waiting entry may still apply.
-        timeout = self.nodes.timeout if self.begun else min(self.nodes.timeout, WAITING_SECONDS)
+        timeout = self.nodes.timeout if self.state is State.HELD else min(self.nodes.timeout, WAITING_SECONDS)
+        plan = self.nodes.plan_renewal(timeout, self._took)
         try:
-            _, sent_at = self.nodes.call(request, timeout, lambda: self.alive, self.nodes.plan_renewal(timeout, self._took))
+            _, sent_at = self.nodes.call(request, timeout, lambda: self.alive, plan)
             self._took = now() - sent_at
         except Error as error:
             if is_loss(error):
-                self.end(error)
-            elif error.type != "unavailable":
-                if not self._refusal:
-                    log.warning("cannot renew %s%s: %s", self.subject.target, self.id, error)
-                self._refusal = str(error)
+                self.lose(error)
+            elif self.alive and not (self._failure and self._failure.type == error.type):
+                self._failure = error
+                log.warning("cannot renew %s%s: %s", self.subject.target, self.id, error)
             return began + self._timeout / 8
         with self.changed:
-            self._refusal, deadline = "", sent_at + 0.9 * self.nodes.timeout
+            self._failure, deadline = None, sent_at + 0.9 * self.nodes.timeout
             if granted and self.alive and now() < deadline:
-                self.begun, self._deadline = True, deadline if self.subject.leased else math.inf
-                self.changed.notify_all()
+                # No program relies on a membership, so it needs no deadline.
+                self.state, self._deadline = State.HELD, math.inf if self.subject.kind == "membership" else deadline
+                self.nodes.turns.leave(self._turn)
+                self._notify()
             return sent_at + self._timeout / 4

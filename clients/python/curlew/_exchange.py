@@ -9,8 +9,9 @@ import math
 import re
 from typing import Any, Callable, Iterator, Mapping, Optional
 
+from ._errors import Error, make_error
 from ._process import now
-from ._values import Error, Json
+from ._values import Json
 from ._wire import CUT, Wire
 
 TokenSource = Callable[[], Optional[str]]
@@ -55,7 +56,7 @@ def _secret(token: TokenSource) -> str:
         raise OSError(f"the function for the token has failed: {type(error).__name__}: {error}") from error
     if isinstance(secret, str) and WORD.fullmatch(secret := secret.strip()):
         return secret
-    raise Error("unauthenticated", "a token must be one word of ASCII characters")
+    raise make_error("unauthenticated", "a token must be one word of ASCII characters")
 
 
 def _is_for(request: Request, route: str | None) -> bool:
@@ -79,14 +80,16 @@ class Exchange:
         wire, address = self.wire, self.wire.address
         patience = min(patience, deadline - now())
         wait = deadline - now() if request.once else patience
-        headers = {"host": address.authority, "accept": "application/json", "prefer": f"wait={min(max(int(wait), 1), 60)}, route"}
+        prefer = f"wait={min(max(int(wait), 1), 60)}, route"
+        headers = {"host": address.authority, "accept": "application/json", "prefer": prefer}
         if secret := _secret(self._token):
             headers["authorization"] = "Bearer " + secret
         headers.update(request.headers)
         body = request.body or b""
         if request.method != "GET":
             headers["content-length"] = str(len(body))
-        head = "\r\n".join([f"{request.method} {address.prefix}{request.target} HTTP/1.1", *map(": ".join, headers.items()), "\r\n"])
+        first_line = f"{request.method} {address.prefix}{request.target} HTTP/1.1"
+        head = "\r\n".join([first_line, *map(": ".join, headers.items()), "\r\n"])
         wire.connect(patience, deadline)
         wire.patience, wire.deadline = silence + len(body) / UPLOAD_BYTES_PER_SECOND, deadline
         self.may_apply, self.sent_at = True, now()
@@ -109,16 +112,18 @@ class Exchange:
             self.may_apply, self.is_declined = status not in NOT_PASSED_ON, status == 429
             return OSError(f"the reply with status {status} is not from Curlew; check the address and the proxy")
         self.is_declined = status in BEFORE_THE_KEY
-        self.may_apply = problem.get("outcome") != "not_applied" or self.is_declined and ("server" in headers or "via" in headers)
+        is_proxied = "server" in headers or "via" in headers
+        self.may_apply = problem.get("outcome") != "not_applied" or self.is_declined and is_proxied
         self.is_reusable = not response.will_close
-        return Error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""),
-                     "unknown" if self.may_apply else "not_applied", problem)
+        return make_error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""),
+                          "unknown" if self.may_apply else "not_applied", problem)
 
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
         # The finalizer of a reply that is still open would swallow a KeyboardInterrupt.
         with self.send(request, patience, deadline, math.inf if request.once else patience + request.wait) as response:
-            value = None if response.status in (204, 304) else whole_value(request, response.headers, read_body(response))
+            is_empty = response.status in (204, 304)
+            value = None if is_empty else whole_value(request, response.headers, read_body(response))
         self.is_reusable = not response.will_close
         return value
 
@@ -138,7 +143,8 @@ def whole_value(request: Request, headers: http.client.HTTPMessage, body: bytes)
     if length := re.search(r"datalength=(\d+)", headers.get("curlew-stat", "")):
         is_whole = len(body) == int(length[1])
     else:
-        is_whole = not kind.startswith(("text/plain", JSON_LINES)) or body.endswith(b"\n") or not body and request.method == "GET"
+        has_lines = kind.startswith(("text/plain", JSON_LINES))
+        is_whole = not has_lines or body.endswith(b"\n") or not body and request.method == "GET"
     if not is_whole:
         raise OSError(CUT)
     return body.decode(errors="replace") or None

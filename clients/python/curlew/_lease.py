@@ -6,14 +6,14 @@ import copy
 import dataclasses
 import math
 import re
-import threading
 from typing import Any, Callable, Mapping
 
-from ._entry import Entry
+from ._entry import Entry, State
+from ._errors import Error, Unavailable, is_loss, make_error
 from ._exchange import Request
 from ._nodes import jitter
-from ._process import Closable, ForkAware, log, now, spawn, track
-from ._values import Error, check_seconds, is_loss
+from ._process import Closable, Monitor, log, now, spawn
+from ._values import check_seconds
 from ._writer import Writer
 
 REFUSED_SECONDS = 5  # the pause before a watch or member asks again after a refusal
@@ -47,7 +47,7 @@ class Lease(Writer):
 
     def __exit__(self, *exception: object) -> None:
         self.close()
-        if exception[0] is None and not self._entry.closed:
+        if exception[0] is None and self._entry.state is not State.CLOSED:
             self._require()
 
     def __repr__(self) -> str:
@@ -63,50 +63,53 @@ class Lease(Writer):
         other_fence = self._fence is not None and request.headers.get("curlew-lock")
         if other_fence:
             headers["curlew-lock"] += f",{other_fence}"
+        entry, fenced = self._entry, dataclasses.replace(request, headers=headers)
         try:
-            return self._entry.nodes.call(dataclasses.replace(request, headers=headers))[0]
+            with entry.calls.scope():
+                return entry.nodes.call(fenced, goes_on=lambda: entry.alive or entry.state is State.CLOSED)[0]
+        except Unavailable as error:
+            if entry.alive or entry.state is State.CLOSED or not entry.error:
+                raise
+            raise make_error(entry.error.type, entry.error.args[1], error.outcome, error.problem) from None
         except Error as error:
             names_other = other_fence or re.match("/v1/(locks|groups|sessions)", request.target)
-            if error.type == self._entry.subject.loss and not names_other:
-                self._entry.lose(error.args[1])
+            if error.type == entry.subject.loss and not names_other:
+                entry.lose(error)
             raise
 
 
-class Member(Closable, ForkAware):
+class Member(Closable):
     """A member of a group, which joins again whenever its entry ends."""
 
     def __init__(self, path: str, entry: Entry, enter: Callable[[], Entry]):
         self._path, self._entry, self._enter = path, entry, enter
         self._closed = False
-        self._changed = threading.Condition()
-        track(self)
+        self._monitor = Monitor()
         spawn("member", self._stay)
-
-    def _forked(self) -> None:
-        self._changed = threading.Condition()
 
     def _stay(self) -> None:
         reported = None
         while True:
             self._entry.sleep(math.inf)
-            if self._entry.closed:
+            if self._entry.state is State.CLOSED:
                 return
             error = self._entry.error
-            if self._entry.begun:
+            if self._entry.state is State.LOST:
                 reported = None
             if error and not is_loss(error) and error.type != reported:
                 reported = error.type
                 log.warning("cannot join %s again, and keeps trying: %s", self._path, error)
-            with self._changed:
-                self._changed.wait_for(lambda: self._closed, jitter() / 10 if is_loss(error) else REFUSED_SECONDS)
+            with self._monitor.changed:
+                seconds = jitter() / 10 if is_loss(error) else REFUSED_SECONDS
+                self._monitor.changed.wait_for(lambda: self._closed, seconds)
                 if self._closed:
                     return
                 self._entry = self._enter()
 
     def close(self) -> None:
         """Leaves the group. Never raises."""
-        with self._changed:
+        with self._monitor.changed:
             self._closed = True
-            self._changed.notify_all()
+            self._monitor.changed.notify_all()
         self._entry.close()
         self._entry.await_removal()

@@ -2,23 +2,60 @@
 """The addresses of the nodes, and calls that try one after the other."""
 from __future__ import annotations
 
+import contextvars
+import itertools
 import math
 import random
 import re
 import ssl
-import time
+import threading
 from typing import Any, Callable, Sequence
 
+from ._errors import Error, Outcome, Unavailable, make_error
 from ._exchange import FAILURES, Exchange, Request, TokenSource, is_refusal
-from ._process import now, spawn
-from ._values import Error, Json, Outcome
+from ._process import Monitor, notice_fork, now, spawn_brief
+from ._stop import is_stopped, on_stop, pause
+from ._values import Json
 from ._wire import Address, Wire, to_url
 
 KEY_SECONDS = 540  # a little less than the ten minutes for which the cluster keeps a key
 ATTEMPT_MIN_SECONDS = 0.1  # a shorter attempt could only make the outcome unknown
 LEARN_SECONDS = 60
+CALLS_AT_ONCE = 32
+FIRST_PATIENCE_SECONDS = 10 / 6  # a long timeout must not keep a call at a node that hangs
+
+# The seconds of its timeout that this thread's next call has used up in a queue.
+time_in_queue = contextvars.ContextVar("curlew time in queue", default=0.0)
 
 jitter = random.SystemRandom().random  # leaves the sequence of the program's own generator alone
+
+
+class Turns(Monitor):
+    """Lets a few new entries ask at a time, in their order (rule 11). An event is set when its turn has come."""
+
+    def __init__(self) -> None:
+        self._events: dict[threading.Event, None] = {}
+        super().__init__()
+
+    def _forked(self) -> None:
+        super()._forked()
+        self._events.clear()
+
+    def enter(self, turn: threading.Event) -> None:
+        with self.changed:
+            if not turn.is_set():
+                self._events[turn] = None
+            self._admit()
+
+    def leave(self, turn: threading.Event) -> None:
+        with self.changed:
+            turn.set()
+            self._events.pop(turn, None)
+            self._admit()
+
+    def _admit(self) -> None:
+        for turn in list(itertools.islice(self._events, CALLS_AT_ONCE)):
+            turn.set()
 
 
 class Nodes:
@@ -27,6 +64,7 @@ class Nodes:
         self.current = self.addresses[0]  # the one that answered last
         self.token, self.timeout = token, timeout
         self.closed = False
+        self.turns = Turns()
         self._learn_at = 0.0 if len(urls) == 1 else math.inf
 
     def refresh(self) -> None:
@@ -37,7 +75,7 @@ class Nodes:
             address.refresh()
         if now() >= self._learn_at:
             self._learn_at = now() + LEARN_SECONDS
-            spawn("learn", self._learn)
+            spawn_brief("learn", self._learn)
 
     def _learn(self) -> None:
         """Learns the other nodes if the only given address is a member's (rule 3), and later their changes."""
@@ -45,9 +83,10 @@ class Nodes:
         scheme = seed.url.partition(":")[0]
         try:
             members = self.call(Request("GET", "/v1/cluster"), goes_on=lambda: not self.closed)[0]["members"]
-            urls = [to_url(member["client"], scheme) for member in members if (member.get("client") or "").startswith(scheme + ":")]
+            clients = [member.get("client") or "" for member in members]
+            urls = [to_url(client, scheme) for client in clients if client.startswith(scheme + ":")]
         except (Error, ValueError) as error:
-            if isinstance(error, Error) and error.type == "unavailable":
+            if isinstance(error, Unavailable):
                 self._learn_at = 0
             return
         if seed.url in urls or len(known) > 1:
@@ -64,13 +103,18 @@ class Nodes:
         its attempt was sent."""
         tour = Tour(self, timeout or self.timeout, plan)
         deadline = now() + tour.timeout + request.wait
+        if waited := time_in_queue.get():
+            deadline -= waited
+            time_in_queue.set(0)
         outcome: Outcome = "not_applied"
         problem: Json = {}
-        while True:
+        reason = "earlier calls have got no answer"
+        while deadline - now() > ATTEMPT_MIN_SECONDS and goes_on() and not is_stopped():
             # An idle connection may be dead, and a request without a key has no second attempt.
             exchange = Exchange(Wire(tour.address) if request.once else tour.address.take(), self.token)
             try:
-                value = exchange.fetch(request, tour.patience, deadline)
+                with on_stop(exchange.wire.abort):
+                    value = exchange.fetch(request, tour.patience, deadline)
                 tour.succeeded()
                 return value, exchange.sent_at
             except FAILURES as error:
@@ -80,16 +124,15 @@ class Nodes:
                         deadline = 0
                 if isinstance(error, Error):
                     problem = error.problem
-                    if is_refusal(error):
+                    if tour.ends_with(error):
                         tour.succeeded()
                         error.outcome = "not_applied" if is_stored(request, error) else outcome
                         raise error.with_traceback(None)
                 reason = f"{tour.address.url}: {error}"
             finally:
                 self._finish(exchange)
-            time.sleep(max(min(tour.advance(), deadline - now()), 0))
-            if deadline - now() <= ATTEMPT_MIN_SECONDS or not goes_on():
-                raise Error("unavailable", f"no node answered in time; {reason}", outcome, problem)
+            pause(min(tour.advance(), deadline - now()))
+        raise make_error("unavailable", f"no node answered in time; {reason}", outcome, problem)
 
     def plan_renewal(self, timeout: float, took: float | None) -> list[float]:
         """Returns the limits of a renewal's first attempts (rule 7). The only address may be a proxy, which sends each
@@ -101,7 +144,7 @@ class Nodes:
 
     def _finish(self, exchange: Exchange) -> None:
         address = exchange.wire.address
-        if exchange.is_reusable:
+        if exchange.is_reusable and not is_stopped():
             address.keep(exchange.wire)
         else:
             exchange.wire.release()
@@ -117,19 +160,21 @@ class Nodes:
 def is_stored(request: Request, refusal: Error) -> bool:
     """Whether a refusal is the stored result of all attempts."""
     merges = request.method == "PATCH" and not re.search("[?&]add=", request.target)
-    return bool(re.match(r"/v1/(znodes|multi)\b", request.target)) and not merges and refusal.problem.get("status") in (404, 409, 412)
+    stores = bool(re.match(r"/v1/(znodes|multi)\b", request.target)) and not merges
+    return stores and refusal.problem.get("status") in (404, 409, 412)
 
 
 class Tour:
     """The way of one call or stream through the addresses (rule 2). The attempts of `plan` replace the first one."""
 
     def __init__(self, nodes: Nodes, timeout: float, plan: Sequence[float] = ()):
+        notice_fork()  # each use of an address begins here
         self.timeout = timeout
         self.address = nodes.current
-        self._nodes, self._plan = nodes, plan or [timeout / 6]
+        self._nodes, self._plan = nodes, plan or [min(timeout / 6, FIRST_PATIENCE_SECONDS)]
         self._plan_ends = now() + sum(self._plan)
         self._failures = 0
-        self._moved_at = -math.inf
+        self._moved_at = self._fails_since = -math.inf
         nodes.refresh()
 
     def _growth(self) -> int:
@@ -138,10 +183,14 @@ class Tour:
 
     @property
     def patience(self) -> float:
-        """For how long this address may be silent."""
+        """For how long this address may be silent. It grows, because the request itself may be slow."""
         if self._failures < len(self._plan):
             return self._plan[self._failures]
-        return self.timeout / 6 * min(self._growth(), 6)
+        return min(self.timeout / 6 * min(self._growth(), 6), 2 * FIRST_PATIENCE_SECONDS + now() - self._fails_since)
+
+    def ends_with(self, error: Error) -> bool:
+        """Whether the error is the result. After a 507, the other addresses get one attempt."""
+        return is_refusal(error) and (error.type != "disk-full" or self._failures + 1 >= len(self._nodes.addresses))
 
     def succeeded(self) -> None:
         self._failures = 0
@@ -153,6 +202,8 @@ class Tour:
         addresses, failed = self._nodes.addresses, self.address
         flaps = self._failures == 0 and now() - self._moved_at < 1  # streams begin, and are cut again
         self._moved_at = now()
+        if self._failures == 0:
+            self._fails_since = now()
         self._failures += 1
         if now() >= self._plan_ends:  # this program is slow, and would miss the replies to short attempts
             self._failures = max(self._failures, len(self._plan))

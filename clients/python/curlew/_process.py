@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import abc
+import contextvars
 import functools
 import logging
 import os
@@ -10,11 +11,12 @@ import sys
 import threading
 import time
 import weakref
-from typing import Callable, TypeVar
+from typing import Any, Callable, TypeVar
 
 T = TypeVar("T")
 
 log = logging.getLogger("curlew")
+_home: contextvars.ContextVar[int] = contextvars.ContextVar("curlew home")  # in the client's threads: their process
 
 # Seconds that never go back, and that count the time in which the machine is suspended (rule 7).
 now: Callable[[], float]
@@ -25,6 +27,17 @@ elif sys.platform == "darwin":
 else:
     now = time.monotonic
 
+_uwsgi: Any = sys.modules.get("uwsgi")
+# Before version 2.0.27, uWSGI by default lets threads run only while a request waits for something.
+THREADS_NEED_TURNS = not getattr(_uwsgi, "has_threads", True)
+
+
+def is_before_raw_fork() -> bool:
+    """Whether uWSGI is importing the program that it will fork. No thread should outlast that: if one wants Python's
+    global lock during such a fork, the child hangs."""
+    return (hasattr(_uwsgi, "worker_id") and _uwsgi.worker_id() == 0 and _uwsgi.masterpid() in (0, os.getpid())
+            and threading.current_thread() is threading.main_thread())
+
 
 def wait(changed: threading.Condition, until: float) -> None:
     """Waits for a notification, and at most a second, because timers stop while the machine is suspended."""
@@ -32,8 +45,19 @@ def wait(changed: threading.Condition, until: float) -> None:
 
 
 def spawn(name: str, function: Callable[[], object]) -> threading.Thread:
-    thread = threading.Thread(target=function, name=f"curlew-{name}", daemon=True)
+    """The new thread does not inherit the caller's stops."""
+    context = contextvars.Context()
+    context.run(_home.set, os.getpid())
+    thread = threading.Thread(target=context.run, args=[function], name=f"curlew-{name}", daemon=True)
     thread.start()
+    return thread
+
+
+def spawn_brief(name: str, function: Callable[[], object]) -> threading.Thread:
+    """For a function that ends by itself."""
+    thread = spawn(name, function)
+    if is_before_raw_fork():
+        thread.join()
     return thread
 
 
@@ -49,28 +73,74 @@ class Closable(abc.ABC):
 
 
 class ForkAware(abc.ABC):
-    """An object with sockets, locks or threads. A forked child has no other threads, and must leave the parent's
-    connections and leases alone."""
+    """An object with sockets, locks or threads. A child must leave the parent's connections and leases alone."""
 
     @abc.abstractmethod
     def _forked(self) -> None:
-        """Runs in the child, for each object that was passed to `track`."""
+        """Runs in the child, for each object that was passed to `track`. It must not reach `notice_fork`."""
+
+
+class Monitor(ForkAware):
+    """State that threads share under `changed`."""
+
+    def __init__(self) -> None:
+        Monitor._forked(self)
+        track(self)
+
+    def _forked(self) -> None:
+        self._changed = threading.Condition()
+        self.listeners: set[Callable[[], None]] = set()  # for tasks, which cannot wait for `changed`
+
+    @property
+    def changed(self) -> threading.Condition:
+        notice_fork()
+        return self._changed
+
+    def _notify(self) -> None:
+        self._changed.notify_all()
+        while self.listeners:
+            self.listeners.pop()()
 
 
 _tracked: weakref.WeakSet[ForkAware] = weakref.WeakSet()
-no_fork = threading.RLock()  # a fork waits while another thread holds it
+_owner = os.getpid()  # the process whose state these objects have
+_locks: dict[int, threading.RLock] = {}  # by process, because the parent's may be held for ever
+
+
+def no_fork() -> threading.RLock:
+    """Returns the lock that `os.fork` waits for."""
+    pid = os.getpid()
+    return _locks.get(pid) or _locks.setdefault(pid, threading.RLock())
+
+
+def notice_fork() -> None:
+    """Must precede each use of a tracked object, because hosts such as uWSGI fork in C and call no hook."""
+    global _owner
+    pid = os.getpid()
+    while _home.get(pid) != pid:  # gevent's threads survive a fork, and would delete the parent's entries
+        time.sleep(86400)
+    if _owner == pid:
+        return
+    with no_fork():
+        if _owner != pid:
+            for item in list(_tracked):
+                item._forked()
+            _locks.pop(_owner, None)
+            _owner = pid
 
 
 def track(item: ForkAware) -> None:
-    with no_fork:
+    notice_fork()
+    with no_fork():
         _tracked.add(item)
 
 
 def _after_fork_in_child() -> None:
-    no_fork.release()
-    for item in list(_tracked):
-        item._forked()
+    if _home.get(None):  # the function for the token has forked, and goes on here
+        _home.set(os.getpid())
+    notice_fork()
 
 
 if sys.platform != "win32":
-    os.register_at_fork(before=no_fork.acquire, after_in_parent=no_fork.release, after_in_child=_after_fork_in_child)
+    os.register_at_fork(before=lambda: no_fork().acquire(), after_in_parent=lambda: no_fork().release(),
+                        after_in_child=_after_fork_in_child)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 
-from ._values import Error
+from ._errors import Error, make_error
 
 TOKEN_FILE_MAX = 65536
 
@@ -27,7 +27,7 @@ def variable(name: str) -> str:
 
 def read_token_file(path: str) -> str:
     def refuse(reason: str) -> Error:
-        return Error("unauthenticated", f"cannot read CURLEW_TOKEN_FILE: {reason}")
+        return make_error("unauthenticated", f"cannot read CURLEW_TOKEN_FILE: {reason}")
 
     try:
         with open(path, "rb") as file:

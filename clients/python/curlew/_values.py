@@ -7,42 +7,16 @@ import dataclasses
 import json
 import re
 import urllib.parse
-from typing import Any, Literal, Mapping, Union
+from typing import Any, Mapping, Union
+
+from ._errors import make_error
 
 Data = Union[str, bytes, bytearray, memoryview]
 Json = Mapping[str, Any]
-Outcome = Literal["not_applied", "unknown"]
 
 PLAIN_PATH = re.compile(r"(/[\w-][\w.-]*)+|/", re.ASCII)
 BAD_COMPONENT = re.compile(r"/\.{0,2}(/|\Z)")
 BAD_CHARACTER = re.compile("[^ -~\u00a0-\ud7ff\uf900-\uffef]")
-
-
-class Error(Exception):
-    """A refusal by the cluster, a lost lease, or a call whose time ran out."""
-
-    __module__ = "curlew"
-
-    def __init__(self, type: str, message: str, outcome: Outcome = "not_applied", problem: Json | None = None):
-        super().__init__(type, message)
-        self.type = type
-        """The slug of the problem, such as `no-node`, or `unavailable` if the time ran out."""
-        self.outcome = outcome
-        """Whether any attempt may have changed something."""
-        self.problem = dict(problem or {})
-        """The last error that a node sent, or an empty dict."""
-
-    def __str__(self) -> str:
-        doubt = " (the write may have been applied)" if self.outcome == "unknown" else ""
-        return f"{self.type}: {str(self.args[1]).removesuffix(doubt)}{doubt}"  # it may quote another error
-
-
-def is_loss(error: object) -> bool:
-    return isinstance(error, Error) and error.type in ("lock-lost", "session-expired")
-
-
-def closed_error() -> RuntimeError:
-    return RuntimeError("the client is closed")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -93,11 +67,11 @@ def encode_path(path: object) -> str:
     if PLAIN_PATH.fullmatch(path):
         return path
     if not path.startswith("/"):
-        raise Error("bad-path", f"{path!r} must begin with /")
+        raise make_error("bad-path", f"{path!r} must begin with /")
     if BAD_COMPONENT.search(path):
-        raise Error("bad-path", f'{path!r} has a component that is empty, "." or ".."')
+        raise make_error("bad-path", f'{path!r} has a component that is empty, "." or ".."')
     if BAD_CHARACTER.search(path):
-        raise Error("bad-path", f"{path!r} has a character that paths cannot have")
+        raise make_error("bad-path", f"{path!r} has a character that paths cannot have")
     return urllib.parse.quote(path)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import functools
 import math
 import re
 import threading
@@ -13,14 +14,16 @@ import weakref
 from typing import Any, Iterator, Literal, Mapping
 
 from ._entry import SILENCE_SECONDS
+from ._errors import Error, closed_error, make_error
 from ._exchange import FAILURES, JSON_LINES, Exchange, Request, is_refusal, read_events
 from ._lease import REFUSED_SECONDS
 from ._nodes import Nodes, Tour
-from ._process import Closable, ForkAware, now, spawn, track, wait
-from ._values import Error, Json, Znode, closed_error, data_of, encode_path, make_znode
+from ._process import THREADS_NEED_TURNS, Closable, Monitor, is_before_raw_fork, log, now, spawn, wait
+from ._stop import Stop, is_stopped, on_stop, pause
+from ._values import Json, Znode, data_of, encode_path, make_znode
 from ._wire import Wire
 
-State = Literal["loading", "live", "stale", "refused"]
+WatchState = Literal["loading", "live", "stale", "refused"]
 
 LIVE_SECONDS = 10  # how long a confirmation lasts
 BREAK_SECONDS = 2  # how long it lasts without a stream
@@ -31,7 +34,7 @@ ENTRY_NAME = re.compile(r"(__r?lock__|\Amember-)[0-9]{10}\Z")  # entries with a 
 class Snapshot:
     """A subtree as it was at one moment. It never changes."""
 
-    state: State
+    state: WatchState
     znodes: Mapping[str, Znode]
     """By full path. The subtree may be absent."""
     members: tuple[str, ...]
@@ -40,7 +43,8 @@ class Snapshot:
     """Why the watch is refused."""
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return Snapshot, (self.state, dict(self.znodes), self.members, self.error)  # the read-only view cannot be pickled
+        """The read-only view cannot be pickled."""
+        return Snapshot, (self.state, dict(self.znodes), self.members, self.error)
 
 
 class Copy:
@@ -76,19 +80,25 @@ class Watch(Closable):
     @property
     def snapshot(self) -> Snapshot:
         """The newest snapshot. It is replaced only when something differs."""
-        return self._follower.snapshot
+        snapshot = self._follower.await_copy()
+        self._follower.rest()
+        return snapshot
 
     def __iter__(self) -> Iterator[Snapshot]:
+        self._follower.await_copy()
         snapshot = None
-        while snapshot := self._follower.await_other(snapshot):
-            yield snapshot
+        try:
+            while snapshot := self._follower.await_other(snapshot):
+                yield snapshot
+        finally:
+            self._follower.rest()
 
     def close(self) -> None:
         """Ends the stream and all iterations. The last snapshot stays, as `stale`."""
         self._follower.close()
 
 
-class Follower(ForkAware):
+class Follower(Monitor):
     """Keeps the copy of a Watch current. It ends when the program has dropped the Watch."""
 
     owner: weakref.ref[Watch]
@@ -98,42 +108,73 @@ class Follower(ForkAware):
         self._target = f"/v1/watch?recursive&data&path={encode_path(path)}"
         self._copy = Copy(path)
         self._position: str | None = None  # the id at which the copy is complete
-        self._loaded = self._closed = False
+        self._loaded = self.closed = False
         self._error: Error | None = None
         self._trouble = "no node answers"
         self._snapshot = Snapshot("loading", types.MappingProxyType({}), (), None)
         self._shown: dict[str, Znode] = {}  # behind the snapshot's znodes
         self._forked()
-        track(self)
+        super().__init__()
 
     def _forked(self) -> None:
         """A child loads the copy again when it first uses the watch, because the fork may have interrupted a change."""
-        self._changed = threading.Condition()
-        self._wire: Wire | None = None
+        super()._forked()
+        self._thread: threading.Thread | None = None
+        self._stop = Stop()
         self._position, self._live_until = None, 0.0
-        self._running = self._touched = False
+        self._touched = False
+        self._awaited_until = 0.0  # until then, the program waits for the copy
+        self._turn_at = 0.0
+        self._logged: WatchState = "live"  # the last state that the log shows
+
+    def await_copy(self) -> Snapshot:
+        """Waits up to the timeout for the first copy of this process."""
+        if THREADS_NEED_TURNS and now() >= self._turn_at:
+            self._give_turn()
+        with self.changed:
+            while self.snapshot.state in ("loading", "stale") and not self.closed and now() < self._awaited_until:
+                wait(self.changed, self._awaited_until)
+            return self._snapshot
+
+    def rest(self) -> None:
+        """Before a raw fork, the thread runs only while the program waits for it."""
+        if is_before_raw_fork() and (thread := self._halt()):
+            thread.join()
+
+    def _give_turn(self) -> None:
+        """Lets the thread read what has arrived. A stale copy gets longer, but not at each request of an outage."""
+        until = now() + 0.05  # a busy subtree never rests
+        while self._thread and now() < until:
+            before = self._position
+            pause(0.002)
+            if self._position == before:
+                break
+        self._turn_at = now() + 0.1
+        if self._state == "stale" and now() >= self._awaited_until + LIVE_SECONDS:
+            self._awaited_until = now() + BREAK_SECONDS
 
     def await_live(self) -> None:
         """Raises if the copy is not live within the timeout."""
-        until = now() + self._nodes.timeout
-        with self._changed:
-            while self.snapshot.state != "live":
-                if self._closed:
-                    raise closed_error()
-                if self._error:
-                    raise copy.copy(self._error)
-                if now() >= until:
-                    raise Error("unavailable", f"no node answered in time; {self._trouble}")
-                wait(self._changed, until)
+        snapshot = self.await_copy()
+        self.rest()
+        if self.closed:
+            raise closed_error()
+        if snapshot.state != "live":
+            raise copy.copy(snapshot.error) or make_error("unavailable", f"no node answered in time; {self._trouble}")
+
+    @property
+    def _state(self) -> WatchState:
+        if self._error:
+            return "refused"
+        return "loading" if not self._loaded else "live" if now() < self._live_until else "stale"
 
     @property
     def snapshot(self) -> Snapshot:
-        with self._changed:
-            if not self._running and not self._closed:
-                self._running = True
-                spawn("watch", self._run)
-            state: State = "refused" if self._error else "loading" if not self._loaded else "live" if now() < self._live_until else "stale"
-            old = self._snapshot
+        with self.changed:
+            if not self._thread and not self.closed:
+                self._stop, self._awaited_until = Stop(), now() + self._nodes.timeout
+                self._thread = spawn("watch", functools.partial(self._run, self._stop))
+            state, old = self._state, self._snapshot
             if self._touched and self._copy.znodes != self._shown:
                 self._shown = self._copy.znodes.copy()
                 self._snapshot = Snapshot(state, types.MappingProxyType(self._shown), self._copy.members(), self._error)
@@ -144,41 +185,62 @@ class Follower(ForkAware):
 
     def await_other(self, last: Snapshot | None) -> Snapshot | None:
         """Returns None after `close`."""
-        with self._changed:
-            while (newest := self.snapshot) is last and not self._closed:
-                wait(self._changed, self._live_until if newest.state == "live" else math.inf)
-            return None if self._closed else newest
+        with self.changed:
+            while (newest := self.snapshot) is last and not self.closed:
+                wait(self.changed, self._live_until if newest.state == "live" else math.inf)
+            return None if self.closed else newest
 
     def close(self) -> None:
-        with self._changed:
-            self._closed, self._live_until = True, 0
-            self._changed.notify_all()
-            if self._wire:
-                self._wire.abort()
+        self.closed = True
+        self._halt()
+
+    def _halt(self) -> threading.Thread | None:
+        """Tells the thread to end, and returns it."""
+        with self.changed:
+            thread, self._thread, self._live_until = self._thread, None, 0
+            self._stop.set()
+            self._notify()
+            return thread
 
     # ---- The thread ----
 
-    def _run(self) -> None:
+    def _run(self, stop: Stop) -> None:
         tour = Tour(self._nodes, min(self._nodes.timeout, LIVE_SECONDS))
-        while True:
-            with self._changed:
-                if self._closed or self.owner() is None:
-                    return
-                wire = self._wire = Wire(tour.address)
-            refusal = None
-            try:
+        with stop.scope():
+            while not stop.is_set and self.owner() is not None:
+                refusal = self._follow(tour)
+                with self.changed:
+                    if stop.is_set and self._loaded:
+                        return
+                    self._live_until = min(self._live_until, now() + BREAK_SECONDS)
+                    if refusal:
+                        self._refuse(refusal)
+                    self._notify()
+                self._log_state()
+                pause(REFUSED_SECONDS if refusal else tour.advance())
+
+    def _follow(self, tour: Tour) -> Error | None:
+        """Reads one stream. Returns the error if the node refuses it."""
+        wire = Wire(tour.address)
+        try:
+            with on_stop(wire.abort):
                 self._read(Exchange(wire, self._nodes.token), tour)
-            except FAILURES as error:
-                self._trouble = f"{tour.address.url}: {error}"
-                refusal = error if isinstance(error, Error) and is_refusal(error) else None
-            finally:
-                wire.release()
-            with self._changed:
-                self._live_until = min(self._live_until, now() + BREAK_SECONDS)
-                if refusal and not self._closed:
-                    self._refuse(refusal)
-                self._changed.notify_all()
-                self._changed.wait_for(lambda: self._closed, 0 if self._closed else REFUSED_SECONDS if refusal else tour.advance())
+            self._trouble = f"{tour.address.url}: the stream has ended"
+        except FAILURES as error:
+            self._trouble = f"{tour.address.url}: {error}"
+            if isinstance(error, Error) and is_refusal(error):
+                return error
+        finally:
+            wire.release()
+        return None
+
+    def _log_state(self) -> None:
+        """A quick change of the node is no trouble, and `watch()` raises that of the first copy."""
+        state = self._state
+        if state != self._logged and self._loaded and not is_stopped() and now() >= self._awaited_until:
+            self._logged = state
+            reason = " again" if state == "live" else f": {self._error or self._trouble}"
+            log.warning("%s: the watch is %s%s", self._path, state, reason)
 
     def _refuse(self, error: Error) -> None:
         if str(self._error) != str(error):
@@ -189,7 +251,8 @@ class Follower(ForkAware):
         """Returns when the stream ends, or when the copy must be loaded again."""
         loading = None if self._position else Copy(self._path)  # a new copy, until the first bookmark
         confirms = loading is not None  # the first bookmark of a resumed stream does not
-        request = Request("GET", self._target + (f"&since={self._position}" if self._position else "&initial"), None, {"accept": JSON_LINES})
+        start = f"&since={self._position}" if self._position else "&initial"
+        request = Request("GET", self._target + start, None, {"accept": JSON_LINES})
         patience = min(tour.patience, SILENCE_SECONDS)
         response = exchange.send(request, patience, now() + patience, math.inf)
         exchange.wire.deadline = now() + SILENCE_SECONDS
@@ -197,6 +260,9 @@ class Follower(ForkAware):
         for event in read_events(response):
             if self.owner() is None:
                 return
+            if now() >= exchange.wire.deadline:  # an old bookmark must not confirm the copy
+                self._awaited_until, self._live_until = now() + BREAK_SECONDS, 0
+                raise OSError("this process was held up")
             name = event.get("event")
             if name == "reset" or event.get("data_omitted") or name == "problem" and event["status"] < 408:
                 self._position = None
@@ -209,13 +275,14 @@ class Follower(ForkAware):
                 self._commit(event["id"], loading, pending, confirms)
                 if confirms:
                     tour.succeeded()
+                    self._log_state()
                 loading, confirms = None, True
             elif event.get("id") and not loading:
                 self._commit(event["id"], None, pending, False)
 
     def _commit(self, position: str, loaded: Copy | None, pending: list[Json], confirms: bool) -> None:
-        with self._changed:
-            if self._closed:
+        with self.changed:
+            if is_stopped():
                 return
             self._touched |= bool(loaded or pending)
             if loaded:
@@ -225,5 +292,5 @@ class Follower(ForkAware):
             pending.clear()
             self._position = position
             if confirms:
-                self._live_until = now() + LIVE_SECONDS
-            self._changed.notify_all()
+                self._live_until, self._awaited_until = now() + LIVE_SECONDS, 0
+            self._notify()

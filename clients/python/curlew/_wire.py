@@ -15,8 +15,9 @@ import threading
 import urllib.parse
 from typing import Any, cast
 
-from ._process import ForkAware, no_fork, now, spawn, track
+from ._process import ForkAware, no_fork, now, spawn_brief, track
 from ._settings import variable
+from ._stop import is_stopped
 
 IDLE_MAX = 8  # connections that are kept for an address
 IDLE_SECONDS = 50  # a firewall may forget an older one
@@ -79,14 +80,15 @@ class Address(ForkAware):
     def refresh(self, age: float = LOOKUP_SECONDS) -> None:
         """Begins a lookup if the last one is older than `age`. It has its own thread, because it can hang."""
         if now() - self._looked_up_at >= age and not (self._lookup and self._lookup.is_alive()):
-            self._lookup = spawn("lookup", self._look_up)
+            self._lookup = spawn_brief("lookup", self._look_up)
             self._looked_up_at = now()
 
     def resolve(self, seconds: float) -> list[Any]:
         """Returns the addresses of the host. If its lookup is slow or fails, the last result serves."""
         self.refresh(0)
-        if lookup := self._lookup:
-            lookup.join(max(min(seconds / 4, self._looked_up_at + LOOKUP_WAIT_SECONDS - now()) if self._found else seconds, 0))
+        until = min(now() + seconds / 4, self._looked_up_at + LOOKUP_WAIT_SECONDS) if self._found else now() + seconds
+        while self._lookup and self._lookup.is_alive() and now() < until and not is_stopped():
+            self._lookup.join(min(until - now(), LOOKUP_WAIT_SECONDS))
         if not self._found:
             raise OSError(f"cannot find {self.host}: {self._lookup_error or 'no answer from the name server'}")
         return self._found
@@ -158,13 +160,13 @@ class Wire(ForkAware):
                     raise
         self.deadline = until
         if self.address.context:
-            with no_fork:
+            with no_fork():
                 secured = self._socket = self.address.context.wrap_socket(
                     self._limit(), server_hostname=self.address.host, do_handshake_on_connect=False)
             secured.do_handshake()
 
     def _open(self, family: int) -> socket.socket:
-        with no_fork:
+        with no_fork():
             self._socket = socket.socket(family)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
@@ -183,13 +185,13 @@ class Wire(ForkAware):
 
     def abort(self) -> None:
         """Ends the connection, and so wakes its owner."""
-        with no_fork, contextlib.suppress(OSError):
+        with no_fork(), contextlib.suppress(OSError):
             self._aborted = True
             if self._socket is not None:
                 socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # below TLS, which the owner is using
 
     def release(self) -> None:
-        with no_fork, contextlib.suppress(OSError):
+        with no_fork(), contextlib.suppress(OSError):
             closing, self._socket = self._socket, None
             if closing is not None:
                 closing.close()

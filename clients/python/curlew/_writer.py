@@ -10,12 +10,14 @@ import re
 import urllib.parse
 from typing import Any, Iterable, Mapping
 
+from ._errors import NoNode, make_error
 from ._exchange import Request
 from ._process import Closable
-from ._values import Data, Error, Json, Znode, data_of, encode_path, make_znode, to_bytes
+from ._values import Data, Json, Znode, data_of, encode_path, make_znode, to_bytes
 
 TAKES_NO_KEY = re.compile(r"POST /v1/(tokens|sessions)/?(\?|\Z)|PUT /v1/users/")
-NAMES_ENTRY = re.compile("(PUT|DELETE) /v1/locks/")  # an entry is renewed and freed even if the enclosing locks are lost
+# An entry is renewed and freed even if the enclosing locks are lost.
+NAMES_ENTRY = re.compile("(PUT|DELETE) /v1/locks/")
 BAD_TARGET = re.compile(r"\A(?!/)|[#\t\n\r]|\A[^?]*/(\.|%2e){1,2}([/?]|\Z)", re.I)
 
 
@@ -46,10 +48,11 @@ def _value_of(op: Json) -> bytes | None:
 def _encode_op(op: Json, value: bytes | None) -> Json:
     if value is None:
         return dict(op)
-    return {**({} if op["op"] == "set" else {"parents": True}), **op, "data": base64.b64encode(value).decode(), "encoding": "base64"}
+    defaults = {} if op["op"] == "set" else {"parents": True}
+    return {**defaults, **op, "data": base64.b64encode(value).decode(), "encoding": "base64"}
 
 
-def _wait_of(target: str) -> float:
+def wait_of(target: str) -> float:
     """Returns the seconds of ?wait, such as 1m30s. Units above an hour exceed the longest wait."""
     found = re.search(r"[?&]wait=([^&]{0,100})", target)
     parts = re.findall(r"([0-9]*\.?[0-9]+)[ +]*(ms|millis|[a-z])", urllib.parse.unquote(found[1])) if found else []
@@ -59,7 +62,7 @@ def _wait_of(target: str) -> float:
 
 def _check_headers(headers: Mapping[str, str]) -> dict[str, str]:
     for name, value in headers.items():
-        if not re.fullmatch(r"[\w-]+", name, re.ASCII) or not isinstance(value, str) or not re.fullmatch("[ -~]*", value):
+        if not (re.fullmatch(r"[\w-]+", name, re.ASCII) and isinstance(value, str) and re.fullmatch("[ -~]*", value)):
             raise ValueError(f"the header {name!r} must have a plain name, and one line of ASCII text as its value")
     return {name.lower(): value for name, value in headers.items()}
 
@@ -84,10 +87,9 @@ class Writer(Closable):
     def delete(self, path: str, *, mzxid: int | None = None, recursive: bool = False) -> bool:
         """Deletes a znode. Returns False if it was absent."""
         try:
-            self.request("DELETE", f"/v1/znodes{encode_path(path)}{'?recursive' if recursive else ''}", headers=_condition(mzxid))
-        except Error as error:
-            if error.type != "no-node":
-                raise
+            query = "?recursive" if recursive else ""
+            self.request("DELETE", f"/v1/znodes{encode_path(path)}{query}", headers=_condition(mzxid))
+        except NoNode:
             return False
         return True
 
@@ -95,8 +97,10 @@ class Writer(Closable):
         """Applies all operations of /v1/multi or none. Returns the Znode of each one that has a value."""
         pairs = [(op, _value_of(op)) for op in ops]
         results = self.request("POST", "/v1/multi", {"ops": [_encode_op(op, value) for op, value in pairs]})["results"]
-        values = [data_of(result) if result["op"] == "get" and "stat" in result else value for result, (_, value) in zip(results, pairs)]
-        return [None if value is None else make_znode(result["path"], value, result["stat"]) for result, value in zip(results, values)]
+        values = [data_of(result) if result["op"] == "get" and "stat" in result else value
+                  for result, (_, value) in zip(results, pairs)]
+        return [None if value is None else make_znode(result["path"], value, result["stat"])
+                for result, value in zip(results, values)]
 
     def request(self, method: str, target: str, body: Data | dict[str, Any] | list[Any] | None = None, *,
                 headers: Mapping[str, str] | None = None) -> Any:
@@ -106,16 +110,17 @@ class Writer(Closable):
         if method not in ("GET", "PUT", "POST", "PATCH", "DELETE"):
             raise ValueError(f"the method must be GET, PUT, POST, PATCH or DELETE, not {method!r}")
         if BAD_TARGET.search(target):
-            raise Error("bad-path", f'{target!r} must begin with /, and have no "..", "." or "#"')
+            raise make_error("bad-path", f'{target!r} must begin with /, and have no "..", "." or "#"')
         target = urllib.parse.quote(target, safe="%/?&=:@!$'()*+,;")
         if method == "GET":
             if body is not None:
                 raise TypeError("GET takes no body")
-            return self._send(Request(method, target, None, fields, wait=_wait_of(target)))
+            return self._send(Request(method, target, None, fields, wait=wait_of(target)))
         once = bool(TAKES_NO_KEY.match(f"{method} {target}"))
         if not once:
             fields.setdefault("idempotency-key", new_key())
-        if (fence := os.environ.get("CURLEW_FENCE")) and not NAMES_ENTRY.match(f"{method} {target}"):  # under `curlew lock`
+        fence = os.environ.get("CURLEW_FENCE")  # under `curlew lock`
+        if fence and not NAMES_ENTRY.match(f"{method} {target}"):
             fields |= _check_headers({"curlew-lock": ",".join(filter(None, [fence, fields.get("curlew-lock")]))})
         if isinstance(body, (dict, list)):
             body = json.dumps(body, ensure_ascii=False, allow_nan=False, separators=(",", ":"))

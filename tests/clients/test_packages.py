@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The clients as packages: their READMEs, licences and types. tests/examples installs that of Python."""
+import json
+import re
+import shutil
+import sys
+
+import pytest
+
+from harness.needs import needs
+from harness.node import SOURCE
+from .test_js import run
+
+CLIENTS = SOURCE / 'clients'
+TSC = 'tsc --strict --noEmit --skipDefaultLibCheck --target es2022 --module node16'.split()
+
+# Types fit if they have the same public names, and if the real one can stand for the declared one.
+COMPARISON = '''
+import * as declared from 'curlew-client';
+import * as real from './real.mjs';
+type Made<Name extends 'lock' | 'join' | 'put' | 'watch'> = Awaited<ReturnType<real.Client[Name]>>;
+type Fits<Real extends Declared, Declared extends Record<keyof Real, unknown>> = true;
+type All = [Fits<real.Client, declared.Client>, Fits<Made<'lock'>, declared.Lease>, Fits<Made<'join'>, declared.Member>,
+    Fits<Made<'put'>, declared.Znode>, Fits<Made<'watch'>, declared.Watch>, Fits<real.Snapshot, declared.Snapshot>,
+    Fits<Required<real.CurlewError>, Required<declared.CurlewError>>, Fits<typeof real, typeof declared>];
+'''
+SLIPS = '''
+// @ts-expect-error
+await client.lock('/a', {wait: 1});
+// @ts-expect-error
+(await client.get('/a')).text;
+'''
+
+
+def example(language):
+    return re.search(rf'^```{language}\n(.*?)^```$', (CLIENTS / language / 'README.md').read_text(), re.M | re.S)[1]
+
+
+@pytest.fixture
+def project(tmp_path):
+    """Has the files that npm would install."""
+    (package := tmp_path / 'node_modules/curlew-client').mkdir(parents=True)
+    for name in ['package.json', *json.loads((CLIENTS / 'js/package.json').read_text())['files']]:
+        shutil.copy(CLIENTS / 'js' / name, package)
+    return tmp_path
+
+
+@pytest.mark.parametrize('language, command', [('python', sys.executable), pytest.param('js', 'node', marks=needs('node'))])
+def test_a_package_has_the_licence_and_a_readme_that_works(url, project, language, command):
+    assert (CLIENTS / language / 'LICENSE').read_bytes() == (SOURCE / 'LICENSE').read_bytes()
+    (project / 'job.mjs').write_text(example(language))
+    assert run(command, project / 'job.mjs', CURLEW_URL=url, PYTHONPATH=str(CLIENTS / 'python'), PYTHONDONTWRITEBYTECODE='1') == 'done\n'
+
+
+@needs('tsc')
+def test_strict_typescript_takes_the_package_without_the_types_of_a_browser(project):
+    (project / 'job.mts').write_text(example('js') + SLIPS)
+    (project / 'node.d.ts').write_text('interface AbortSignal {}\ndeclare const console: {log(text: string): void};')
+    run(*TSC, '--lib', 'es2022', 'job.mts', 'node.d.ts', cwd=project)
+
+
+@needs('tsc')
+def test_the_declarations_fit_the_code(project):
+    shutil.copy(CLIENTS / 'js/curlew.js', project / 'real.mjs')
+    (project / 'compare.mts').write_text(COMPARISON)
+    run(*TSC, '--allowJs', 'compare.mts', cwd=project)
