@@ -43,12 +43,12 @@ export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 
 const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
 
-export function healthOf({members, leader, tolerates, voters, missing_links: links = []}) {
+export function healthOf({members, full: refuses, leader, tolerates, voters, missing_links: links = []}) {
 	const link = links[0];
 	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
 	const full = members.filter((member) => member.disk_full && member.ready);
 	if (leader === null) return 'There is no leader, so writes are not possible.';
-	if (full.length) return `The disk of ${named(full)} is full.`;
+	if (full.length) return `The disk of ${named(full)} is full${refuses ? ', so only reads and deletes are possible' : ''}.`;
 	if (link) return `The link between n${link[0]} and n${link[1]} is missing${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
 	if (!ill.length) return members.length === 1 ? `n${leader} serves alone.` : `All ${members.length} nodes serve.`;
 	return `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready. ${named(well)} ${well.length === 1 ? 'serves' : 'serve'}${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
@@ -65,7 +65,7 @@ function agreement({members, leader, voters, missing_links: links = []}) {
 }
 
 // Places text on the time axis. Near the right end, it is to the left of its time.
-export const at = (tag, time, text) => make(placeOf(time) > 0.8 ? `${tag}.late` : tag, {style: {left: `${100 * placeOf(time)}%`}}, text);
+export const at = (tag, time, text) => make(placeOf(time) > 0.6 ? `${tag}.late` : tag, {style: {left: `${100 * placeOf(time)}%`}}, text);
 
 function water(state) {
 	const rates = ratesOf(state.points);

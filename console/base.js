@@ -37,6 +37,12 @@ export const facts = (pairs) => make('dl.facts', pairs.filter(Boolean).map(([nam
 // A heading wrapped in an array marks a numeric column.
 export const table = (kind, heads, body) => make(`table.list${kind}`, make('thead', make('tr', heads.map((head) => make(Array.isArray(head) ? 'th.num' : 'th', head)))), body);
 
+// Gives each cell the head of its column, which a narrow screen shows beside the value.
+export function withHeads(heads, row) {
+	for (const cell of row.cells) cell.dataset.head = heads[cell.cellIndex];
+	return row;
+}
+
 // Replaces an element's content. The focus stays on the same control even if it moves, so that a key press cannot hit
 // another one.
 export function redraw(element, ...parts) {

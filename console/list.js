@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A screen with a list that reloads every few seconds, and the selected item's details on the right.
-import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, table} from './base.js';
+import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, table, withHeads} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
@@ -27,7 +27,7 @@ export async function openList(place, shell, kind) {
 		const id = kind.idOf(item);
 		const [first, ...others] = kind.cells(item);
 		first.replaceChildren(make('a', {href: addressOf(id)}, [...first.childNodes]));
-		return make('tr', {'aria-current': id === chosen}, first, others);
+		return withHeads(kind.heads, make('tr', {'aria-current': id === chosen}, first, others));
 	}
 
 	function draw() {

@@ -12,6 +12,14 @@ const withToken = /** @type {HTMLInputElement} */ (find('#token'));
 /** @type {Part} */
 let contract = {};
 
+const LONG_DESCRIPTION = 800; // characters; a longer one continues below the parameters
+/** Resources with their own section after that of their tag. They have no own tag, because tags name the classes of generated clients. */
+const TOPICS = [
+	{tag: 'znodes', name: 'history', paths: /^\/v1\/(history|old-)/, description: 'List and undo changes, and keep or delete old values.'},
+	{tag: 'locks', name: 'groups', paths: /^\/v1\/groups/, description: 'Join a group, and list its members.'},
+	{tag: 'access', name: 'quotas', paths: /^\/v1\/quotas/, description: 'Limit the znodes and bytes of a subtree.'},
+];
+
 /** @param {string} selector */
 function find(selector) {
 	return /** @type {HTMLElement} */ (document.querySelector(selector));
@@ -55,6 +63,9 @@ function operations() {
 		Object.entries(methods).map(([method, operation]) =>
 			({...operation, method: method.toUpperCase(), path, parameters: [...parameters, ...operation.parameters || []].map(resolve)})));
 }
+
+/** @type {(operation: Operation) => string} */
+const sectionOf = ({path, tags}) => (TOPICS.find(({paths}) => paths.test(path)) || {name: tags[0]}).name;
 
 /** @type {(media: Part) => Part[]} Each example has a `value`, and may have a `summary`. */
 const examplesOf = (media) => 'example' in media ? [{value: media.example}] : Object.values(media.examples || {});
@@ -203,14 +214,17 @@ function showReplies(operation) {
 function showOperation(operation) {
 	/** @param {string} place */
 	const parameters = (place) => operation.parameters.filter((one) => one.in === place).map(showParameter);
+	const text = prose(operation.description);
+	const details = (operation.description || '').length > LONG_DESCRIPTION ? text.splice(1) : [];
 	return [
 		showCurl(operation),
 		make('p', make('small', link(operation.operationId), ' · needs: ', link('basics', operation['x-needs']))),
-		...prose(operation.description),
+		...text,
 		...titled('Path', parameters('path')),
 		...titled('Query', parameters('query')),
 		...titled('Headers', parameters('header')),
 		...titled('Body', showContent(operation.requestBody || {})),
+		...titled('Details', details),
 		...titled('Replies', showReplies(operation)),
 	];
 }
@@ -237,7 +251,7 @@ function entry(id, heading, content, keywords = []) {
 function operationEntry(operation) {
 	const {operationId, method, path, summary, parameters, tags} = operation;
 	const heading = [make(`b.method.${method.toLowerCase()}`, method), make('code', path), make('span', summary)];
-	return entry(operationId, heading, () => showOperation(operation), [...tags, ...parameters.map((one) => one.name)]);
+	return entry(operationId, heading, () => showOperation(operation), [...tags, sectionOf(operation), ...parameters.map((one) => one.name)]);
 }
 
 /** @type {(name: string, description: string, entries: Child[]) => void} */
@@ -251,10 +265,11 @@ function showContract() {
 	find('#version').append(contract.info.version);
 	find('#intro').append(entry('basics', [make('b', 'Basics'), make('span', 'Paths, flags, retries, tokens and generated clients')],
 		() => prose(contract.info.description)));
-	for (const {name, description} of contract.tags) {
+	const sections = [...contract.tags].flatMap((tag) => [tag, ...TOPICS.filter((topic) => topic.tag === tag.name)]);
+	for (const {name, description} of sections) {
 		/** @param {Operation} one The resource that gives the section its name comes first, and operations on the root last. */
 		const rank = (one) => one.operationId.startsWith('root_') ? 2 : one.path.includes(name) ? 0 : 1;
-		addSection(name, description, operations().filter((one) => one.tags.includes(name)).sort((a, b) => rank(a) - rank(b)).map(operationEntry));
+		addSection(name, description, operations().filter((one) => sectionOf(one) === name).sort((a, b) => rank(a) - rank(b)).map(operationEntry));
 	}
 	const schemas = contract.components.schemas;
 	addSection('schemas', 'The JSON values in requests and replies.',

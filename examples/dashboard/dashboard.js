@@ -74,7 +74,7 @@ const workers = new Set();
 demo.subscribe(({znodes}) => {
 	const [leader, ...waiting] = election.getSnapshot().members, {members} = group.getSnapshot();
 	const result = znodes.get('/demo/result');
-	byId('written').textContent = result ? `It last did at ${clock(result.mtime)}.` : '';
+	byId('written').textContent = result ? `Last written at ${clock(result.mtime)}.` : '';
 	byId('leader').textContent = leader ?? 'none';
 	byId('queue').textContent = waiting.length > 0 ? `Next: ${waiting.join(', then ')}` : 'No other worker waits';
 

@@ -2,6 +2,7 @@
 """The reference page at /reference, and its curl lines."""
 import contextlib
 import os
+import re
 import shlex
 import subprocess
 
@@ -62,6 +63,7 @@ def test_the_node_understands_the_curl_line_of_every_operation(browser, closed, 
         tab.run('document.querySelector("#token").click()')
         lines = curl_lines(tab)
     assert lines.keys() == OPERATIONS.keys()
+    assert set(re.findall(r'ttl=(\w+)', ' '.join(lines.values()))) == {'10s'}  # a copied line must not hold a lock for long
     token, refused = Closed(closed).user('admin', {'/': 'admin'}).token, {}
     assert [status_of(lines[name], tmp_path, token) for name in ('znode_put', 'znode_patch', 'znode_post', 'multi_post')] == [201, 200, 201, 200]
     for name in sorted(lines):
@@ -102,3 +104,30 @@ def test_links_and_the_filter_lead_to_entries(browser, nodes):
         tab.wait('document.querySelector("#Stat").innerText.includes("numChildren")')
         tab.resize(360, 700)
         assert tab.run('document.documentElement.scrollWidth') <= 360
+
+
+@pytest.fixture
+def lock_post(browser, nodes):
+    """The page, with this entry open."""
+    with shown(browser, f'http://{nodes[0].host}:{nodes[0].port}/reference#lock_post') as tab:
+        tab.wait('document.querySelector("#lock_post .curl")')
+        yield tab
+
+
+def test_an_arrow_shows_whether_an_entry_is_open(lock_post):
+    arrow = 'getComputedStyle(document.querySelector("#%s > summary"), "::before").%s'
+    assert lock_post.run(arrow % ('lock_get', 'content')) != 'none'
+    assert lock_post.run(arrow % ('lock_get', 'rotate')) != lock_post.run(arrow % ('lock_post', 'rotate'))
+
+
+def test_the_menu_leads_to_every_operation_once(lock_post):
+    menu = dict(lock_post.run('[...document.querySelectorAll("nav a")].map((link) => '
+                              '[link.text, [...document.querySelectorAll(`${link.hash} .entry`)].map((entry) => entry.id)])'))
+    del menu['Schemas']
+    assert sorted(sum(menu.values(), [])) == sorted(OPERATIONS)
+    assert 'group_post' in menu['Groups'] and 'history_get' in menu['History'] and 'quota_put' in menu['Quotas']
+
+
+def test_a_long_description_continues_below_the_parameters(lock_post):
+    text = lock_post.run('document.querySelector("#lock_post").innerText')
+    assert text.index('Adds an entry') < text.index('\nQuery\n') < text.index('Each holder gets')

@@ -342,3 +342,34 @@ def test_a_page_that_breaks_its_policy_is_noticed(look):
     tab.run('document.body.append(Object.assign(new Image(), {src: "data:image/gif;base64,R0lGODlhAQABAAAAACw="}))')
     tab.wait_complaint('Content Security Policy')
     tab.complaints.clear()
+
+
+def test_filters_have_a_border(look):
+    tab = look('/')
+    for place, field in (('/', '.filter input'), ('/', '.tools [type=text]'), ('/', '.tools [type=datetime-local]'), ('locks', '.search input')):
+        tab.run(f'location.hash = "#{place}"')
+        tab.wait(has(field))
+        assert tab.run(f'getComputedStyle({has(field)}).boxShadow') != 'none', field
+
+
+def test_lists_fit_a_phone(alone):
+    node, name = alone(), 'long' * 20
+    api = Client(node.port)
+    for kind in ('locks', 'groups'):
+        expect(api.request('POST', f'/v1/{kind}/{kind}-{name}?ttl=10m', name.encode()), 200)
+    expect(api.request('POST', '/v1/sessions', json.dumps({'timeout_ms': 60000, 'name': name[:60]}).encode()), 201)
+    tab = node.look('/', width=390)
+    tab.wait(has('.home'))
+    cut = '[...document.querySelectorAll("html, .list td")].filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.innerText)'
+    for screen in ('sessions', 'locks', 'groups', 'events', 'cluster'):
+        tab.run(f'location.hash = "#{screen}"')
+        tab.wait(has('.axis' if screen == 'cluster' else f'.list.{screen} td'))
+        assert tab.run(cut) == [], screen
+    assert 'Version' in tab.run(f'getComputedStyle({has(".list td:last-child")}, "::before").content')
+
+
+def test_a_phone_shows_only_the_ends_of_the_time_axis(look):
+    """More labels would overlap."""
+    tab = look('cluster', width=390)
+    tab.wait(has('.axis'))
+    assert tab.run(f'[...{has(".axis")}.children].map((label) => label.checkVisibility())') == [True, False, False, False, False, True]
