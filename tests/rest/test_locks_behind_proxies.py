@@ -68,7 +68,16 @@ def comes_back(proxy, key):
         return place.token() if place.status == 200 else None
 
 
-@pytest.mark.long(100)
+@pytest.mark.long
+@pytest.mark.parametrize('proxy', [proxies.caddy], indirect=True)
+def test_no_quick_reply_is_cut(proxy):
+    """Without `request_body`, Caddy cuts about one of 500 on a busy machine."""
+    for _ in range(5000):
+        with take(proxy, 'holder') as holder:
+            assert holder.line()
+
+
+@pytest.mark.long
 def test_a_long_wait_does_not_trigger_the_idle_timeout_of_the_proxy(proxy):
     with take(proxy, 'holder') as holder, take(proxy, 'waiter') as waiter:
         token = holder.token()
