@@ -47,27 +47,30 @@ REFUSED = {
 }
 
 
+def refusals(kind):
+    """libmicrohttpd itself may reply to a length that does not fit into 64 bits, and to an unknown coding."""
+    return (400, 413) if kind == 'length-beyond-64-bits' else (400, 501) if kind.startswith('coding') else (400,)
+
+
 @pytest.mark.parametrize('kind', REFUSED)
 def test_ambiguous_requests_are_refused(wire, api, top, kind):
     connection = wire(put(top, REFUSED[kind], '1\r\nx\r\n0\r\n\r\n'))
     reply = connection.response()
-    # libmicrohttpd itself replies to a length that does not fit into 64 bits.
-    accepted = (400, 413) if kind == 'length-beyond-64-bits' else (400,)
-    assert reply is None or reply.status in accepted, reply
+    assert reply is None or reply.status in refusals(kind), reply
     assert api.stat(top)['version'] == 0
 
 
 @pytest.mark.parametrize('headers, unfolded', [
-    ('X-A: b\r\n c\r\nContent-Length: 1\r\n', 200),
-    ('Content-Len: 1\r\n gth\r\n', 411),  # libmicrohttpd 0.9.75 appends the second line to the name, which gives Content-Length
-    ('Content-Length: 1\r\n 0\r\n', 400),
-    ('X-A: b\r\n Content-Length: 1\r\n', 411),
-    ('Transfer-Encoding: chun\r\n ked\r\n', 400),
+    ('X-A: b\r\n c\r\nContent-Length: 1\r\n', [200]),
+    ('Content-Len: 1\r\n gth\r\n', [411]),  # libmicrohttpd 0.9.75 appends the second line to the name, which gives Content-Length
+    ('Content-Length: 1\r\n 0\r\n', [400]),
+    ('X-A: b\r\n Content-Length: 1\r\n', [411]),
+    ('Transfer-Encoding: chun\r\n ked\r\n', refusals('coding')),
 ], ids=['value', 'name', 'length', 'hidden-length', 'coding'])
 def test_a_folded_header_is_refused_or_joined_with_a_space(wire, api, top, headers, unfolded):
     """RFC 9112, section 5.2, allows both. libmicrohttpd 1.0 joins the lines."""
     reply = wire(put(top, HOST + headers, '1\r\nx\r\n0\r\n\r\n')).response()
-    assert reply.status == (unfolded if NEW_PARSER else 400), reply
+    assert reply.status in (unfolded if NEW_PARSER else [400]), reply
     assert api.data(top) == (b'1' if reply.status == 200 else b'')
 
 
@@ -79,7 +82,7 @@ def test_a_smuggled_request_is_not_executed(wire, api, top, kind):
     smuggled = f'DELETE {target(top)} HTTP/1.1\r\n{HOST}\r\n'
     connection = wire(put(top, REFUSED[kind], f'0\r\n\r\n{smuggled}'))
     reply = connection.response()
-    assert reply is None or reply.status == 400, reply
+    assert reply is None or reply.status in refusals(kind), reply
     assert reply is None or not (connection.buffer and b' 204 ' in connection.buffer)
     assert connection.closed()
     assert api.stat(top) is not None
@@ -150,7 +153,7 @@ def test_trailers_are_allowed(wire, api, top):
     assert api.data(top) == b'abcde'
 
 
-@pytest.mark.xfail(NEW_PARSER, strict=True, reason='libmicrohttpd 1.0.1 takes the line feed after an extension for data')
+@pytest.mark.xfail(NEW_PARSER, reason='libmicrohttpd 1.0.1 takes the line feed after an extension for data; 1.0.10 does not')
 def test_chunk_extensions_are_ignored(wire, api, top):
     body = '3;name=value\r\nabc\r\n2\r\nde\r\n0\r\n\r\n'
     assert wire(put(top, HOST + 'Transfer-Encoding: chunked\r\n', body)).response().status == 200

@@ -13,6 +13,7 @@ from harness.sessions import Session
 from harness.streams import Stream
 from harness.wait import wait_until
 from .helpers import Audit
+from .http_library import MAY_END_CONNECTION
 
 LARGE = bytes(range(256)) * 3900  # nearly a megabyte
 LINES = {'Accept': 'application/x-ndjson'}
@@ -233,7 +234,9 @@ def test_a_malformed_request_changes_nothing_and_spares_the_others(api, connecti
         assert 400 <= connection.request('PUT', f'/v1/znodes{top}/a', body, headers, check=False).status < 500
     except Cut:
         pass
-    expect(connection.request('PUT', f'/v1/znodes{top}/b', b''), 201)
+    if connection.goaway:
+        assert MAY_END_CONNECTION and connection.goaway[1] == Code.PROTOCOL_ERROR
+    expect((api if connection.goaway else connection).request('PUT', f'/v1/znodes{top}/b', b''), 201)
     assert api.children(top) == ['b']
 
 
