@@ -1,5 +1,5 @@
 AC_PREREQ([2.71])
-AC_INIT([curlew], [0.4.0], [https://github.com/curlew/curlew/issues], [curlew])
+AC_INIT([curlew], [0.5.0], [https://github.com/curlew/curlew/issues], [curlew])
 AC_CONFIG_SRCDIR([base/errors.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
@@ -16,10 +16,13 @@ m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: docs/install.
 PKG_PROG_PKG_CONFIG
 AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config is missing: docs/install.md lists the packages to install])])
 
-# CURLEW_LIBRARY(PREFIX, MODULE, PACKAGE) notes a missing library, so that one message can name them all.
+# CURLEW_LIBRARY(PREFIX, MODULE, PACKAGE) notes a missing or old library, so that one message can name them all.
+# ./dev reads these lines too.
 AC_DEFUN([CURLEW_LIBRARY], [PKG_CHECK_MODULES([$1], [$2], [],
-  [missing_libraries="${missing_libraries:+$missing_libraries, }$2" missing_packages="$missing_packages $3"])])
-missing_libraries= missing_packages=
+  [AS_IF([found=`$PKG_CONFIG --modversion m4_bpatsubst([$2], [ .*]) 2>/dev/null`],
+    [old_libraries="${old_libraries:+$old_libraries, }$2 (found $found)"],
+    [missing_libraries="${missing_libraries:+$missing_libraries, }$2" missing_packages="$missing_packages $3"])])])
+old_libraries= missing_libraries= missing_packages=
 CURLEW_LIBRARY([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 CURLEW_LIBRARY([JSON], [json-c >= 0.15], [libjson-c-dev])
 CURLEW_LIBRARY([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
@@ -29,7 +32,9 @@ CURLEW_LIBRARY([ZLIB], [zlib >= 1.2.11], [zlib1g-dev])
 CURLEW_LIBRARY([NGHTTP2], [libnghttp2 >= 1.52], [libnghttp2-dev])
 CURLEW_LIBRARY([GNUTLS], [gnutls >= 3.7], [libgnutls28-dev])
 CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
-AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing or too old: $missing_libraries
+AS_IF([test -n "$old_libraries"], [AC_MSG_ERROR([newer libraries are needed: $old_libraries
+Use a newer system, or run Curlew in a container: see docs/install.md])])
+AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
 
 # CURLEW_OPTIONAL(PREFIX, NAME, MODULE, PACKAGE, PURPOSE) uses a library if it is there. --with-NAME requires it.

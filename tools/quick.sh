@@ -6,8 +6,8 @@ sys.exit(not all(map(importlib.util.find_spec, ("pytest", "yaml", "jsonschema", 
     echo "This test needs curl, pkill, and $python with pytest, yaml, jsonschema and kazoo."
     exit 77
 fi
-# The longest deadlines, because these tests measure nothing. No plugin or proxy of this machine may interfere.
-export TESTS_SLOWNESS=12 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 no_proxy='*' CURLEWD="$PWD/curlewd"
+# The longest deadlines, because these tests measure nothing. No plugin or setting of this machine may interfere.
+export TESTS_SLOWNESS=12 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 PYTEST_ADDOPTS='' LC_ALL=C.UTF-8 CURLEWD="$PWD/curlewd"
 files=$(mktemp -d "${TMPDIR:-/tmp}/curlew-failed-XXXX") || exit 99
 "$python" -m pytest -q -rsfE --maxfail 3 --basetemp "$files" -m 'not (long or needs or optimised or real_time)' "$@" ||
     { echo "The files of these tests are in $files"; exit 1; }

@@ -6,6 +6,7 @@ passed=0
 failed=0
 skipped=0
 results= # directory with the log of the current stage, and the lines for the summary
+repeat=  # the command that repeats a failure
 
 begin_run() {
     results=$(mktemp -d)
@@ -42,7 +43,7 @@ clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 stage() {
     local log=$results/stage.log status=0 began=$SECONDS
     printf '   %s ... ' "$1"
-    "${@:2}" >"$log" 2>&1 || status=$?
+    ("${@:2}") >"$log" 2>&1 || status=$?
     echo "$([ $status -eq 0 ] && echo ok || echo FAILED), $(clock $((SECONDS - began)))"
     record "$1" $status "$log"
     if [ $status -ne 0 ]; then
@@ -63,6 +64,7 @@ build_stage() {
 summary() {
     echo
     cat "$results/summary"
+    [ "$failed" -eq 0 ] || [ -z "$repeat" ] || echo "To repeat it: $repeat"
     [ "$skipped" -eq 0 ] || echo "skipped: $skipped"
     echo "$passed passed, $failed failed"
     [ "$failed" -eq 0 ]

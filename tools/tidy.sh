@@ -72,6 +72,7 @@ report "$(find $folders -name '*.c' -exec awk '
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/harness/examples.py'
 report "$(grep -rnE '^.{101}' $folders tests bench --include='*.[ch]')" 'line of C longer than 100 columns: wrap the comment'
+report "$(awk '{gsub(/\t/, "    ")} length > 120 {print FILENAME ":" FNR}' clients/js/*.[jt]s clients/python/curlew/*.py)" 'line of a client longer than 120 columns'
 report "$(sh tools/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'

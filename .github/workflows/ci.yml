@@ -21,11 +21,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [build, soak, sim, sanitize, http2, cluster, system, clients, upgrades, timed, containers, rotate]
+        job: [build, sim, crash, unit, http2, threads, clients, timed, soak, upgrades, zookeeper, cli, containers, browsers, cluster, rest]
     runs-on: ubuntu-24.04
     # The linters need Debian 12, and the tests need namespaces and mounts. Jobs with Docker run on the runner itself.
     container:
-      image: ${{ matrix.job != 'containers' && matrix.job != 'rotate' && 'debian:12' || '' }}
+      image: ${{ matrix.job != 'containers' && 'debian:12' || '' }}
       options: --privileged --init
     steps:
       - run: command -v git || { apt-get update && apt-get install -y git sudo; }
@@ -33,13 +33,17 @@ jobs:
         with:
           fetch-depth: 0
       - run: sudo git config --system safe.directory "$PWD"
-      - run: sudo ./dev ci ${{ matrix.job }} ${{ github.event_name == 'schedule' && '--long' || '--all' }}
+      - run: sudo ./dev ci ${{ matrix.job }} ${{ github.event_name == 'schedule' && '--long' || '' }}
 
-  release:
+  long:
     if: github.event_name == 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [mutants, machines, release]
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - run: sudo ./dev ci release
+      - run: sudo ./dev ci --long ${{ matrix.job }}

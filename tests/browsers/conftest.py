@@ -39,7 +39,7 @@ def running_firefox(authority, tmp_path_factory):
         yield driven
 
 
-@pytest.fixture(params=['chromium', pytest.param('firefox', marks=pytest.mark.takes_turns)])
+@pytest.fixture(params=['chromium', pytest.param('firefox', marks=pytest.mark.long)])
 def browser(request):
     return request.getfixturevalue(request.param)
 

@@ -8,7 +8,6 @@ import pytest
 from harness.browsers.pages import STATES, TEXTS, equals, shows
 from harness.examples import PAGES, page
 
-TURNS = pytest.mark.takes_turns
 LEADER = '[document.getElementById("leader").textContent, document.getElementById("leader").getAttribute("state")]'
 # Records what the recipe prints, and counts its streams and their errors.
 OBSERVER = '''<script>
@@ -41,17 +40,19 @@ def public(cluster):
 
 
 def test_every_block_of_html_has_a_test():
-    two_lines, with_token = blocks('docs/browsers.md', 'html')
-    assert {block for name in PAGES for block in blocks(name, 'html')} == {two_lines, with_token}
-    assert blocks('README.md', 'html') == [two_lines]
+    first_lines, with_token = blocks('docs/browsers.md', 'html')
+    assert {block for name in PAGES for block in blocks(name, 'html')} == {first_lines, with_token}
+    assert blocks('README.md', 'html') == [first_lines]
 
 
-def test_the_two_lines_follow_a_value_through_a_restart(cluster, public, visit):
+def test_the_first_lines_follow_a_value_through_a_restart(cluster, public, visit):
     tab = visit(cluster.site.publish(addressed(blocks('README.md', 'html')[0], cluster.urls)))
     tab.wait(shows(['none yet']), 30)
     cluster.put({'/config/theme': 'light'})
     tab.wait(shows(['light']), 30)
-    cluster.nodes[0].kill()
+    for node in cluster.nodes:
+        node.kill()
+    tab.wait('getComputedStyle(document.querySelector("curlew-value")).opacity === "0.4"', 30)
     cluster.start_nodes()
     cluster.put({'/config/theme': 'dark'})
     tab.wait(shows(['dark']), 30)
@@ -82,8 +83,8 @@ def recipe(cluster, public, visit, way):
     return tab
 
 
-@pytest.mark.parametrize('browser, way', [('firefox', 'direct'), ('chromium', 'nginx'), pytest.param('chromium', 'direct', marks=TURNS),
-                                          pytest.param('firefox', 'nginx', marks=TURNS)], indirect=['browser'])
+@pytest.mark.parametrize('browser, way', [('firefox', 'direct'), ('chromium', 'nginx'), pytest.param('chromium', 'direct', marks=pytest.mark.long),
+                                          pytest.param('firefox', 'nginx', marks=pytest.mark.long)], indirect=['browser'])
 def test_the_recipe_for_event_source_survives_an_outage(cluster, recipe):
     errors = recipe.run('errors')
     for node in cluster.nodes:
@@ -103,7 +104,6 @@ def test_the_recipe_for_event_source_prints_whole_transactions_and_obeys_a_reset
     assert seen == {('serif', 'dark'), ('sans', 'light'), (None, 'light')}
 
 
-@TURNS
 def test_the_recipe_for_event_source_gives_up_a_silent_stream(cluster, recipe):
     cluster.nodes[0].process.send_signal(signal.SIGSTOP)
     try:

@@ -5,8 +5,6 @@ import pytest
 from harness.browsers import pages
 from harness.browsers.pages import TEXTS, all_are, shows, values
 
-TURNS = pytest.mark.takes_turns
-
 
 class Tabs:
     """Eight tabs of ten values. A browser has only six connections to a host."""
@@ -44,8 +42,8 @@ class Tabs:
         assert self.tabs[number].run(TEXTS) == self.texts(number)
 
 
-@pytest.mark.parametrize('browser, way', [('firefox', 'direct'), ('chromium', 'nginx'), pytest.param('chromium', 'direct', marks=TURNS),
-                                          pytest.param('firefox', 'nginx', marks=TURNS)], indirect=['browser'])
+@pytest.mark.parametrize('browser, way', [('firefox', 'direct'), ('chromium', 'nginx'), pytest.param('chromium', 'direct', marks=pytest.mark.long),
+                                          pytest.param('firefox', 'nginx', marks=pytest.mark.long)], indirect=['browser'])
 def test_each_tab_is_live_when_shown_and_stale_during_an_outage(cluster, dashboard, top):
     tabs = Tabs(cluster, dashboard, top)
     cluster.only_stream().kill()

@@ -69,7 +69,7 @@ def test_a_failed_filter_is_run_again(curlew, top, service):
     assert service.begun() == ['new'] and 'exited with status 1' in service.errors()
 
 
-@pytest.mark.long(20)
+@pytest.mark.long
 def test_pauses_double_and_a_new_value_ends_them(curlew, top, service):
     curlew('put', top, 'bad')
     service.agent(top)
@@ -95,7 +95,7 @@ def test_the_old_text_is_loaded_again_when_a_failed_value_is_withdrawn(curlew, t
     service.await_running('good')
 
 
-@pytest.mark.long(8)
+@pytest.mark.long
 def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
     curlew('put', top, 'one')
     service.watch(top, '--', 'sh', '-c', 'cat >>seen; echo >>seen; false')
@@ -272,7 +272,7 @@ def test_wait_limits_the_time_until_the_first_answer(node, service):
     assert Curlew(node.listen, home=service.home).run('watch', '/a', '--wait', '200ms', '--into', service.file).returncode == 69
 
 
-@pytest.mark.long(12)
+@pytest.mark.long
 def test_an_agent_may_start_before_the_service(node, service):
     curlew = Curlew(node.listen, home=service.home)
     service.agent('/a', by=curlew)
@@ -330,7 +330,7 @@ def test_a_restore_does_not_empty_the_list(node, service, during_reload):
     assert service.begun() == ['a', 'b']
 
 
-@pytest.mark.long(18)
+@pytest.mark.long
 def test_an_empty_group_is_accepted_with_a_delay_after_an_outage(curlew, top, service, relay):
     join(curlew, top, 'a')
     service.agent('--group', top, by=Curlew(relay.url, home=service.home))

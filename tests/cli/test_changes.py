@@ -72,7 +72,6 @@ def test_log_lists_past_changes_newest_first(curlew, top):
     assert curlew('log', '--since', '300d', top) == curlew('log', top)
 
 
-@pytest.mark.takes_turns
 def test_log_warns_if_older_changes_are_gone(start, tmp_path):
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)

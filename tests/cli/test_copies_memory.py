@@ -23,7 +23,7 @@ def limited(curlew, most, *words, stdin=subprocess.DEVNULL):
 
 
 @pytest.mark.optimised
-@pytest.mark.parametrize('count', [2000, pytest.param(100000, marks=pytest.mark.takes_turns)])
+@pytest.mark.parametrize('count', [2000, pytest.param(100000, marks=pytest.mark.long)])
 def test_memory_follows_the_number_of_files(curlew, api, top, tmp_path, count):
     """The limit counts all that is allocated, so it is stricter than one on resident memory."""
     source = write_files(tmp_path / 'in', {f'{i // 1000}/k{i}': b'value' for i in range(count)})
@@ -63,7 +63,6 @@ def test_endless_input_ends_with_one_sentence(curlew, api, top, producer, status
 
 
 @pytest.mark.parametrize('limit', [2000, 2 << 20])
-@pytest.mark.takes_turns
 def test_a_value_above_the_limit_of_the_node_is_named_before_the_first_change(start, tmp_path, limit):
     with contextlib.closing(Client(start('--max-body-bytes', str(limit)).port)) as api:
         curlew = Curlew(f'127.0.0.1:{api.port}', home=tmp_path)

@@ -18,8 +18,6 @@ from harness.sessions import Session
 from harness.trees import api_lines, plant, read
 from .relay import Relay
 
-pytestmark = pytest.mark.takes_turns
-
 NAMES = ['a', 'a-b', 'b', 'ü', '.git', '%41']  # "a-b" sorts before "a/x" as text, but after it in tree order
 VALUES = [b'', b'one', b'two', b'\xff\x00']
 FIRST = int(os.environ.get('CURLEW_SEED') or 1)

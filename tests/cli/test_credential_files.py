@@ -109,7 +109,6 @@ def check(ended, status, message):
     ('twice', 'node.key', 'base64 -d'),
     ('token', 'node.key', 'not PEM'),
 ])
-@pytest.mark.takes_turns
 def test_node_and_command_say_what_a_tls_file_is(root, files, tmp_path, certificate, key, message):
     assert message in refusal(tmp_path, '--tls-certificate', files / certificate, '--tls-key', files / key)
     root.environ.update(CURLEW_CERTIFICATE=str(files / certificate), CURLEW_KEY=str(files / key))
@@ -142,7 +141,6 @@ def test_a_key_in_place_of_its_name_is_not_printed(root, files, tmp_path):
     (TOKEN.encode('utf-16-le'), 64, 'UTF-16'),
     (b'\x1f\x8b\x08hush', 64, 'not text'),
 ], ids=short)
-@pytest.mark.takes_turns
 def test_token_files(root, tmp_path, content, status, message):
     root.environ['CURLEW_TOKEN_FILE'] = str(save(tmp_path / 'token', content))
     check(root.run('user'), status, message)
@@ -189,7 +187,6 @@ def test_a_file_with_such_a_name_is_still_used(root, tmp_path):
     ({'CURLEW_URL': 'https://root:hush,hush@{}'}, 64, '%2C'),
     ({'CURLEW_URL': 'https://root:hush/hush@{}'}, 64, '%2F'),
 ], ids=short)
-@pytest.mark.takes_turns
 def test_slips_in_variables(root, node, variables, status, message):
     root.environ.update({name: value.format(f'127.0.0.1:{node.port}') for name, value in variables.items()})
     check(root.run('status'), status, message)
@@ -221,7 +218,6 @@ def test_the_password_of_a_url_is_not_printed(root, node):
     ('[a]\nurl = {url}\ntoken-command = false ' + TOKEN, 64, '`false` exited with status 1'),
     ('{good}', 64, 'UTF-16'),
 ], ids=short)
-@pytest.mark.takes_turns
 def test_settings_file(root, tmp_path, text, status, message):
     values = {'url': root.environ['CURLEW_URL'], 'ca': root.environ['CURLEW_AUTHORITY'], 'token': root.environ['CURLEW_TOKEN_FILE']}
     good = '[a]\nurl = {url}\nauthority = {ca}\ntoken-file = {token}\n'.format(**values)

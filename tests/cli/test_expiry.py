@@ -133,7 +133,6 @@ def test_an_expired_certificate_shows_while_the_connections_still_work(files, no
     ('tls', 'other', ['node', 'middle'], ['other'], "the authority's certificate in --tls-authority"),
     ('tls', 'other', ['node', 'middle'], ['other', 'root'], None),
 ])
-@pytest.mark.takes_turns
 def test_the_certificate_that_expires_first_counts(files, nodes, prefix, early, chain, authorities, subject):
     issuers = {'other': None, 'root': None, 'middle': 'root', 'node': 'middle'}
     for name, issuer in issuers.items():

@@ -87,7 +87,6 @@ FORMS = {
 
 
 @pytest.mark.parametrize('form', FORMS)
-@pytest.mark.takes_turns
 def test_input_is_read_as_meant_or_refused(curlew, api, top, form):
     text, options, expected, parts = FORMS[form]
     ended = curlew.run('import', *options, '-', top, stdin=text if isinstance(text, bytes) else text.encode())

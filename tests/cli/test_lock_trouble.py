@@ -47,7 +47,6 @@ def test_a_refused_reconnect_does_not_lose_the_lock(daemon, top, tmp_path, word,
     relay.close()
 
 
-@pytest.mark.takes_turns
 def test_a_lock_stays_if_the_only_address_holds_several_renewals(daemon, top, tmp_path):
     """A proxy sends each attempt to any node, even one that hangs."""
     with contextlib.closing(Relay(daemon.port)) as relay:
@@ -59,7 +58,6 @@ def test_a_lock_stays_if_the_only_address_holds_several_renewals(daemon, top, tm
         assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('held, options', [('GET', []), ('POST', []), ('POST', ['--keep', '50m']), ('DELETE', [])])
 def test_a_lock_repeats_a_request_that_a_proxy_holds(daemon, top, tmp_path, held, options):
     def hold_the_first_attempt(request):
@@ -161,7 +159,6 @@ def test_a_wait_ends_in_time_if_its_stream_hangs(daemon, curlew, top, tmp_path):
     assert (ended.returncode, ended.stderr, len(holder(curlew, top))) == (1, '', 1)
 
 
-@pytest.mark.takes_turns
 def test_waiting_clients_keep_their_entries_when_their_node_hangs(cluster, top, tmp_path):
     """Their timeout is shorter than the silence after which they leave the node."""
     urls = [f'{node.host}:{node.port}' for node in cluster]
@@ -394,7 +391,6 @@ def test_a_waiting_lock_outlasts_the_404_of_a_proxy(site, top):
 
 
 @pytest.mark.parametrize('words', ['lock', 'lock -n', 'lock -s', 'elect'])
-@pytest.mark.takes_turns
 def test_a_holder_keeps_its_one_entry_with_the_token_of_another_user(site, top, words):
     timeout_s = leisure(3)
     process = site.curlew.start(*words.split(), '-t', f'{timeout_s * 1000:.0f}ms', top, '--', *WAITS)

@@ -275,7 +275,6 @@ def test_tls_checks_the_name_and_does_not_choose_http2(client, answer, top, tmp_
     assert client(f'https://b.test:{server.port}', **trust).run('get', '--wait', '200ms', top).returncode == 69
 
 
-@pytest.mark.takes_turns
 def test_a_lock_with_one_url_survives_a_firewall_that_loses_its_state(client, walls, top):
     wall = walls[0]
     process = hold_lock(client(wall.url), top, leisure(4.5))

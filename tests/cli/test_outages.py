@@ -13,8 +13,6 @@ from harness.wait import wait_until
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 
-pytestmark = pytest.mark.takes_turns
-
 AGAIN, OVER = 'trying again until the cluster answers', 'the cluster answers again'
 
 

@@ -61,7 +61,6 @@ def scene(curlew, api, top, tmp_path):
 
 @pytest.mark.parametrize('line', [line for line, warning, prompts in DOUBTFUL if warning == SLASH and not prompts])
 @pytest.mark.parametrize('terminal', [True, False])
-@pytest.mark.takes_turns
 def test_a_slash_alone_causes_only_a_warning_because_completion_adds_it(scene, line, terminal):
     if terminal:
         status, shown = at_terminal(scene.curlew.environ, *scene.words(line))
@@ -72,7 +71,6 @@ def test_a_slash_alone_causes_only_a_warning_because_completion_adds_it(scene, l
 
 
 @pytest.mark.parametrize('line, warning, prompts', [row for row in DOUBTFUL if row[1] != SLASH or row[2]])
-@pytest.mark.takes_turns
 def test_a_doubtful_target_causes_a_prompt_at_a_terminal_and_a_warning_in_a_script(scene, line, warning, prompts):
     words, before = scene.words(line), scene.state()
     status, shown = at_terminal(scene.curlew.environ, *words, answers=[(PROMPT, 'n\n')])

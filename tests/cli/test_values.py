@@ -53,7 +53,7 @@ def test_put_without_a_value_does_not_empty_a_value_written_concurrently(daemon,
     assert api.data(top) == b'precious'
 
 
-@pytest.mark.parametrize('line', ['$0 put $1 <file', 'cat file | $0 put $1'])
+@pytest.mark.parametrize('line', ['"$0" put $1 <file', 'cat file | "$0" put $1'])
 def test_put_without_a_value_refuses_if_standard_input_has_data(curlew, api, top, tmp_path, line):
     (tmp_path / 'file').write_text('text')
     os.mkfifo(tmp_path / 'written')  # makes sure that the pipe has its data before curlew starts
@@ -233,8 +233,7 @@ def test_empty_paths_and_invalid_lock_arguments_are_refused(curlew, words):
 
 def test_a_closed_output_is_an_error(curlew, top):
     curlew('put', top, 'x')
-    script = f'{curlew.start("--version").args[0]} get {top} >&-'
-    ended = subprocess.run(['sh', '-c', script], env=curlew.environ, capture_output=True, timeout=patience(40), check=False)
+    ended = subprocess.run(['sh', '-c', '"$0" get $1 >&-', curlew.program, top], env=curlew.environ, capture_output=True, timeout=patience(40), check=False)
     assert ended.returncode == 74 and b'the output cannot be written' in ended.stderr
 
 

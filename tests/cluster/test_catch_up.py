@@ -33,7 +33,7 @@ def bytes_to_catch_up(cluster, away, rate):
 
 @pytest.mark.parametrize('count, length, rate', [
     (30, 1000000, '50mbit'),
-    pytest.param(10000, 100, '20mbit', marks=pytest.mark.long(30)),
+    pytest.param(10000, 100, '20mbit', marks=pytest.mark.long),
 ])
 def test_missing_entries_are_sent_once(make_cluster, count, length, rate):
     # The heartbeat is long, because a new leader would rightly send the current piece again.

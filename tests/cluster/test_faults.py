@@ -237,7 +237,7 @@ def test_one_broken_link_does_not_change_the_leader(three):
     workload.finish()
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 @pytest.mark.parametrize('middle_leads', [True, False])
 def test_cluster_serves_when_one_node_bridges_a_partition(five, middle_leads):
     """Five nodes form two majorities, which have one node in common."""
@@ -289,7 +289,7 @@ def test_packet_loss_only_slows_the_cluster_down(three, share, writes):
     workload.finish()
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 def test_late_messages_of_killed_processes_are_harmless(make_cluster, seed):
     """They arrive after messages of the restarted process. No node may mistake that for an older copy of a data
     directory."""

@@ -82,7 +82,7 @@ def test_forwarded_write_is_in_the_log_only_once(make_cluster):
     assert journal_bytes(cluster.leader()) - before < 1.25 * 1000000 * len(replies)
 
 
-@pytest.mark.long(80)
+@pytest.mark.long
 def test_node_catches_up_while_clients_saturate_the_links(make_cluster):
     """Otherwise the cluster would tolerate no further failure for as long as the load lasts."""
     cluster = make_cluster(3).start()

@@ -65,7 +65,7 @@ def test_leader_is_elected_despite_a_hanging_disk_and_broken_links(make_cluster,
         leader.spawn()
 
 
-@pytest.mark.long(120)
+@pytest.mark.long
 def test_slow_disks_on_all_nodes_do_not_cause_repeated_elections(make_cluster, library):
     """A flush takes 3 s on every node. They elect a leader, and writes succeed at that pace."""
     cluster = make_cluster(3).start()  # with fast disks, because a node flushes often while it creates its files

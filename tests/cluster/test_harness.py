@@ -10,8 +10,6 @@ from harness.faults.nemesis import killed, paused, restarting, terminated
 from harness.faults.power import Power
 from harness.load.workload import Workload
 
-pytestmark = pytest.mark.takes_turns
-
 
 @pytest.fixture
 def one(make_cluster, seed):

@@ -216,7 +216,6 @@ def test_request_that_waits_in_a_node_does_not_replace_a_newer_connection(make_s
     scene.check_newer_stay({**unclosed, **closed})
 
 
-@pytest.mark.takes_turns
 def test_request_that_waits_in_the_network_does_not_replace_a_newer_connection(make_scene):
     """The request and its close reach a node that already knows the newer connection."""
     scene = make_scene()
@@ -279,7 +278,6 @@ def test_quick_reconnect_to_a_lagging_node_is_accepted(make_scene):
     scene.cluster.check_logs()
 
 
-@pytest.mark.takes_turns
 def test_client_that_closes_its_sending_half_with_the_request_binds(make_scene):
     scene = make_scene()
     client, = scene.clients([Session])
@@ -295,7 +293,6 @@ def test_client_that_closes_its_sending_half_with_the_request_binds(make_scene):
     scene.cluster.check_logs()
 
 
-@pytest.mark.takes_turns
 def test_abandoned_bind_leaves_the_client_time_to_reach_another_node(make_scene):
     """The bind is executed before the client has a newer connection. The request has asked for no grace period."""
     scene = make_scene()

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """A missing link between two followers stops no write, but the cluster would not survive the loss of its leader."""
-import pytest
-
-pytestmark = pytest.mark.takes_turns
 
 
 def test_every_node_shows_a_missing_link_and_a_restart_waits_for_it(make_cluster):

@@ -4,8 +4,6 @@ CURLEW_LONG=1 makes it more than ten, and CURLEW_SECONDS sets any duration."""
 import os
 import random
 
-import pytest
-
 from harness.faults.nemesis import FAULTS, Nemesis
 from harness.faults.power import Power
 from harness.load.workload import Workload
@@ -38,7 +36,6 @@ def test_three_nodes_survive_random_faults(make_cluster, library, seed):
     run(cluster, Workload(cluster, seed), Nemesis(cluster, seed), 3 * SECONDS // 4)
 
 
-@pytest.mark.takes_turns
 def test_five_nodes_survive_random_faults(make_cluster, seed):
     cluster = make_cluster(5, '--checkpoint-journal-bytes', 4 << 20)
     run(cluster, Workload(cluster, seed), Nemesis(cluster, seed, list(FAULTS)), SECONDS // 4)

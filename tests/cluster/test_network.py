@@ -7,8 +7,6 @@ import pytest
 
 from harness.pace import patience
 
-pytestmark = pytest.mark.takes_turns
-
 PORT = 7000
 
 

@@ -13,7 +13,7 @@ from harness.needs import need, needs
 from harness.node import binary, environment
 from harness.pace import patience
 
-pytestmark = [needs('network namespaces', 'mount namespace'), pytest.mark.takes_turns]
+pytestmark = needs('network namespaces', 'mount namespace')
 MOUNT = 'mount --bind "$0/hosts" /etc/hosts; mount --bind "$0/resolv.conf" /etc/resolv.conf; exec "$@"'
 
 

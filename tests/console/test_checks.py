@@ -8,8 +8,6 @@ import yaml
 
 from .hands import shows
 
-pytestmark = pytest.mark.takes_turns
-
 SEED = 37
 WRITTEN = '''\
 %YAML 1.1

@@ -11,8 +11,6 @@ from harness.closed import Closed
 from harness.node import Daemon
 from .hands import button, has, labelled, log_in, reach, shows
 
-pytestmark = pytest.mark.takes_turns
-
 STATUS = has('.compare [role=status]')
 
 

@@ -14,8 +14,6 @@ from harness.node import Daemon
 from harness.wait import wait_until
 from .hands import button, has, hold, reach, shows, write
 
-pytestmark = pytest.mark.takes_turns
-
 FIELD = has('textarea.field')
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': ['oncall', 'a, b: c'], 'review_above': 11000}
 DRAFTS = 'Object.keys(sessionStorage).filter((key) => key.startsWith("draft")).length'

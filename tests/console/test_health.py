@@ -2,11 +2,7 @@
 """What the console says about the health of a cluster."""
 import json
 
-import pytest
-
 from .hands import shows
-
-pytestmark = pytest.mark.takes_turns
 
 
 def test_a_missing_link_shows_in_the_heading_and_the_status_line(look):

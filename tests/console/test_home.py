@@ -14,8 +14,6 @@ from harness.node import IN_FORMAT
 from harness.wait import wait_until
 from .hands import button, click, has, labelled, log_in, reach, shows
 
-pytestmark = pytest.mark.takes_turns
-
 LIMITS = {'attempts': 4, 'backoff_ms': 200, 'daily': 100}
 CHANGES = '[...document.querySelectorAll(".changes .what")].map((each) => each.textContent)'
 

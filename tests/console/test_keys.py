@@ -7,8 +7,6 @@ import pytest
 from harness.client import expect
 from .hands import has, hold, reach, shows, write
 
-pytestmark = pytest.mark.takes_turns
-
 CHILDREN = 100000 if os.environ.get('CURLEW_LONG') else 10000  # creating them takes most of the test's time
 CONTROLS = ('button', 'link', 'textbox', 'checkbox', 'combobox', 'treeitem', 'tab')
 

@@ -2,13 +2,9 @@
 """Pages that stay open for long: many pages, hidden pages, and restarts of nodes."""
 import time
 
-import pytest
-
 from harness.client import Client, expect
 from harness.pace import patience
 from .hands import fail_once, has, shows, write
-
-pytestmark = pytest.mark.takes_turns
 
 POLL_S = 2  # a visible page polls the cluster's status at this interval
 # Records the messages that a page sends to its worker, and delays its requests for znodes by 300 ms.

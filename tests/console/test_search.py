@@ -8,8 +8,6 @@ from harness.client import Client, expect
 from harness.closed import Closed
 from .hands import click, has, hold, labelled, log_in, shows, strike
 
-pytestmark = pytest.mark.takes_turns
-
 RESULTS = '[...document.querySelectorAll("#found li")].map((each) => each.textContent)'
 DONE = '/results?[.]|Nothing found|stopped early/.test(document.querySelector(".found p").textContent)'
 LIMITS = json.dumps({'currency': 'EUR', 'review_above': 11000}, indent=2)

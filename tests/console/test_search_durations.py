@@ -1,11 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The search takes the same durations as the API."""
-import pytest
-
 from harness.client import expect
 from .test_search import search
-
-pytestmark = pytest.mark.takes_turns
 
 
 def test_since_takes_what_the_api_takes(api, top, look):

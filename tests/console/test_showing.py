@@ -13,14 +13,12 @@ from harness.node import SOURCE
 from harness.wait import wait_until
 from .hands import button, click, copied, fail_once, has, hold, labelled, log_in, shows, write
 
-pytestmark = pytest.mark.takes_turns
-
 MODULES = [file.name for file in SOURCE.glob('console/*.js') if file.name != 'worker.js']
 
 ROWS = '[...document.querySelectorAll("[role=treeitem]")]'
 
 
-@pytest.mark.long(60)
+@pytest.mark.long
 def test_each_of_twenty_tabs_is_current_when_it_comes_to_the_front(alone, browser):
     """All tabs read at the same zxid, because no other client writes."""
     node = alone()

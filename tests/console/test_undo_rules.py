@@ -8,8 +8,6 @@ from harness.client import Client, expect
 from harness.wait import wait_until
 from .hands import button, has, shows
 
-pytestmark = pytest.mark.takes_turns
-
 PRIVATE = ['ip:127.0.0.1:cdrwa']
 
 

@@ -9,8 +9,6 @@ from harness.client import expect
 from harness.node import binary, environment
 from .hands import button, has, labelled, shows
 
-pytestmark = pytest.mark.takes_turns
-
 
 @pytest.fixture
 def kept(api, top):

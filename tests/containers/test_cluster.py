@@ -28,7 +28,6 @@ def test_first_up_creates_a_working_cluster(running):
         assert running.health(node) == 'ready'
 
 
-@pytest.mark.takes_turns
 def test_one_build_gives_all_nodes_their_image(image, tmp_path):
     """A short Dockerfile stands in for the real one, whose base image needs a registry."""
     (tmp_path / 'docker').mkdir()
@@ -64,7 +63,6 @@ def test_the_nodes_differ_only_in_their_url(cluster):
         assert 'name=--peers value="n1,n2,n3" from=CURLEW_PEERS' in cluster.log(node)
 
 
-@pytest.mark.takes_turns
 def test_one_variable_sets_the_published_address_of_ports_and_nodes(cluster):
     for address in cluster.address, '0.0.0.0':
         nodes = yaml.safe_load(cluster.compose('config', address=address))['services']
@@ -135,7 +133,6 @@ def test_disconnected_leader_is_unhealthy_and_recovers(cluster):
     assert cluster.client(leader).data('/disconnected') == b'x'
 
 
-@pytest.mark.takes_turns
 def test_nodes_find_each_other_after_their_addresses_change(cluster):
     """n1 and n2 restart with each other's address. n3 finds them by their names."""
     before = {node: cluster.ip(node) for node in NODES}
@@ -167,7 +164,7 @@ def members(cluster):
     return cluster.ask(1, '/v1/cluster/members').json['members']
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 def test_three_nodes_become_five_and_three_again(cluster):
     """The two new nodes are invited, and join when they start."""
     for node in (4, 5):
@@ -187,7 +184,6 @@ def test_three_nodes_become_five_and_three_again(cluster):
     assert [each['role'] for each in members(cluster)] == ['voter'] * 3
 
 
-@pytest.mark.takes_turns
 def test_stop_is_quick_despite_open_connections(cluster):
     idle = [cluster.client(1) for _ in range(5)]
     assert [client.request('GET', '/livez').status for client in idle] == [200] * 5

@@ -41,7 +41,6 @@ def is_served(project):
         return False
 
 
-@pytest.mark.takes_turns
 def test_the_page_shows_a_killed_worker_and_node(project, tmp_path):
     up, kill, start, down = [command.removeprefix(COMPOSE).removesuffix(' --build --wait').split() for command, _ in examples(page('examples/README.md'))]
     project.compose(*up)

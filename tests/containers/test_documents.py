@@ -11,8 +11,6 @@ from harness.node import environment
 from .lib import engine
 from .lib.project import FILE, Project
 
-pytestmark = pytest.mark.takes_turns
-
 ADDRESS = '127.0.0.1'
 COMPOSE = 'docker compose -f docker/compose.yaml'
 

@@ -130,7 +130,7 @@ def remove(pods, member):
     wait_until(lambda: pods.client(0).request('DELETE', member).status == 404, DEADLINE_S, f'{member} is removed')
 
 
-@pytest.mark.long(30)
+@pytest.mark.long
 def test_the_cluster_grows_and_shrinks_with_its_replicas(pods):
     pods.scale(1)
     wait_until(lambda: pods.passes(0, 'livenessProbe'), DEADLINE_S, 'the first pod is alive')

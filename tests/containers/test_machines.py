@@ -34,7 +34,7 @@ def test_every_page_with_examples_has_a_test():
     assert [re.sub(' *#.*', '', command) for command, _ in blocks('README.md')] == ['./dev run\n./dev test']
 
 
-@pytest.mark.long(300)
+@pytest.mark.long
 def test_each_way_to_install_works(reader):
     remove_packages, remove_source = blocks(INSTALL, 'Uninstall')
     reader.follow(INSTALL, 'Debian packages')
@@ -95,7 +95,7 @@ def follow_failures(reader):
     reader.await_voters(3)
 
 
-@pytest.mark.long(300)
+@pytest.mark.long
 def test_examples_for_operating_a_cluster_work(reader):
     reader.machines.boot('a', 'b', 'c')
     reader.follow(FIRST)

@@ -90,7 +90,7 @@ def raise_version(package, directory):
     return later
 
 
-@pytest.mark.long(200)
+@pytest.mark.long
 def test_packages_install_upgrade_and_uninstall_cleanly(machine, packages, tmp_path):
     install(machine, *packages)
     assert machine(f'systemd-analyze verify --man=no {UNIT} 2>&1') == ''

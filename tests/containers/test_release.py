@@ -74,7 +74,7 @@ def download(machines, files, directory):
     return reader
 
 
-@pytest.mark.long(600)
+@pytest.mark.long
 def test_the_packages_and_the_source_install_on_a_bare_machine(machines, files, tmp_path):
     check_complete(files)
     reader = download(machines, files, tmp_path)
@@ -93,7 +93,7 @@ def test_the_packages_and_the_source_install_on_a_bare_machine(machines, files, 
     reader.shell.close()
 
 
-@pytest.mark.long(600)
+@pytest.mark.long
 def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
     (commands, _), = blocks(INSTALL, 'The image of a release')
     versioned = 'curlew:' + next(files.glob('curlew-image_*')).name.split('_')[1]
@@ -134,7 +134,7 @@ def check_load(reader):
     assert sorted(map(int, stored.values())) == list(range(count + 1))
 
 
-@pytest.mark.long(900)
+@pytest.mark.long
 @pytest.mark.parametrize('release', released.RELEASES, ids=lambda release: release.name)
 def test_a_cluster_of_each_release_is_upgraded_under_load(machines, files, release, old_packages, tmp_path):
     reader = Reader(machines, old_packages, tmp_path)

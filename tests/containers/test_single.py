@@ -3,14 +3,10 @@
 import json
 import re
 
-import pytest
-
 from harness.client import Client
 from harness.loopback import loopback_address
 from harness.pace import patience
 from .lib import engine
-
-pytestmark = pytest.mark.takes_turns
 
 PEERS = ('-e', 'CURLEW_PEERS=n1,n2,n3')
 
@@ -117,7 +113,7 @@ def test_a_volume_below_the_reserve_takes_no_writes(single):
     container, address = single.publish('--tmpfs', '/data:uid=2180,mode=0700,size=60m')
     single.healthy(container)
     assert Client(2181, host=address).put('/a', 'x').slug == 'disk-full'
-    assert 'msg="the disk is nearly full: only reads and deletes are served" free_bytes=' in engine.logs(container)
+    assert 'msg="the disk is nearly full" free_bytes=' in engine.logs(container)
 
 
 def test_full_volume_refuses_writes_but_allows_reads_and_deletes(single):
@@ -134,7 +130,7 @@ def test_full_volume_refuses_writes_but_allows_reads_and_deletes(single):
     assert (reply.status, reply.slug, reply.json['outcome']) == (507, 'disk-full', 'not_applied')
     assert client.data('/a0') == b'x' * 1000000
     assert engine.docker('exec', container, 'curlewd', 'health') == 'ready'
-    assert 'msg="the disk is nearly full: only reads and deletes are served"' in engine.logs(container)
+    assert 'msg="the disk is nearly full"' in engine.logs(container)
     for number in range(count - 1):
         assert client.delete(f'/a{number}').status == 204
 

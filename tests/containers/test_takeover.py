@@ -120,7 +120,7 @@ def site(names, packages, tmp_path):
                 made.program.stop()
 
 
-@pytest.mark.long(200)
+@pytest.mark.long
 @pytest.mark.parametrize('names', ['a', 'abc'])
 def test_takeover_and_return_to_zookeeper_work(site, names):
     reader = site.reader

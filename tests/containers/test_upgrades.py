@@ -35,7 +35,7 @@ def test_rolling_restart_fails_no_write(cluster):
     assert load.watcher.opened > 1
 
 
-@pytest.mark.long(60)
+@pytest.mark.long
 def test_rolling_upgrade_fails_no_write(cluster):
     load = Load(cluster)
     old, new = cluster.image, engine.build(f'curlew-test-next:{engine.TAG}', '--build-arg', 'VERSION=next')
@@ -85,7 +85,6 @@ class Queue(threading.Thread):
             self.open = None
 
 
-@pytest.mark.takes_turns
 def test_stopping_node_answers_the_requests_that_it_has_received(cluster):
     """At most the last request of each client gets no reply. Retried at another node, it takes effect once."""
     node = cluster.leader()

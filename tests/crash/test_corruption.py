@@ -114,7 +114,6 @@ def test_flipped_bits_are_noticed(original, tmp_path, seed):
     assert 'noticed' in verdicts, 'no flip was ever noticed: the test proved nothing'
 
 
-@pytest.mark.takes_turns
 def test_unreadable_blocks_are_noticed(original, tmp_path, seed):
     """A failing disk usually returns a read error rather than wrong bytes."""
     chance = random.Random(seed)

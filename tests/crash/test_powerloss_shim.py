@@ -9,8 +9,6 @@ import pytest
 
 from harness.faults.powerloss import SECTOR, PowerLoss
 
-pytestmark = pytest.mark.takes_turns
-
 ROUNDS = 20
 
 

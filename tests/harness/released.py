@@ -45,6 +45,12 @@ def unpack(commit, directory):
         subprocess.run(['tar', 'x', '-C', directory], stdin=archive.stdout, check=True)
 
 
+def make_programs(directory):
+    run(directory, 'autoreconf', '-fi')
+    run(directory, './configure', '-q', '--disable-dependency-tracking', 'CFLAGS=-O1')
+    run(directory, 'make', '-s', f'-j{os.cpu_count()}', 'curlewd', 'curlew')
+
+
 def build(commit):
     """Builds curlewd and curlew of a release if they are missing, and returns their directory. Several processes may
     call this concurrently."""
@@ -56,9 +62,7 @@ def build(commit):
             return directory
         shutil.rmtree(directory, ignore_errors=True)
         unpack(commit, directory)
-        run(directory, 'autoreconf', '-fi')
-        run(directory, './configure', '-q', '--disable-dependency-tracking', 'CFLAGS=-O1')
-        run(directory, 'make', '-s', f'-j{os.cpu_count()}', 'curlewd', 'curlew')
+        make_programs(directory)
     return directory
 
 

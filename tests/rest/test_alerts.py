@@ -10,8 +10,6 @@ import yaml
 from harness.needs import find, needs
 from harness.node import SOURCE
 
-pytestmark = pytest.mark.takes_turns
-
 FOLDER = SOURCE / 'docs' / 'monitoring'
 RULES = {rule['alert']: rule for group in yaml.safe_load((FOLDER / 'alerts.yaml').read_text())['groups'] for rule in group['rules']}
 DASHBOARD = json.loads((FOLDER / 'dashboard.json').read_text())

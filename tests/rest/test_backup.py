@@ -352,7 +352,6 @@ def fill(server):
 
 
 @pytest.mark.parametrize('damage', ['none', 'lost', 'cut', 'zeros'])
-@pytest.mark.takes_turns
 def test_directory_of_a_single_node_is_restored_even_without_its_identity(tmp_path, start, damage):
     server = start()
     names = fill(server)

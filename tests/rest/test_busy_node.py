@@ -13,8 +13,6 @@ from harness.client import Client, expect
 from harness.sessions import Session
 from harness.streams import Stream
 
-pytestmark = pytest.mark.takes_turns
-
 TIMEOUT_MS = 1000
 PIECE = 900_000  # four such values almost fill the largest page
 

@@ -125,7 +125,6 @@ def test_the_period_ends_at_time_and_has_values_from_outside_it(api):
     assert summary(api, '/a', time=5, since='24h') == {'path': '/a', 'complete': True, 'from_time': 0, 'changes': [], 'left_out': 0}
 
 
-@pytest.mark.takes_turns
 def test_from_time_says_how_far_the_histories_of_a_path_go_back(api, state_format):
     expect(api.request('PUT', '/v1/history/config'), 201)
     write(api, '/config/a', 'old')
@@ -337,7 +336,6 @@ class Model:
 
 @pytest.mark.parametrize('seed, steps', enumerate(['record forget_watches switch', 'record switch forget_watches',
                                                    'switch record forget_default forget_watches']))
-@pytest.mark.takes_turns
 def test_random_changes_give_the_summary_of_a_model(start, seed, steps):
     model = Model(start(*IN_FORMAT[18]), seed)
     model.run(40)

@@ -343,7 +343,6 @@ def test_stalled_requests_and_replies_end_while_other_streams_continue(impatient
         expect(connection.request('GET', '/v1/znodes/slow'), 404)
 
 
-@pytest.mark.takes_turns
 def test_only_connections_without_open_streams_are_idle(impatient):
     """A head that stops blocks all streams of its connection, so that connection ends too."""
     with contextlib.ExitStack() as stack:
@@ -363,7 +362,6 @@ def test_only_connections_without_open_streams_are_idle(impatient):
         assert is_open(stream)
 
 
-@pytest.mark.takes_turns
 def test_slow_uploads_and_readers_that_make_progress_are_served(impatient):
     with Connection(impatient.port, window=20000) as connection:
         upload, download = connection.begin('PUT', '/v1/znodes/steady', end=False), connection.begin('GET', '/v1/znodes/large?raw')
@@ -377,7 +375,6 @@ def test_slow_uploads_and_readers_that_make_progress_are_served(impatient):
         assert body + download.read() == VALUE
 
 
-@pytest.mark.takes_turns
 def test_data_that_arrives_while_a_node_is_stopped_does_not_time_out(impatient):
     with Connection(impatient.port) as connection:
         uploads = [connection.begin('PUT', f'/v1/znodes/late-{number}', b'x', end=False) for number in range(100)]
@@ -478,7 +475,6 @@ def test_a_stopping_node_sends_goaway_and_finishes_the_accepted_requests(start):
     assert Client(node.start().port).data('/late') == (b'blue' if written.status == 201 else None)
 
 
-@pytest.mark.takes_turns
 def test_clients_that_neither_read_nor_send_do_not_block_shutdown(start):
     node = start()
     expect(Client(node.port).put('/large', VALUE), 201)

@@ -248,7 +248,6 @@ def test_entries_expire_after_an_error(api, connection):
         entry.await_end(timeout_s + AT_ONCE_S)
 
 
-@pytest.mark.takes_turns
 def test_each_entry_has_its_own_timeout_in_a_silent_network(api, connection):
     """TCP's timeout must be the longest one, although the shorter ones came later."""
     timeout_s = leisure(2)
@@ -263,7 +262,6 @@ def test_each_entry_has_its_own_timeout_in_a_silent_network(api, connection):
     assert all(entry.is_served() for entry in lasting)
 
 
-@pytest.mark.takes_turns
 def test_a_session_that_met_a_silent_network_stays_when_the_client_closes(api, connection):
     """The client renews it over another connection. The other entry keeps the socket open until the client closes it."""
     _, session = Entry(api, 'locks').hold(connection), Entry(api, 'sessions', leisure(1)).hold(connection)
@@ -279,7 +277,6 @@ def test_a_session_that_met_a_silent_network_stays_when_the_client_closes(api, c
     assert renew() and session.exists()
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('recovers', [False, True], ids=['given-up', 'recovered'])
 def test_a_close_frees_nothing_if_it_ends_a_silence(api, connection, recovers):
     """A library closes such a connection by itself, while the jobs still run. No figure shows when the node has noticed
@@ -333,7 +330,6 @@ def hanging(daemon):
         yield [(stack.enter_context(Connection(daemon.port, shared_window=FIRST_WINDOW)), close) for close in WINDOWS.values()]
 
 
-@pytest.mark.takes_turns
 def test_a_hanging_client_keeps_its_entries_until_its_machine_fails(api, hanging, top):
     """It reads nothing, opens no window and answers no PING, but its kernel acknowledges. It also has a busy watch."""
     timeout_s, entries = leisure(1), []

@@ -12,8 +12,6 @@ from harness.needs import needs
 from harness.node import Daemon
 from harness.wait import wait_until
 
-pytestmark = pytest.mark.takes_turns
-
 PEERS_OPEN = 'the client port is open, the node is starting'
 
 

@@ -5,8 +5,6 @@ import pytest
 from harness.client import Client, expect
 from harness.node import Daemon
 
-pytestmark = pytest.mark.takes_turns
-
 MB = 1000000
 VALUES = 100
 

@@ -471,7 +471,6 @@ def test_a_group_lists_its_members_in_every_format(api, top):
 
 
 @pytest.mark.optimised
-@pytest.mark.takes_turns
 def test_a_group_with_too_many_other_children_is_422(start):
     """Without a limit on children that are not members, one request blocks its HTTP worker for
     seconds."""

@@ -176,14 +176,12 @@ def test_the_parts_restore_everything_but_a_lease_that_was_renewed(mistake):
 
 
 @pytest.mark.parametrize('name', ['00000', '03499', 'new'], ids=['restored', 'not-yet-restored', 'new'])
-@pytest.mark.takes_turns
 def test_a_change_between_two_parts_stops_the_next_one(mistake, name):
     node, query = mistake
     assert node.api.put(f'/big/{name}', 'mine').status in (200, 201)
     assert name in expect(node.undo(query), 412).json['detail']
 
 
-@pytest.mark.takes_turns
 def test_values_that_are_erased_between_two_parts_do_not_come_back(start):
     server = start(*IN_FORMAT[18])
     node = Node(lambda: server, 5000)
@@ -195,7 +193,6 @@ def test_values_that_are_erased_between_two_parts_do_not_come_back(start):
     expect(node.undo(query), 410, 'history-gone')
 
 
-@pytest.mark.takes_turns
 def test_an_abandoned_undo_gives_its_memory_back(start):
     node = Node(start, 5000)
     assert counts(node.undo(f'at={node.empty}&limit=1000')) == (0, 0, 1000)

@@ -61,7 +61,6 @@ def ask_and_not_read(port, target='/v1/znodes/big?view=children&detail=data', me
 
 @pytest.mark.optimised
 @pytest.mark.parametrize('limit', [128 * MIB, 64 * MIB])
-@pytest.mark.takes_turns
 def test_a_small_container_survives_writers_and_clients_that_do_not_read(container, disk, start, limit):
     # Long timeouts: with so many writers, sending a request or storing it may take longer than the defaults.
     daemon = start('--request-timeout', '10m', '--wait-default', '10m', '--wait-max', '10m', directory=disk / 'data', prefix=container(limit))
@@ -85,7 +84,6 @@ def test_a_small_container_survives_writers_and_clients_that_do_not_read(contain
 
 
 @pytest.mark.optimised
-@pytest.mark.takes_turns
 def test_a_small_container_serves_long_reads_after_many_changes(container, disk, start):
     daemon = start(directory=disk / 'data', prefix=container(64 * MIB))
     api = Client(daemon.port, check=False, timeout_s=DEADLINE_S)

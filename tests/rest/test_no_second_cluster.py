@@ -57,7 +57,6 @@ def test_a_node_that_no_member_can_admit_exits(tmp_path):
     assert curlewd('--create-cluster', 'no').returncode == 64
 
 
-@pytest.mark.takes_turns
 def test_nodes_with_never_do_not_help_to_create_a_cluster_but_join_one(three):
     three[2].options = three[3].options = NEVER
     for node in three:
@@ -147,7 +146,6 @@ def test_restore_accepts_a_directory_that_never_had_a_cluster(three, tmp_path):
     assert three.client(2).data('/kept') == b'yes'
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('numbers', [{1: 1, 2: 1, 3: 1}, {2: 1, 3: 1}, {2: 2, 3: 3}])
 def test_unused_clusters_of_one_become_one_cluster(three, numbers):
     for host, number in numbers.items():

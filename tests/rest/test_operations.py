@@ -16,8 +16,6 @@ from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
 
-pytestmark = pytest.mark.takes_turns
-
 ADDRESS = '127.0.0.1'
 DEADLINE_S = patience(30)
 LOG = re.compile(r'^```log\n(.*?)^```$', re.M | re.S)

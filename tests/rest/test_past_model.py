@@ -269,13 +269,13 @@ def play(server, seed, number, steps):
     return world.seen
 
 
-@pytest.mark.parametrize('number', [pytest.param(19, marks=pytest.mark.takes_turns), 20])
+@pytest.mark.parametrize('number', [19, 20])
 def test_users_and_the_model_agree(start, number):
     seen = play(start('--access', 'closed', *IN_FORMAT[18]), number, number, 230)
     assert all(seen[what] for what in ('undo 200', 'undo 403', 'undo 410', 'undone znodes', 'spared leases', 'reset for access', 'reset for history'))
 
 
-@pytest.mark.long(25)
+@pytest.mark.long
 @pytest.mark.parametrize('number', [19, 20])
 def test_users_and_the_model_agree_with_other_seeds(start, number):
     seed = int(os.environ.get('CURLEW_SEED', 1))

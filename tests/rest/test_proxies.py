@@ -111,7 +111,6 @@ def restart_all(nodes, load):
 
 
 @pytest.mark.parametrize('make, repeats', [(proxies.nginx, False), (proxies.haproxy, False), (proxies.caddy, True)])
-@pytest.mark.takes_turns
 def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
     """Only Caddy's clients have to repeat writes, with their keys."""
     proxy = make(tmp_path, nodes)
@@ -125,7 +124,6 @@ def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
 
 
 @pytest.mark.parametrize('make', [proxies.haproxy, proxies.caddy])
-@pytest.mark.takes_turns
 def test_a_health_check_keeps_requests_from_a_node_that_hangs(nodes, tmp_path, make):
     def thirty_are_answered():
         with contextlib.closing(Client(proxy.port, host=proxy.host, check=False, timeout_s=leisure(1))) as api:

@@ -11,8 +11,6 @@ from harness.loopback import OneAddress
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 
-pytestmark = pytest.mark.takes_turns
-
 YIELDS = 'yields to another cluster with the same --peers'
 OPTIONS = ('--map-size', '1GiB')
 

@@ -42,7 +42,6 @@ def test_the_tables_have_every_path_option():
 
 
 @pytest.mark.parametrize('option', CREATED + READ)
-@pytest.mark.takes_turns
 def test_debris_in_a_path_is_named_and_nothing_is_created(tmp_path, option):
     for form, cause in DEBRIS:
         status, log = refused(tmp_path, option, form.format('name'))
@@ -51,7 +50,6 @@ def test_debris_in_a_path_is_named_and_nothing_is_created(tmp_path, option):
 
 @pytest.mark.parametrize('task', [('restore', '-'), ('adopt', 'zookeeper')])
 @pytest.mark.parametrize('option', ['data-dir', 'live-dir'])
-@pytest.mark.takes_turns
 def test_no_new_cluster_gets_a_name_with_debris(tmp_path, task, option):
     status, log = refused(tmp_path, option, 'name\r', *task)
     assert status == 1 and f'name\\r is not created, because {variable(option)} has a carriage return' in log
@@ -64,7 +62,6 @@ def test_an_option_is_not_taken_for_a_missing_path(tmp_path):
 
 @pytest.mark.parametrize('option, value', [('listen', '127.0.0.1:0'), ('access', 'open'), ('peers', '127.0.0.1:1'), ('id', '1'),
                                            ('map-size', '1GiB'), ('heartbeat', '1s'), ('allowed-host', 'a'), ('log-level', 'info')])
-@pytest.mark.takes_turns
 def test_debris_in_another_option_is_named(tmp_path, option, value):
     for form, cause in DEBRIS[0], DEBRIS[3], DEBRIS[4]:
         status, log = refused(tmp_path, option, form.format(value))

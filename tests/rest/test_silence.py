@@ -86,7 +86,7 @@ def test_the_reader_of_a_backup_may_be_silent_for_longer(start):
     assert len(backup.read()) > 20 * 900000  # read() raises if the body is shorter than announced
 
 
-@pytest.mark.long(60)
+@pytest.mark.long
 def test_a_reader_that_pauses_gets_the_rest(start):
     """The pause is longer than the timeout for a dead host. For example, a backup is piped into gpg, which asks for
     a passphrase."""

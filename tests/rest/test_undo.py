@@ -12,8 +12,6 @@ from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.wait import wait_until
 
-pytestmark = pytest.mark.takes_turns
-
 
 @pytest.fixture
 def node(start, request):

@@ -98,7 +98,6 @@ def test_format_18_refuses_to_restore_a_secret_into_an_open_znode(users):
 BOTH = PRIVATE + ['sasl:bob:r']
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('then, at_deletion, now, result', [
     (OPEN, PRIVATE, None, PRIVATE), (PRIVATE, OPEN, None, PRIVATE), (OPEN, BOTH, PRIVATE, PRIVATE), (OPEN, PRIVATE, BOTH, PRIVATE),
     (BOTH, None, PRIVATE + ['sasl:carol:r'], BOTH), (PRIVATE + ['world:anyone:r'], None, BOTH, BOTH), (PRIVATE, None, OPEN, PRIVATE)])

@@ -76,7 +76,6 @@ def test_a_page_keeps_the_operations_of_a_path_together_and_binds_them(start):
     assert [[(op['op'], op.get('mzxid')) for op in ops] for ops in found] == [[('set', bad)], [('delete', bad), ('create', None)]]
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('options, value, acl', [
     (['--max-body-bytes', '100000'], b'\1' * 100000, None), (['--max-body-bytes', '100000'], 'é' * 50000, None),
     (['--max-body-bytes', '100000'], b'\xff' * 100000, None), (['--max-multi-ops', '3'], '', None),

@@ -5,7 +5,7 @@ import pytest
 from harness.client import Client, expect
 from harness.node import IN_FORMAT
 
-pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns]
+pytestmark = pytest.mark.optimised
 
 
 def undo(api, query, top='/t'):

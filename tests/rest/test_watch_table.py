@@ -244,7 +244,6 @@ class Streams:
 
 
 @pytest.mark.parametrize('row', rows(), ids=lambda row: row['change'].replace(' ', '-'))
-@pytest.mark.takes_turns
 def test_each_change_wakes_exactly_the_watches_in_the_table(daemon, api, top, row):
     stage = Stage(api, top)
     mark = top + '-mark'

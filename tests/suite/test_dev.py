@@ -55,7 +55,6 @@ def test_each_release_in_the_changelog_has_the_four_headings():
         assert all(text.strip() for text in parts[1::2]), f'write "Nothing." under an empty heading of {version}'
 
 
-@pytest.mark.takes_turns
 def test_configure_names_a_missing_pkg_config(tmp_path):
     (tmp_path / 'bin').mkdir()
     for program in pathlib.Path('/usr/bin').iterdir():
@@ -65,13 +64,45 @@ def test_configure_names_a_missing_pkg_config(tmp_path):
     assert done.returncode != 0 and 'error: pkg-config is missing: docs/install.md' in done.stderr
 
 
-@pytest.mark.takes_turns
 def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
     done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_LIBDIR=str(tmp_path))
     named = [*re.search('sudo apt install (.*)', done.stderr)[1].split(), 'libgsasl-dev', 'libkrb5-dev']  # these two are optional
     for name in ('docs/install.md', 'dev', 'debian/control', 'docker/Dockerfile'):
         listed = re.findall(r'\b(?:lib|zlib)[\w-]+-dev\b', (SOURCE / name).read_text(encoding='utf-8'))
         assert set(listed) - {'libc6-dev', 'libcmocka-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
+
+
+def test_configure_does_not_advise_installing_a_library_that_is_too_old(tmp_path):
+    (tmp_path / 'libuv.pc').write_text('Name: libuv\nDescription: old\nVersion: 1.43.0\n', encoding='utf-8')
+    done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_PATH=str(tmp_path))
+    assert done.returncode != 0 and 'libuv >= 1.44 (found 1.43.0)' in done.stderr
+    assert 'container' in done.stderr and 'apt install' not in done.stderr
+
+
+def install(stubs):
+    """Lets ./dev install what a build needs. dpkg knows no package, and apt-get only prints its arguments."""
+    return run('bash', '-c', f"""source dev help >/dev/null; dpkg-query() {{ :; }}; as_root() {{ echo "$*" >&2; [ "$2" != update ]; }}
+        {stubs}; require_packages "${{build_packages[@]}}" """)
+
+
+def test_dev_installs_despite_a_dead_source_and_keeps_the_flavour_of_libcurl():
+    done = install('apt-cache() { :; }')
+    assert done.returncode == 0 and re.search('apt-get install .* liblmdb-dev', done.stderr) and 'libcurl' not in done.stderr
+
+
+@pytest.mark.parametrize('stubs, reason', [
+    ('uname() { echo Darwin; }', 'not Linux'),
+    ('pkg-config() { false; }; apt-cache() { [ $2 = libuv1-dev ] && echo "  Candidate: 1:1.43.0-1" || echo "  Candidate: (none)"; }',
+     'too old: libuv1-dev 1.43.0 (1.44 is needed)')], ids=['system', 'library'])
+def test_dev_installs_nothing_where_it_cannot_build_and_names_the_line_of_the_readme(stubs, reason):
+    done = install(stubs)
+    assert done.returncode == 69 and f'{reason}\n' in done.stderr and 'apt-get install' not in done.stderr
+    assert re.search('docker compose .*\n', done.stderr)[0] in (SOURCE / 'README.md').read_text(encoding='utf-8')
+
+
+def test_git_converts_no_line_ends(tmp_path):
+    run('git', '-c', 'core.autocrlf=true', 'checkout-index', f'--prefix={tmp_path}/', 'dev', 'openapi/openapi.yaml')
+    assert b'\r' not in (tmp_path / 'dev').read_bytes() + (tmp_path / 'openapi/openapi.yaml').read_bytes()
 
 
 def test_a_warning_does_not_end_dev_build(tmp_path):
@@ -99,18 +130,4 @@ def test_an_unknown_job_is_refused_with_the_jobs_that_the_workflow_runs():
     done = run('./dev', 'ci', 'sanitise')
     workflow = (SOURCE / '.github/workflows/ci.yml').read_text(encoding='utf-8')
     assert done.returncode == 64
-    assert done.stderr.partition('the jobs are: ')[2].split() == [*re.search(r'job: \[(.*)\]', workflow)[1].split(', '), 'release']
-
-
-def test_every_folder_of_tests_belongs_to_a_job():
-    script = """. tools/jobs.sh; stage() { echo "${@:2}"; }; for job in "${usual_jobs[@]}"; do "job_$job"; done"""
-    folders = {f'tests/{file.relative_to(SOURCE).parts[1]}' for file in SOURCE.glob('tests/**/test_*.py')}
-    assert folders and folders <= set(run('bash', '-c', script).stdout.split())
-
-
-def test_only_the_tests_of_older_releases_take_turns(tmp_path):
-    for name in ('19', '19-1.2'):
-        (tmp_path / 'tests/upgrades' / name).mkdir(parents=True)
-        (tmp_path / 'tests/upgrades' / name / 'commit.txt').touch()
-    script = '. tools/jobs.sh; stage() { echo "${@:2}"; }; cd "$0"; turn=2/4 job_upgrades'
-    assert run('bash', '-c', script, tmp_path).stdout.endswith('old_tests tests/upgrades/19 2/4\nold_tests tests/upgrades/19-1.2 \n')
+    assert done.stderr.partition('the jobs are: ')[2].split() == ', '.join(re.findall(r'job: \[(.*)\]', workflow)).split(', ')

@@ -55,7 +55,6 @@ def test_it_refuses_the_option_of_a_missing_library(program, tmp_path, option, l
     assert re.search(f'{option} needs a curlewd that was built with .*{library}', node.log()), node.log()
 
 
-@pytest.mark.takes_turns
 def test_configure_leaves_them_out_on_request(tmp_path):
     done = run(SOURCE / 'configure', '-q', '--without-gsasl', '--without-gssapi', '--disable-dependency-tracking', cwd=tmp_path)
     assert (done.returncode, done.stderr) == (0, '')
@@ -63,7 +62,6 @@ def test_configure_leaves_them_out_on_request(tmp_path):
     assert not re.search('-l(gsasl|gssapi)', (tmp_path / 'Makefile').read_text())
 
 
-@pytest.mark.takes_turns
 def test_configure_refuses_a_gnu_sasl_that_crashes(tmp_path):
     (tmp_path / 'gsasl.h').write_text('#include_next <gsasl.h>\n#define gsasl_step(session, token, length, ...) '
                                       '((length) > 0 ? __builtin_trap() : (void)0, gsasl_step(session, token, length, __VA_ARGS__))\n')

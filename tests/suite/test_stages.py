@@ -15,6 +15,8 @@ def test_it():
         seen.touch()
         assert False, 'the first time'
 '''
+# `./dev ci` then prints the commands of its stages, and runs none.
+DRY = 'prepare_machine() { :; }; clock() { :; }; stage() { echo "${CURLEW_SEED:-}" "${@:2}"; }'
 
 
 def jobs(script, cwd):
@@ -34,52 +36,54 @@ def test_a_simulated_cluster_that_stalls_fails_the_run(tmp_path):
     simulator.parent.mkdir(parents=True)
     simulator.write_text('#!/bin/sh\ncase $* in *power*) echo "FAIL $*"; exit 12; esac\n', encoding='utf-8')
     simulator.chmod(0o755)
-    done = jobs('build_tree() { :; }; seed=7; stage sample simulate 1; summary', tmp_path)
+    done = jobs('build_tree() { :; }; CURLEW_SEED=7; stage sample simulate 1; summary', tmp_path)
     assert done.returncode != 0 and re.search(r'\n  FAIL --seed 7 --mode power --count \d+\n0 passed, 1 failed\n$', done.stdout)
 
 
-@pytest.mark.parametrize('result, counts', [('echo 3 passed, 0 failed', '6 passed, 0 failed'), ('false', '0 passed, 2 failed')])
-def test_each_usual_job_runs_once_and_those_beside_the_others_count(tmp_path, result, counts):
-    (tmp_path / 'dev').write_text(f'#!/bin/sh\necho $3 >>ran\n{result}\n', encoding='utf-8')
-    (tmp_path / 'dev').chmod(0o755)
-    done = jobs('cp() { :; }; run_job() { echo $1 >>ran; }; echo ${usual_jobs[@]} >usual; turn=1/4; run_usual_jobs; summary', tmp_path)
-    assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')
-    assert sorted((tmp_path / 'ran').read_text().split()) == sorted((tmp_path / 'usual').read_text().split())
+@pytest.mark.parametrize('stage', ['stage', 'build_stage'])
+@pytest.mark.parametrize('option, repeat', [('', r'\./dev ci b'), ('--long', r'CURLEW_SEED=\1 \./dev ci --long b')])
+def test_the_first_red_job_ends_the_run_and_says_how_to_repeat_it(tmp_path, stage, option, repeat):
+    done = jobs(f"""prepare_machine() {{ :; }}; build_gcc() {{ :; }}; usual_jobs=(a b c)
+        job_a() {{ stage one true; }}; job_b() {{ echo "seed ${{CURLEW_SEED:-}}."; {stage} two exit 69; }}; job_c() {{ touch reached; }}
+        run_ci {option}""", tmp_path)
+    assert done.returncode == 1 and not (tmp_path / 'reached').exists()
+    assert re.search(rf'seed (\d*)\..*\nTo repeat it: {repeat}\n2 passed, 1 failed\n$', done.stdout, re.S), done.stdout
 
 
-def test_the_seed_follows_the_files_and_the_slice_follows_the_number_of_commits(tmp_path):
-    def commit(change):
-        done = jobs(f"""git init -q; {change}; git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m any
-            choose_tests no >/dev/null; echo $seed $turn $slice""", tmp_path)
-        return done.stdout.split()
+@pytest.fixture
+def plan(tmp_path):
+    """Makes an empty commit, and returns what `./dev ci` would run then."""
+    (tmp_path / 'tests').symlink_to(SOURCE / 'tests')
 
-    first, same, changed = commit('true'), commit('true'), commit('touch file; git add file')
-    assert first[0] == same[0] != changed[0]
-    assert [first[1:], same[1:], changed[1:]] == [['2/4', '1'], ['3/4', '2'], ['4/4', '3']]
+    def commit(option=''):
+        done = jobs(f'git init -q; git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m any; {DRY}; run_ci {option}', tmp_path)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
 
-
-def test_each_file_is_sanitized_in_each_turn_and_after_it_has_changed(tmp_path):
-    names = {f'tests/{suite}/test_{letter}.py' for suite in ('rest', 'cli', 'zookeeper') for letter in 'abc'}
-    for name in names:
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).touch()
-
-    def sanitized(turn, commits):
-        script = f'git() {{ echo tests/cli/test_a.py; }}; turn={turn} slice={commits}; unsanitized_files tests/rest/test_b.py'
-        return names - set(jobs(script, tmp_path).stdout.split())
-
-    same_turn = [sanitized('1/4', commits) for commits in range(0, 16, 4)]
-    assert set.union(*same_turn) == names == sanitized('', 0)
-    assert set.intersection(*same_turn) == {'tests/cli/test_a.py', 'tests/rest/test_b.py'}
+    return commit
 
 
-def test_a_costly_stage_runs_once_with_each_turn_after_a_change_and_by_name(tmp_path):
-    def due(settings, changed='other'):
-        script = f'git() {{ echo {changed}; }}; {settings}; for slice in $(seq 0 15); do ! is_due 1 a b >&2 || echo $((slice % 4)); done'
-        return sorted(jobs(script, tmp_path).stdout.split())
+def test_every_commit_gets_the_same_tests_and_only_a_long_run_gets_new_seeds(plan):
+    assert len({plan() for _ in range(5)}) == 1
+    assert plan('--long') != plan('--long')
 
-    assert due('whole=yes') == ['0', '1', '2', '3']
-    assert len(due('whole=yes', 'b/file')) == len(due('whole=no')) == 16
+
+@pytest.mark.parametrize('option', ['', '--long'])
+def test_every_file_of_tests_belongs_to_a_job(plan, option):
+    """The stages that only repeat tests, or run those with the mark `optimised`, do not count."""
+    stages = [set(line.split()) for line in plan(option).splitlines() if not re.search('build-tsan|--over-http2|build optimised', line)]
+    files = [file.relative_to(SOURCE) for file in SOURCE.glob('tests/**/test_*.py')]
+    assert files
+    for file in files:
+        assert sum(bool({str(file), str(file.parent)} & words) and f'--ignore={file}' not in words for words in stages) == 1, file
+
+
+def test_the_changed_tests_of_older_releases_are_long(tmp_path):
+    for name in ('19', '19-1.2'):
+        (tmp_path / 'tests/upgrades' / name).mkdir(parents=True)
+        (tmp_path / 'tests/upgrades' / name / 'commit.txt').touch()
+    for option, releases in ('', ['19-1.2']), ('--long', ['19', '19-1.2']):
+        assert re.findall('old_tests tests/upgrades/(.*)', jobs(f'{DRY}; run_ci {option} upgrades', tmp_path).stdout) == releases
 
 
 @pytest.mark.parametrize('make, counts', [
@@ -94,23 +98,3 @@ def test_the_results_of_make_check_are_counted(tmp_path, make, counts):
     script = f'. tools/stages.sh; begin_run; build_tree() {{ {make}; }}; stage sample make_check {tmp_path}; summary'
     done = subprocess.run(['bash', '-euo', 'pipefail', '-c', script], cwd=SOURCE, capture_output=True, text=True, check=False)
     assert done.stdout.endswith(f'\n{counts}\n') and (done.returncode == 0) == counts.endswith(' 0 failed')
-
-
-def test_all_turns_together_run_each_marked_test_once():
-    def collected(*options):
-        done = subprocess.run(['/usr/bin/python3', '-m', 'pytest', '--collect-only', '-q', 'tests/containers', *options],
-                              cwd=SOURCE, capture_output=True, text=True, check=True)
-        return [line for line in done.stdout.splitlines() if '::' in line]
-
-    everything, unmarked = collected(), collected('-m', 'not long and not takes_turns')
-    assert 0 < len(unmarked) < len(everything)
-    assert sorted(collected('--turn=1/2') + collected('--turn=2/2')) == sorted(everything + unmarked)
-
-
-def test_a_named_file_takes_turns():
-    def collected(*options):
-        done = subprocess.run(['/usr/bin/python3', '-m', 'pytest', '--collect-only', '-q', *options, __file__], capture_output=True, text=True, check=True)
-        return {line for line in done.stdout.splitlines() if '::' in line}
-
-    first, second = (collected(f'--turn={part}/2', f'--takes-turns={__file__}') for part in (1, 2))
-    assert first and second and not first & second and first | second == collected('--turn=1/2')

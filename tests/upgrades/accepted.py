@@ -29,7 +29,6 @@ def read(release, kind):
 
 def pytest_addoption(parser):
     parser.addoption('--release', metavar='DIRECTORY', help='the directory with accepted.txt')
-    parser.addoption('--partial', action='store_true', help='only some of the changed tests run')
 
 
 def pytest_collection_modifyitems(config, items):
@@ -43,5 +42,5 @@ def pytest_collection_modifyitems(config, items):
 def pytest_xdist_node_collection_finished(node, ids):
     release = node.config.getoption('release')
     unknown = read(release, 'test').keys() - set(ids)
-    if unknown and not node.config.getoption('partial'):
+    if unknown:
         pytest.exit(f'{release}/accepted.txt names tests that have not changed, or do not exist: {", ".join(sorted(unknown))}', 4)

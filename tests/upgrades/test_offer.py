@@ -28,7 +28,7 @@ def test_everything_that_a_release_offered_still_exists(release, tmp_path):
     ('python/curlew/_writer.py', 'def transaction', 'def multi', 'python Lease.transaction'),
     ('python/curlew/_client.py', 'label: str = ""', 'label: str', "python Client.lock(label='')"),
     ('python/curlew/_client.py', 'path: str, address: str', 'address: str, path: str', 'python Client.join(1: path)'),
-    ('python/curlew/_values.py', 'self.outcome = ', 'self.result = ', 'python Error.outcome'),
+    ('python/curlew/_errors.py', 'self.outcome = ', 'self.result = ', 'python Error.outcome'),
     ('python/curlew/_values.py', '    mtime: int', '    time: int', 'python Znode.mtime'),
     ('js/curlew.js', 'export class CurlewError', 'class CurlewError', 'js export CurlewError'),
     ('js/curlew.js', 'async transaction(', 'async multi(', 'js Lease.transaction'),

@@ -63,7 +63,6 @@ def test_the_lock_passes_from_job_to_job_and_a_deleted_entry_ends_its_job(curlew
     second.communicate()
 
 
-@pytest.mark.takes_turns
 def test_a_holder_keeps_its_lock_beyond_the_timeout_and_through_a_restart(curlew, node):
     timeout_s = leisure(3)
     holder, before = holding(curlew, timeout_s), tokens(node)
@@ -74,7 +73,6 @@ def test_a_holder_keeps_its_lock_beyond_the_timeout_and_through_a_restart(curlew
     assert holder.communicate(b'\n')[0] == b'out\n' and holder.returncode == 0
 
 
-@pytest.mark.takes_turns
 def test_the_lock_of_a_killed_holder_becomes_free(curlew, node):
     holder = holding(curlew, leisure(2))
     holder.kill()

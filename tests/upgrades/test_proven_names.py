@@ -16,7 +16,6 @@ from . import mixed
 USER = b'{"grants":{"/":"read"},"logins":["sasl:super"]}'
 
 
-@pytest.mark.takes_turns
 def test_no_command_has_proven_names_or_logins_before_the_switch(tmp_path):
     old = mixed.previous().parent
     cluster = mixed.make(tmp_path, [mixed.new(), mixed.new(), old / 'curlewd'])

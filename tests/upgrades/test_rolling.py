@@ -19,11 +19,10 @@ from .bystanders import PLACE, Kazoo, LongCommand, Repeater, ShortCommands
 REPORTS_S = 0.06  # about how long the leader needs to hear of a request to switch, and to act on it
 
 
-@pytest.fixture(params=[*(pytest.param(older, marks=pytest.mark.takes_turns) for older in released.RELEASES[:-1]), released.RELEASES[-1]],
-                ids=lambda release: release.name)
-def old(request):
+@pytest.fixture
+def old(release):
     """The directory with the programs of a release."""
-    return released.programs(request.param)
+    return released.programs(release)
 
 
 @pytest.fixture
@@ -75,7 +74,7 @@ def switch(cluster, end):
         yield node
 
 
-@pytest.mark.parametrize('end', [Node.terminate, pytest.param(Node.kill, marks=pytest.mark.long(40))], ids=['stopped', 'killed'])
+@pytest.mark.parametrize('end', [Node.terminate, pytest.param(Node.kill, marks=pytest.mark.long)], ids=['stopped', 'killed'])
 def test_no_client_notices_an_upgrade_a_downgrade_or_the_switch(cluster, old, tmp_path, end):
     crowd, urls = persistent_crowd(cluster), [mixed.url(node) for node in cluster]
     curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (old / 'curlew', command())]

@@ -378,7 +378,7 @@ def test_a_preview_format_becomes_active_only_on_request(start, tmp_path):
     assert wait_upgrade(cluster[2], 'finished', 'uses format 20, a preview')['preview']
 
 
-@pytest.mark.parametrize('number', [2, pytest.param(1, marks=pytest.mark.takes_turns)])
+@pytest.mark.parametrize('number', [2, 1])
 def test_a_new_cluster_with_a_node_of_format_19_uses_that_format_until_the_switch(start, number):
     """Node 1 creates the cluster, and is its first leader."""
     cluster = start(*(previous() if each == number else new() for each in (1, 2, 3)), environ={}, write=False)

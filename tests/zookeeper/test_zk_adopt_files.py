@@ -16,8 +16,6 @@ from harness.zookeeper.zk_files import CONTAINER, Server
 from .adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_same_tree, catch_up_by_snapshot,
                            contents, curlewd, model_tree, running, shown_tree)
 
-pytestmark = pytest.mark.takes_turns
-
 RELEASES = ['3.3', '3.4', '3.5', '3.6', '3.9']
 ENDINGS = ['', '.gz', '.snappy']
 AGAIN = 'reading everything again'
@@ -58,7 +56,7 @@ def test_random_history_with_a_fuzzy_snapshot(tmp_path, number):
     check_history(tmp_path, number)
 
 
-@pytest.mark.long(100)
+@pytest.mark.long
 def test_many_random_histories(tmp_path):
     for number in range(20, 220):
         print('history', number)

@@ -8,8 +8,6 @@ import pytest
 
 from .adopt_checks import Shown, adopt, assert_shows, snapshots
 
-pytestmark = pytest.mark.takes_turns
-
 ARCHIVES = pathlib.Path(__file__).parent / 'old_files'
 
 

@@ -16,8 +16,6 @@ from harness.zookeeper import ensemble, raw
 from .adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
 from .adopt_load import Load
 
-pytestmark = pytest.mark.takes_turns
-
 SEED = int(os.environ.get('CURLEW_SEED', 1))
 SETTINGS = {'snapCount': 200, 'maxSessionTimeout': LONG_TIMEOUT_MS}
 LONG = pytest.mark.long
@@ -77,10 +75,10 @@ def assert_each_snapshot_serves(directory, keep=0):
     ('3.8', 'UTF-8', {'snapshot.compression.method': 'snappy'}),
     ('3.9', 'US-ASCII', {'snapshot.compression.method': 'gz', 'serializeLastProcessedZxid.enabled': 'true'}),
     ('3.8', 'ISO-8859-1', {}),
-    pytest.param('3.8', 'UTF-8', {'closeSessionTxn.enabled': 'false'}, marks=LONG(10)),
-    pytest.param('3.9', 'UTF-8', {}, marks=LONG(10)),
-    pytest.param('3.9', 'UTF-8', {'snapshot.compression.method': 'snappy', 'closeSessionTxn.enabled': 'false'}, marks=LONG(10)),
-    pytest.param('3.8', 'UTF-8', {'snapshot.compression.method': 'gz', 'digest.enabled': 'false'}, marks=LONG(10)),
+    pytest.param('3.8', 'UTF-8', {'closeSessionTxn.enabled': 'false'}, marks=LONG),
+    pytest.param('3.9', 'UTF-8', {}, marks=LONG),
+    pytest.param('3.9', 'UTF-8', {'snapshot.compression.method': 'snappy', 'closeSessionTxn.enabled': 'false'}, marks=LONG),
+    pytest.param('3.8', 'UTF-8', {'snapshot.compression.method': 'gz', 'digest.enabled': 'false'}, marks=LONG),
 ], ids=lambda value: '+'.join(value.values()) if isinstance(value, dict) else value)
 def test_standalone_server_is_adopted_exactly(servers, tmp_path, version, encoding, settings):
     server, = servers(1, version, encoding, **settings)
@@ -95,7 +93,7 @@ def test_standalone_server_is_adopted_exactly(servers, tmp_path, version, encodi
     assert_shows(tmp_path / 'oldest', tree, sessions, data)
 
 
-@LONG(15)
+@LONG
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('writes_root', [False, True])
 def test_preparations_succeed_while_the_server_writes(servers, tmp_path, version, writes_root):
@@ -114,7 +112,7 @@ def test_preparations_succeed_while_the_server_writes(servers, tmp_path, version
     assert_shows(tmp_path / 'adopted', *stop([server], load), data)
 
 
-@LONG(30)
+@LONG
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('catches_up_by', ['diff', 'snap'])
 def test_each_directory_of_an_ensemble_gives_the_same_tree(servers, tmp_path, version, catches_up_by):
@@ -147,7 +145,7 @@ def test_each_directory_of_an_ensemble_gives_the_same_tree(servers, tmp_path, ve
     assert_each_snapshot_serves(other.directory / 'data')
 
 
-@LONG(20)
+@LONG
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 def test_local_sessions_are_kept_once_they_own_a_znode(servers, tmp_path, version):
     three = servers(3, version, localSessionsEnabled='true', localSessionsUpgradingEnabled='true')
@@ -163,7 +161,7 @@ def test_local_sessions_are_kept_once_they_own_a_znode(servers, tmp_path, versio
         assert_each_snapshot_serves(server.directory / 'data')
 
 
-@LONG(10)
+@LONG
 @pytest.mark.parametrize('release', ['3.4.14', '3.5.10', '3.6.4'])
 def test_upgraded_server_is_adopted(servers, tmp_path, release):
     subprocess.run(['tar', '-xf', pathlib.Path(__file__).parent / f'old_files/{release}.tar.xz', '-C', tmp_path], check=True)

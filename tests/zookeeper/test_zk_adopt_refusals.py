@@ -18,8 +18,6 @@ from harness.zookeeper.zk_files import Server
 from .adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_refuses, catch_up_by_snapshot, contents,
                            running, shown_kinds, shown_tree)
 
-pytestmark = pytest.mark.takes_turns
-
 REFUSED, USAGE, DAMAGED = 1, 64, 65
 NOW_MS = 1_700_000_000_000  # for servers that must write the same bytes
 NO_AUTH = -102
@@ -60,7 +58,7 @@ def last_records(server):
 
 
 @pytest.mark.parametrize('zeros', [0, 1000])
-@pytest.mark.long(15)
+@pytest.mark.long
 def test_log_truncated_at_any_byte_keeps_its_complete_records(server, zeros):
     summaries = last_records(server)
     whole = server.log.read_bytes()
@@ -77,7 +75,6 @@ def test_last_log_without_a_complete_record_is_ignored(server, target, length, z
 
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
-@pytest.mark.takes_turns
 def test_a_flipped_bit_in_the_log_loses_no_record(tmp_path, release):
     """Flips a bit in the bytes of the header and of the last two records, and then each bit of their lengths. A
     record with a larger length would end in the zero padding, like a torn one."""

@@ -8,7 +8,7 @@ from harness.wait import wait_until
 from harness.zookeeper import ensemble
 from .monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
 
-pytestmark = [pytest.mark.optimised, pytest.mark.takes_turns(together=True)]
+pytestmark = pytest.mark.optimised
 # Debian's zookeeper.jar omits these from its class path, but its AdminServer needs them.
 SERVLETS = '-Xbootclasspath/a:/usr/share/java/servlet-api.jar:/usr/share/java/jetty9-util-ajax.jar'
 MOVED = ('zk_looking_count', 'zk_snap_count')  # 3.8 and 3.9 print them at different positions

@@ -73,7 +73,6 @@ def test_a_lost_follower_shows_within_a_second(cluster, fault):
 
 @FAULTS
 @pytest.mark.parametrize('last', [0, 1], ids=['leader', 'follower'])
-@pytest.mark.takes_turns
 def test_a_lost_majority_shows_within_a_second(cluster, fault, last):
     others = list(roles(cluster))
     number = others.pop(last)

@@ -26,7 +26,6 @@ def test_answers_match_zookeepers_transcripts(daemon, path):
 
 @pytest.mark.optimised
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
-@pytest.mark.takes_turns
 def test_random_scripts_get_the_same_answers_as_from_zookeeper(daemon, tmp_path, version):
     need(f'zookeeper {version}')
     zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()

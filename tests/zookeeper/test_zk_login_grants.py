@@ -132,7 +132,6 @@ def test_connection_closes_when_its_user_is_deleted(daemon, users):
     assert user_of(Login(daemon.port, ANN, ann).finish()) == 'proven'
 
 
-@pytest.mark.takes_turns
 def test_only_clients_that_find_no_rights_lose_their_sessions_after_ten_seconds(daemon, users):
     """One client uses a user that is created after its login. Two pause, before and during the login of a reconnection."""
     early = Login(daemon.port, ANN).finish()

@@ -161,7 +161,6 @@ def test_node_stops_while_the_keytab_hangs(site, hbase, tmp_path):
         node.stop()
 
 
-@pytest.mark.takes_turns
 def test_wait_for_the_keytab_does_not_count_as_time_without_rights(daemon, site, hbase):
     held = Login(daemon.port, hbase).finish()
     with hanging(site.keytab):
@@ -173,7 +172,7 @@ def test_wait_for_the_keytab_does_not_count_as_time_without_rights(daemon, site,
     assert back.finish(is_sent=True).ask(PING).error == 0
 
 
-@pytest.mark.takes_turns
+@pytest.mark.long
 def test_3000_clients_that_reconnect_together_keep_their_sessions(site, hbase, tmp_path):
     """They all have one address, so most of them are sent away at first. That must happen before their handshake."""
     node = start_closed(tmp_path / 'data', site)

@@ -107,7 +107,6 @@ def test_responses_with_missing_or_empty_fields_do_not_crash_the_library(daemon)
 
 
 @needs('zookeeper')
-@pytest.mark.takes_turns
 def test_names_and_passwords_need_not_be_ascii(start, tmp_path):
     """Java hashes Latin-1 where it can. kazoo always hashes UTF-8, so ZooKeeper refuses it in those cases too."""
     latin, other = [('jörg', 'plain'), ('jürg', 'pässword'), ('euro', 'ä€')], [('李', '密码')]

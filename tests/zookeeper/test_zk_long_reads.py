@@ -15,8 +15,6 @@ from harness.wait import wait_until
 from harness.zookeeper.raw import (AUTH, CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, MULTI, PING, SET, SET_WATCHES, Raw, create,
                                    integer, put, text, texts, watch)
 
-pytestmark = pytest.mark.takes_turns(together=True)
-
 COUNT = 250_000
 GROUP = 2000
 MULTI_READ, ADD_WATCH = 22, 106
@@ -54,7 +52,7 @@ def clients(daemon):
     """Three clients. The two workers get connections alternately, so the first and the last client share a worker."""
     made = [Raw(daemon.port) for _ in range(3)]
     for client in made:
-        client.hello()
+        client.hello(timeout_ms=40000)  # each is silent while the test reads the replies of the others
     yield made
     for client in made:
         client.close()

@@ -14,8 +14,6 @@ from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.zookeeper import ensemble
 
-pytestmark = pytest.mark.takes_turns(together=True)
-
 
 @pytest.fixture(scope='module', params=['zookeeper', 'curlew'])
 def old(request, module_path):

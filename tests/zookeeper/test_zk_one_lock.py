@@ -17,7 +17,7 @@ TIMES = 10
 TIMES_CURL = 5  # fewer, because curl takes up to a second to release the lock
 # As in docs/recipes.md. The job fails if its file already exists.
 SHELL = """for i in $(seq $TIMES); do
-    curl -fsNd curl "$LOCK?timeout=30s" | ( read -r token && set -C && : >"$FILE" && sleep 0.005 && rm "$FILE"; exit ) || exit
+    curl -q -fsNd curl "$LOCK?timeout=30s" | ( read -r token && set -C && : >"$FILE" && sleep 0.005 && rm "$FILE"; exit ) || exit
     echo "$i"
 done"""
 

@@ -50,7 +50,6 @@ def test_other_clusters_keep_their_format_and_admit_sessions(site, tmp_path, bef
     assert format_of(node) == number
 
 
-@pytest.mark.takes_turns
 def test_a_missing_member_delays_sessions_only_for_seconds(site, tmp_path):
     """A cluster of format 18 in which nothing was written looks new to its followers."""
     cluster = Cluster(3, tmp_path / 'cluster', ['--way-back', '0s'])

@@ -44,7 +44,7 @@ def site(module_path):
         yield made
 
 
-@pytest.fixture(scope='module', params=['curlew', pytest.param('zookeeper', marks=pytest.mark.takes_turns(together=True))])
+@pytest.fixture(scope='module', params=['curlew', pytest.param('zookeeper', marks=pytest.mark.long)])
 def serve(request, site):
     """Returns a function that gives the shared server with these settings. It takes certificates too. With SASL they are optional.
     The server for DIGEST-MD5 takes the largest requests."""
@@ -142,7 +142,6 @@ def test_a_wrong_password_or_name_is_refused(site, serve, name, password):
     expect_auth_failed(site, serve(DIGEST).port, site.password(name, password))
 
 
-@pytest.mark.takes_turns(together=True)
 def test_an_unknown_name_is_refused_with_the_password_of_the_previous_login(site):
     """Only Curlew is tested, because ZooKeeper 3.8.0 accepts this login."""
     node, ann = site.node(DIGEST).start(), site.password('ann')
@@ -155,7 +154,6 @@ def test_a_server_without_sasl_refuses_each_login(site, serve, mechanism):
     expect_auth_failed(site, serve(None).port, someone(site, mechanism)[0])
 
 
-@pytest.mark.takes_turns(together=True)
 @pytest.mark.parametrize('offered, used', [(DIGEST, KERBEROS), (KERBEROS, DIGEST)])
 def test_another_mechanism_is_refused(site, serve, offered, used):
     expect_auth_failed(site, serve(offered).port, someone(site, used)[0])
@@ -269,7 +267,6 @@ def breakable(port):
         yield relay.port, broken
 
 
-@pytest.mark.takes_turns(together=True)
 @MECHANISMS
 def test_java_logs_in_again_and_its_watches_on_protected_znodes_fire(site, serve, mechanism):
     server, identity = serve(mechanism), someone(site, mechanism)[0]

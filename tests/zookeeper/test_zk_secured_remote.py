@@ -22,8 +22,7 @@ def site(module_path):
             yield made
 
 
-@pytest.mark.takes_turns(together=True)
-@pytest.mark.parametrize('kind', ['curlew', 'zookeeper'])
+@pytest.mark.parametrize('kind', ['curlew', pytest.param('zookeeper', marks=pytest.mark.long)])
 def test_both_ports_serve_remote_clients(site, kind):
     server = (site.zookeeper(KERBEROS, client_auth='need') if kind == 'zookeeper' else
               site.node(KERBEROS, client_auth='need', options=['--zookeeper-plain', 'all'])).start()

@@ -116,7 +116,6 @@ def test_nothing_happens_until_the_last_host_is_armed_and_the_newest_files_win(s
     assert not any((node.directory / 'take-over').exists() for node in site.cluster)
 
 
-@pytest.mark.takes_turns
 def test_a_refusal_after_the_stop_frees_all_ports_and_a_second_attempt_has_the_later_writes(site):
     site.arm()
     site.wait_until_armed()
@@ -137,7 +136,6 @@ def test_a_refusal_after_the_stop_frees_all_ports_and_a_second_attempt_has_the_l
     assert value(site, '/later') == 'written after the return'
 
 
-@pytest.mark.takes_turns
 def test_a_pledged_node_that_missed_the_end_joins_after_its_restart_or_says_why_not(site):
     site.arm()
     site.wait_until_armed()
@@ -163,7 +161,6 @@ def test_a_pledged_node_that_missed_the_end_joins_after_its_restart_or_says_why_
     site.wait_status(3, 'another node may have taken over, but does not answer')
 
 
-@pytest.mark.takes_turns
 def test_adopt_on_a_host_with_a_new_disk_yields_to_the_nodes_that_took_over(site):
     site.arm()
     site.wait_until_armed()
@@ -203,7 +200,6 @@ def test_a_node_with_another_port_or_address_takes_nothing_over(site, listen):
     site.wait_status(1, 'lacks the client port or address')
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('site', [1], indirect=True)
 def test_files_that_lack_the_writes_of_the_running_server_are_not_taken_over(site):
     server = site.zookeepers[1]
@@ -222,7 +218,6 @@ def test_files_that_lack_the_writes_of_the_running_server_are_not_taken_over(sit
     site.wait_until_armed()
 
 
-@pytest.mark.takes_turns
 def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     site.arm(1, 2)
     site.wait_status(1, 'node 3 ')
@@ -253,7 +248,6 @@ def test_adopt_replaces_the_order_if_a_host_is_dead(site, tmp_path):
     site.wait_status(2, 'but ZooKeeper has served since adopt')
 
 
-@pytest.mark.takes_turns
 @pytest.mark.parametrize('site', [1], indirect=True)
 def test_a_second_node_beside_a_replaced_server_offers_no_way_back(site, tmp_path):
     site.arm()

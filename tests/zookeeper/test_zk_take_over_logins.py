@@ -20,8 +20,6 @@ from harness.zookeeper.secured import CREATOR, DIGEST, KERBEROS, PASSWORDS, Iden
 from harness.zookeeper.takeover import Takeover
 from harness.zookeeper.zk_files import Server
 
-pytestmark = pytest.mark.takes_turns
-
 
 @pytest.fixture(scope='module')
 def site(tmp_path_factory):

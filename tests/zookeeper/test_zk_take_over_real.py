@@ -60,7 +60,6 @@ def finish(site, rng):
     site.stop_zookeeper()
 
 
-@pytest.mark.takes_turns
 def test_takeover_in_any_order_keeps_every_write_session_and_lock(tmp_path, seed):
     rng = random.Random(seed)
     zookeepers = ensemble.ensemble(tmp_path, 3, options=ensemble.QUICK, tickTime=500, maxSessionTimeout=40000, preAllocSize=1024)

@@ -158,7 +158,6 @@ def test_adopt_by_hand_needs_the_options_and_the_log_directory_of_the_armed_node
     assert adopt(tmp_path / 'data', '--log-dir', tmp_path / 'logs', '--data-dir', target, *logins).summary[1] == 1
 
 
-@pytest.mark.takes_turns
 def test_the_service_must_be_able_to_read_the_secrets(site, machine):
     keys, drop_in = machine.root / 'etc/default/keys', machine.root / 'run/keys.conf'
     keys.mkdir(0o700)
@@ -196,7 +195,6 @@ def add_lines(server, *lines):
         file.write(''.join(f'\n{line}' for line in lines))
 
 
-@pytest.mark.takes_turns
 def test_nodes_with_other_logins_do_not_take_over(site, tmp_path):
     with fake_servers(tmp_path, 2) as hosts:
         add_lines(hosts.zookeepers[1], f'{REQUIRED}=true')
@@ -229,7 +227,6 @@ def test_a_login_that_is_required_after_arming_stops_the_takeover(tmp_path):
         hosts.wait_until_all_vote()
 
 
-@pytest.mark.takes_turns
 def test_the_node_waits_for_both_ports(site, tmp_path):
     with fake_servers(tmp_path, 1) as hosts, socket.create_server(('127.0.0.1', 0)) as secure:
         port = secure.getsockname()[1]

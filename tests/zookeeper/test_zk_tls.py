@@ -46,7 +46,6 @@ def test_remote_clients_without_tls_get_only_four_letter_commands(daemon, tmp_pa
     node.stop()
 
 
-@pytest.mark.takes_turns
 def test_a_client_that_pings_but_reads_nothing_keeps_its_session(daemon, start):
     """The node must read the pings while its replies fill the socket."""
     files, timeout_ms = daemon.authority.parent, round(leisure(1000))
