@@ -228,7 +228,7 @@ def test_a_login_that_is_required_after_arming_stops_the_takeover(tmp_path):
 
 
 def test_the_node_waits_for_both_ports(site, tmp_path):
-    with fake_servers(tmp_path, 1) as hosts, socket.create_server(('127.0.0.1', 0)) as secure:
+    with fake_servers(tmp_path, 1) as hosts, socket.create_server(('127.0.0.1', ensemble.free_ports(1)[0])) as secure:
         port = secure.getsockname()[1]
         allow_errors(hosts, 'another program')
         add_lines(hosts.zookeepers[1], f'secureClientPort={port}', 'secureClientPortAddress=127.0.0.1')

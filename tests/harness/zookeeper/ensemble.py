@@ -67,18 +67,24 @@ def class_path(version=None):
 
 # Tests adopt the ensembles of tests/zookeeper/old_files, which fails while one of their election ports is open.
 OLD_ELECTION_PORTS = {24078, 24079, 24080, 26997, 26998, 26999}
+PORT_BLOCK = 10  # ports per reservation
+reservations = []
 
 
 def free_ports(count):
     """Returns consecutive free ports. They are below the ephemeral range, so the kernel does not hand them out
-    before the server binds them."""
+    before the server binds them. Until this process ends, no other test gets them from this function, even while their
+    server is down."""
     while True:
-        first = random.SystemRandom().randrange(20000, 32000)
+        first = random.SystemRandom().randrange(20000, 32000, PORT_BLOCK)
         if OLD_ELECTION_PORTS.intersection(range(first, first + count)):
             continue
         with contextlib.suppress(OSError), contextlib.ExitStack() as held:
+            for block in range(first, first + count, PORT_BLOCK):
+                held.enter_context(socket.socket(socket.AF_UNIX)).bind(f'\0curlew-test-ports-{block}')
             for port in range(first, first + count):
-                held.enter_context(socket.create_server(('127.0.0.1', port)))
+                socket.create_server(('127.0.0.1', port)).close()
+            reservations.append(held.pop_all())
             return list(range(first, first + count))
 
 
