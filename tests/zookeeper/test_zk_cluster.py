@@ -42,7 +42,7 @@ def test_session_moves_when_its_node_is_killed(cluster, connect):
 def test_applied_writes_are_a_prefix_of_those_sent(cluster, connect):
     """A client loses its node in the middle of many pipelined writes. The applied writes must have no gaps."""
     leader = cluster.leader().number
-    client = connect(hosts=cluster.nodes[leader].listen, timeout=4)
+    client = connect(hosts=cluster.nodes[leader].listen, timeout=40)  # if a stall made it reconnect, kazoo itself would leave a gap
     client.create('/log')
     sent = [client.create_async(f'/log/{i:05}') for i in range(3000)]
     sent[100].get(timeout=patience(10))
