@@ -39,7 +39,7 @@ def test_examples_for_moving_data_work(connect, tmp_path):
     shell = Shell(tmp_path, environment(PATH=f'{tmp_path}:{os.environ["PATH"]}', HOME=str(tmp_path)))
 
     def there(text):
-        return text.replace(':2180', f':{old.port}').replace(':2181', f':{new.port}')
+        return re.sub(':218[01]', lambda found: f':{old.port}' if found[0] == ':2180' else f':{new.port}', text)
 
     steps = examples(re.sub('^   (?=[^ ])', '', section(GUIDE, 'Move your data'), flags=re.M))
     assert len(steps) == 3
