@@ -10,6 +10,7 @@ import pytest
 
 from harness.node import binary, environment
 from harness.pace import patience
+from harness.processes import is_suspended
 
 LOST = 'this node holds writes that the other nodes have lost'
 
@@ -37,6 +38,7 @@ def outgrow_journals(node):
 def copy_running(node, to):
     """Copies the directory of a running node, like a snapshot of its volume."""
     node.pause()
+    node.cluster.wait(lambda: is_suspended(node.process.pid), 'the suspension')  # until then it can rename a spare segment
     shutil.copytree(node.directory, to, ignore=shutil.ignore_patterns('live'))
     node.resume()
 
