@@ -36,9 +36,11 @@ def enter(nodes, url, count):
 
 
 def next_event(entry):
-    while not (line := entry.line()).strip():
-        pass
-    return json.loads(line)
+    """Skips heartbeats, which a client gets once it has waited for five seconds."""
+    limit = time.monotonic() + patience(20)
+    while (event := json.loads(entry.line()))['event'] == 'heartbeat':
+        assert time.monotonic() < limit, 'nothing but heartbeats'
+    return event
 
 
 def wait_for_slot(entry):
