@@ -76,14 +76,14 @@ def grant(trio, user, grants):
     return reply.json.get('token')
 
 
-def requests_of(client, path):
+def requests_of(client, path, headers=None):
     """Sends each kind of request that needs rights, and yields the replies."""
-    yield client.get(path, BRIEFLY)
-    yield client.get(path, BRIEFLY, consistency='local')
-    yield client.put(path, 'x', BRIEFLY)
-    yield client.put(path, 'x' * 100000, BRIEFLY)
-    yield client.multi({'op': 'set', 'path': path, 'data': 'x'}, headers=BRIEFLY)
-    yield client.request('GET', '/v1/locks', headers=BRIEFLY)
+    yield client.get(path, headers)
+    yield client.get(path, headers, consistency='local')
+    yield client.put(path, 'x', headers)
+    yield client.put(path, 'x' * 100000, headers)
+    yield client.multi({'op': 'set', 'path': path, 'data': 'x'}, headers=headers)
+    yield client.request('GET', '/v1/locks', headers=headers)
 
 
 @pytest.mark.parametrize('user', ['anonymous', 'known', 'new'])
@@ -93,7 +93,7 @@ def test_a_node_that_has_missed_a_grant_does_not_refuse(trio, user):
     expect(trio.client(3).put(path), 201)
     with third_behind(trio, lambda: tokens.append(grant(trio, user, {path: 'write'}))):
         token = None if user == 'anonymous' else tokens[0] or tokens[1]
-        for reply in requests_of(trio.client(3, token=token), path):
+        for reply in requests_of(trio.client(3, token=token), path, BRIEFLY):
             assert expect(reply, 503).json['retryable']
         with pytest.raises(ConnectionError):  # an EventSource retries only if there is no reply
             Stream(trio[3].port, path, headers={**BRIEFLY, **trio.client(3, token=token).credential})

@@ -371,8 +371,8 @@ def test_slow_uploads_and_readers_that_make_progress_are_served(impatient):
             body += download.read1()
             time.sleep(TIMEOUT_S / 8)
         upload.send(b'')
+        assert body + download.read() == VALUE  # first, because it must not pause while the upload waits for the disk
         expect(upload.response(), 201)
-        assert body + download.read() == VALUE
 
 
 def test_data_that_arrives_while_a_node_is_stopped_does_not_time_out(impatient):
