@@ -11,6 +11,7 @@ import time
 import pytest
 
 from harness.client import Client, expect
+from harness.exposition import families
 from harness.pace import leisure, patience
 from harness.sessions import Session, listed, open_raw, session_in_time, wait_gone
 from harness.streams import Stream
@@ -428,7 +429,8 @@ def test_any_request_with_the_credential_renews(api, top, kind):
             session.asked = asked
             time.sleep(session.timeout_s / 5)
         assert api.stat(top + '/e') is not None
-    session, _ = session_in_time(api, 1000, outlast)
+    timeout_ms = 2000 if kind in ('write', 'refused') else 1000  # the client is silent while it waits for the disk
+    session, _ = session_in_time(api, timeout_ms, outlast)
     expect(session.close(), 204)
 
 
@@ -488,6 +490,13 @@ def test_a_restart_gives_sessions_their_full_timeout_again(start, end):
     api.close()
 
 
+def longest_flush_s(api):
+    """Returns the bound of the histogram's bucket that holds the node's slowest flush."""
+    flushes = families(api.request('GET', '/metrics').body.decode())['curlew_wal_fsync_duration_seconds']
+    (labels, total), = flushes.counts().items()
+    return min(bound for bound, count in flushes.buckets(labels) if count == total)
+
+
 @pytest.mark.optimised
 def test_sessions_that_expire_together_do_not_delay_writes(start):
     """2,000 sessions expire at about the same time, while another client writes."""
@@ -520,7 +529,7 @@ def test_sessions_that_expire_together_do_not_delay_writes(start):
             assert expect(api.request('GET', '/v1/sessions'), 200).json['sessions'] == []
         finally:
             stop.set()
-        assert writing.result() <= patience(1)
+        assert writing.result() <= patience(1) + longest_flush_s(api)
     api.close()
 
 
