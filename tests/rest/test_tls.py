@@ -16,7 +16,7 @@ import pytest
 from harness.certificates import make_authority, make_certificate, make_client
 from harness.client import Client, Wire, expect
 from harness.closed import Closed
-from harness.exposition import POLLS, gauge
+from harness.exposition import POLLS, families, gauge, value
 from harness.loopback import own_address
 from harness.node import Daemon
 from harness.pace import patience
@@ -334,7 +334,9 @@ def test_silent_handshakes_time_out_and_delay_no_other_client(daemon, api, secur
 
 
 def test_handshakes_count_as_connections_until_they_end(files, start):
-    daemon = start(*options(files), '--max-connections', 10, '--request-timeout', '4s')
+    daemon = start(*options(files), '--max-connections', 11, '--request-timeout', '4s')
+    first = Client(daemon.port)  # stays open, because a closed connection frees its slot at an unknown time
+    wait_until(lambda: value(families(first.request('GET', '/metrics').body.decode()), 'curlew_connections') == 1)
     silent = [Wire(daemon.port, b'\x16\x03\x01\x02\x00\x01') for _ in range(10)]
 
     def status():
@@ -345,6 +347,7 @@ def test_handshakes_count_as_connections_until_they_end(files, start):
 
     assert status() == 503
     wait_until(lambda: status() == 200, what='room')
+    first.close()
     for wire in silent:
         wire.socket.close()
 
