@@ -139,7 +139,7 @@ def test_long_names_show_their_ends_and_the_tree_can_be_widened(api, top, look):
 def test_a_narrow_window_reaches_every_child(api, top, look):
     expect(api.multi(*[{'op': 'create', 'path': f'{top}/Device-', 'sequential': True}] * 1000), 200)
     tab = look(top, width=560)
-    tab.wait(has('[aria-setsize="1000"]'))
+    tab.wait(has('[aria-setsize="1000"]') + ' && ' + shows('nodes agree'))  # the status line pushes the tree down
     assert tab.run(f'{has("#go")}.offsetWidth > 50 && document.documentElement.scrollWidth <= innerWidth')
     click(tab, has('.filter input'))
     tab.type('device-0000000999')
