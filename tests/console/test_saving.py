@@ -3,6 +3,7 @@
 import json
 
 from harness.client import expect
+from harness.wait import wait_until
 from .hands import button, has, hold, shows, write
 
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': 'oncall'}
@@ -183,8 +184,8 @@ def test_a_late_save_does_not_navigate_back_to_its_znode(api, top, look):
     tab.press('e')
     write(tab, 'kept')
     tab.run('release()')
+    wait_until(lambda: api.data(top) == b'mine', what='the late save')
     tab.run('new Promise((done) => setTimeout(done, 500))')
-    assert api.data(top) == b'mine'
     assert tab.run('location.hash') == f'#{top}/other'
     assert tab.run(f'{has("textarea.field")}?.value') == 'kept'
 
