@@ -155,8 +155,8 @@ def test_the_value_of_a_holder_is_always_shown_as_text(api, top, look):
 def test_read_only_mode_offers_no_changes(api, top, look):
     tab = look(top)
     tab.wait(shows('New child'))
-    tab.run('localStorage.changes = "off"; location.reload()')
-    tab.wait(shows('Version 0') + ' && !' + shows('New child'))
+    tab.run('localStorage.changes = "off"; self.old = true; location.reload()')
+    tab.wait('!self.old && ' + shows('Version 0') + ' && !' + shows('New child'))
     for key in ('e', 'Tab'):  # a shortcut key waits for a second letter; Tab ends that wait
         tab.press(key)
     tab.run('import("./edit.js").then(() => new Promise((done) => setTimeout(done)))')
@@ -304,8 +304,8 @@ def test_a_screen_that_loads_late_does_not_replace_the_current_one(look):
         note(method, parameters)
     tab.note = keep
     tab.call('Fetch.enable', patterns=[{'urlPattern': '*/events.js'}])
-    tab.run('location.reload()')
-    tab.wait(shows('Happening now'))
+    tab.run('self.old = true; location.reload()')
+    tab.wait('!self.old && ' + shows('Happening now'))
     tab.run('location.hash = "#events"')
     tab.run('location.hash = "#sessions"')
     tab.wait(shows('Open: '))
