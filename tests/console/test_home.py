@@ -41,7 +41,9 @@ def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, 
     expect(api.put('/config/report/limits', limits(), parents=True), 201)
     expect(api.put('/config/report/limits', limits(backoff_ms=250)), 200)
     for i in range(30):
-        expect(api.request('DELETE', f'/v1/locks/jobs/nightly-report?token={take(api, "/jobs/nightly-report")}'), 204)
+        token = take(api, '/jobs/nightly-report')
+        time.sleep(0.002)  # the page leaves out a usual time of 0 ms
+        expect(api.request('DELETE', f'/v1/locks/jobs/nightly-report?token={token}'), 204)
         api.put('/services/heartbeat', str(i), parents=True)
         expect(api.post('/queue/job-', sequential=True, parents=True), 201)
     take(api, '/jobs/nightly-report', '{"host":"etl-7","pid":4711}')
