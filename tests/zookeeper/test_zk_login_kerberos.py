@@ -75,7 +75,7 @@ def test_ticket_alone_proves_nothing(daemon, hbase):
 def test_damaged_tokens_are_refused(daemon, hbase):
     for length in range(1, len(Login(daemon.port, hbase).token), 37):
         login = Login(daemon.port, hbase)
-        assert_refused(login, text(login.token[:length]))
+        assert_refused(login, text(login.token[:-1][:length]))
     login = Login(daemon.port, hbase)
     while login.send_token().take_reply() and not login.sasl.complete:
         pass

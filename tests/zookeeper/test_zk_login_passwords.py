@@ -121,7 +121,7 @@ def test_damaged_responses_are_refused(daemon):
     earlier = challenged(daemon).token
     for length in range(0, len(earlier) - 1, 9):
         login = challenged(daemon)
-        assert_refused(login, text(login.token[:length]))
+        assert_refused(login, text(login.token[:-1][:length]))  # its random nonce can be shorter than the earlier one
     for body in text(earlier), text(b'x' * 5000), text(b'x' * 70000), text(None), integer(10) + b'short', b'':
         assert_refused(challenged(daemon), body)
 
