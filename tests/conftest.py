@@ -3,6 +3,7 @@
 single nodes."""
 import contextlib
 import os
+import random
 import shutil
 import signal
 import threading
@@ -41,6 +42,7 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_runtest_setup(item):
+    random.seed(f'{os.environ.get("CURLEW_SEED", 1)} {item.name}')  # libraries draw from it, such as kazoo and puresasl
     for mark in item.iter_markers('needs'):
         need(*mark.args)
 
