@@ -1210,15 +1210,19 @@ class Lease extends Writer {
 		 * @readonly
 		 */
 		this.fence = entry.subject.kind === 'lock' ? Number(entry.id) : null;
+		/**
+		 * Aborts when the lease ends. Its `reason` is the error.
+		 * @readonly
+		 */
+		this.signal = entry.signal;
+		// A getter of the class would be missing in a copy, and would throw behind a Proxy, such as Vue's.
+		Object.defineProperty(this, 'signal', {get() {
+			entry.checkDeadline();
+			return entry.signal;
+		}});
 	}
 
 	get held() { return this.#entry.alive; }
-
-	/** Aborts when the lease ends. Its `reason` is the error. */
-	get signal() {
-		this.#entry.checkDeadline();
-		return this.#entry.signal;
-	}
 
 	/** Frees the lock or ends the session. Never rejects. */
 	async close() {

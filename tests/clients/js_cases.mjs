@@ -51,6 +51,11 @@ const cases = {
 		assert.equal(namesOf(client.watch(root).getSnapshot()), 'error members state znodes');
 	},
 
+	async a_copy_and_a_proxy_of_a_lease_have_its_signal() {
+		const lock = await client.lock(root);
+		for (const view of [{...lock}, new Proxy(lock, {})]) assert.equal(view.signal, lock.signal);
+	},
+
 	async a_problem_with_the_token_is_named() {
 		const failing = new Client(url, {timeoutMs: 500, token: () => { throw new Error('no vault'); }});
 		await assert.rejects(failing.get(root), /the function for the token has failed: no vault/);
