@@ -29,10 +29,10 @@ def connect(node, program, tmp_path):
 
 
 def test_entries_stay_beyond_their_timeout_and_through_a_restart(connect, node, api, top):
-    holder = Holder(connect(timeout=LEASE_S), api, top)
+    holder = Holder(connect(timeout=2 * LEASE_S), api, top)  # the restart must fit between a renewal and the deadline
     assert node.terminate() == 0
     node.start()
-    outlast(LEASE_S)
+    outlast(2 * LEASE_S)
     holder.assert_kept()
 
 
