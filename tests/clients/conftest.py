@@ -7,7 +7,6 @@ import pytest
 
 from harness.cluster import ROOT_TOKEN, Cluster
 from harness.needs import need
-from harness.node import Daemon
 from harness.pace import patience
 from .driver import LANGUAGES, Driver
 from .network import Network
@@ -23,11 +22,9 @@ def trio(module_path):
 
 
 @pytest.fixture(scope='module')
-def url(module_path):
+def url(daemon):
     """A single node without tokens."""
-    node = Daemon(module_path / 'data').start()
-    yield f'http://127.0.0.1:{node.port}'
-    node.stop()
+    return f'http://127.0.0.1:{daemon.port}'
 
 
 @pytest.fixture

@@ -99,6 +99,14 @@ def test_a_quiet_worker_and_its_replacement_follow_changes_without_threads(node,
         assert host.ask('flag') == ['live', 'newer']
 
 
+@needs('uwsgi_python3')
+@pytest.mark.parametrize('options, warnings', [('', 1), (' --enable-threads --lazy-apps', 0)])
+def test_a_lock_at_import_gives_a_warning_whose_advice_works(node, api, capfd, options, warnings):
+    with Host(UWSGI.replace('wsgi_app', 'locking_app') + '1' + options, node):
+        wait_until(lambda: api.data('/flag') == b'imported', what='the import')
+    assert capfd.readouterr().err.count('close this lock before the import ends') == warnings
+
+
 @needs('aiohttp', 'gunicorn')
 def test_the_handlers_of_an_asyncio_server_take_turns(node, api):
     with Host(GUNICORN + '--workers 2 --worker-class aiohttp.GunicornWebWorker aiohttp_app', node) as host:

@@ -4,8 +4,8 @@ import re
 
 from harness.client import expect
 from harness.wait import wait_until
-from .entries import LEASE_S, NEVER_S, Holder, outlast
-from .network import renewal
+from .entries import LEASE_S, NEVER_S, Holder, entries, outlast
+from .network import holding, problem, renewal
 
 
 def warning(client, text):
@@ -49,3 +49,11 @@ def test_a_token_that_has_ended_is_logged(connect, api, top):
     expect(api.request('DELETE', f'/v1/users{top}'), 204)
     for text in ('the watch is refused', 'the lock has ended'):
         assert 'token' in warning(client, f'{top}: {text}')
+
+
+def test_a_member_that_cannot_join_again_is_logged(connect, network, api, top):
+    client = connect(network.urls[:1], timeout=NEVER_S)
+    client.join(top, 'a:1')
+    network.inject(holding, answer=problem(403, 'no-auth', 'no grant'))
+    expect(api.request('DELETE', f'/v1/groups{top}?token={entries(api, top)[0]}'), 204)
+    assert 'no grant' in warning(client, f'cannot join {top} again')
