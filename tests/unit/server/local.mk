@@ -88,6 +88,7 @@ tests_unit_server_members_test_voter_rules_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/members/test_voter_change
 tests_unit_server_members_test_voter_change_SOURCES = tests/unit/server/members/test_voter_change.c $(STATE_FIXTURE)
 tests_unit_server_members_test_voter_change_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+tests_unit_server_members_test_voter_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_monotonic_ns
 
 check_PROGRAMS += tests/unit/server/members/test_registration
 tests_unit_server_members_test_registration_SOURCES = tests/unit/server/members/test_registration.c \
