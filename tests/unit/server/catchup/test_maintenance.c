@@ -654,6 +654,7 @@ static void accepted_checkpoint_outlives_the_one_installed_before(void **context
 static void obsolete_received_checkpoint_is_removed(void **context)
 {
     const struct checkpoint_info third = {.position = {.applied = THIRD}, .received = true};
+    atomic_store(&is_writing, true);
     struct keeping keeping = keeping_begin(*context);
 
     while (!atomic_load(&shrinking.begun))
@@ -661,6 +662,7 @@ static void obsolete_received_checkpoint_is_removed(void **context)
     go_on_from(keeping.maintenance, THIRD);
     maintenance_keep(keeping.maintenance, FIRST);
     maintenance_installed(keeping.maintenance, &third);
+    atomic_store(&is_writing, false);
     while (maintenance_newest(keeping.maintenance) != THIRD)
         sched_yield();
     maintenance_stop(keeping.maintenance);
@@ -673,9 +675,11 @@ static void obsolete_received_checkpoint_is_removed(void **context)
 static void core_does_not_wait_for_a_removal(void **context)
 {
     atomic_store(&removal.waits, true);
+    atomic_store(&is_writing, true);
     struct keeping keeping = keeping_begin(*context);
 
     maintenance_keep(keeping.maintenance, THIRD);
+    atomic_store(&is_writing, false);
     while (!atomic_load(&removal.begun))
         sched_yield();
     assert_true(maintenance_begin_install(keeping.maintenance, THIRD));
