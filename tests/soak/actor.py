@@ -33,7 +33,7 @@ class Actor(threading.Thread):
                 if self.step():
                     self.diary.successes[self.name] += 1
             except Failed as failure:
-                self.diary.failure(self, failure, began, self.excuses)
+                self.diary.failure(self, failure, began - failure.late_s, self.excuses)
             except Exception as error:  # noqa: B902 each one is a finding
                 self.diary.finding(f'{self.name}: {error if isinstance(error, AssertionError) else traceback.format_exc()}')
 

@@ -24,9 +24,10 @@ END_S = patience(120)  # a program that runs for longer hangs
 
 
 class Failed(Exception):
-    def __init__(self, outcome, text):
+    def __init__(self, outcome, text, late_s=0):
+        """Its cause may have ended `late_s` before the request began."""
         super().__init__(f'{outcome}: {str(text).strip()[:400]}')
-        self.outcome, self.text = outcome, str(text)
+        self.outcome, self.text, self.late_s = outcome, str(text), late_s
 
 
 class Tool:

@@ -9,6 +9,7 @@ from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.retry import KazooRetry, RetryFailedError
 
 from harness.checkers.history import NOT_APPLIED, UNKNOWN
+from harness.pace import leisure
 from harness.wait import wait_until
 
 from .diary import DOWN, TIMEOUT_S
@@ -16,6 +17,7 @@ from .tools import END_S, WAIT_S, Failed, Tool
 
 INTERRUPTED = (exceptions.ConnectionLoss, exceptions.SessionExpiredError, exceptions.OperationTimeoutError, KazooTimeoutError, RetryFailedError)
 REFUSED = (exceptions.SystemZookeeperError, exceptions.NotReadOnlyCallError)
+RECONNECT_S = leisure(2)  # once its node is back, kazoo connects to learn of an expiry, and again for a new session
 
 
 @contextlib.contextmanager
@@ -23,7 +25,7 @@ def outcomes():
     try:
         yield
     except INTERRUPTED as error:
-        raise Failed(UNKNOWN, repr(error)) from None
+        raise Failed(UNKNOWN, repr(error), RECONNECT_S if isinstance(error, exceptions.SessionExpiredError) else 0) from None
     except REFUSED as error:
         raise Failed(NOT_APPLIED, repr(error)) from None
 
