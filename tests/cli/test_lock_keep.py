@@ -75,10 +75,10 @@ def test_a_job_that_ends_just_after_a_renewal_frees_the_lock_on_time(curlew, rel
 
 
 def test_a_longer_job_holds_the_lock_until_it_ends(curlew, top):
-    keep_s = leisure(3)
+    keep_s = max(6, leisure(3))  # a renewal is written to the disk, and may take a fifth of this
     process = curlew.start('lock', '--keep', ms(keep_s), top, '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
-    assert curlew.run('lock', '-w', ms(2 * keep_s + 1), top, 'true').returncode == 1
+    assert curlew.run('lock', '-w', ms(1.5 * keep_s + 2), top, 'true').returncode == 1  # longer than the first renewal lasts
     assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
     assert is_free(curlew, top)
 
