@@ -81,7 +81,7 @@ class Writer(threading.Thread):
             own.singles[name] = reply.zxid
 
     def _remove(self, api, own):
-        if len(own.singles) % 3:
+        if not own.singles or len(own.singles) % 3:
             return
         name = next(iter(own.singles))
         own.pending = ('delete', name)
