@@ -198,10 +198,11 @@ def test_an_old_node_that_receives_the_switch_drops_out_and_loses_nothing(start)
         node.expected_faults = REFUSALS + '|the live state could not be changed|the database could not be updated'
     late.resume()
     cluster.wait(lambda: not late.alive() or 'does not know format 20' in late.log_file.read_text(), 'the old node is out')
-    if not late.alive():
+    late.process.terminate()  # it can also exit by itself after that line of its log
+    if late.process.wait(patience(30)) != 0:
         assert late.process.returncode == 71
         assert 'has format version 20 of the state' in fails_to_start(late, old())
-        late.process = None  # this exit was expected
+    late.process = None  # this exit was expected
     restart(late, new())
     has_switched(late)
 
