@@ -3,7 +3,8 @@
 import json
 
 import pytest
-from kazoo.exceptions import AuthFailedError, InvalidACLError
+from kazoo.exceptions import InvalidACLError
+from kazoo.protocol.states import KeeperState
 from kazoo.security import CREATOR_ALL_ACL
 
 from harness.client import expect
@@ -26,8 +27,10 @@ def test_no_command_has_proven_names_or_logins_before_the_switch(tmp_path):
             cluster.wait(lambda: last.status()['upgrade']['format'] == 19, 'the new cluster has switched')
             root = cluster.client(1, token=root_token(first))
             expect(root.request('PUT', '/v1/users/ops', USER), 409, 'upgrade-unfinished')
-            with pytest.raises(AuthFailedError):
-                site.connect(first.listen, site.password('ann')).create('/refused')
+            refused, states = site.kazoo(first.listen, site.password('ann')), []
+            refused.add_listener(lambda _: states.append(refused.client_state))
+            refused.start_async()  # start() takes a quick refusal for a timeout
+            cluster.wait(lambda: KeeperState.AUTH_FAILED in states, 'the login is refused')
             certified = site.connect(first.listen, site.certificate('CN=web'))
             with pytest.raises(InvalidACLError):
                 certified.create('/refused', b'', CREATOR_ALL_ACL)
