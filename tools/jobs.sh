@@ -105,7 +105,7 @@ cluster_tests() {
 # soak [MINUTES] [--seed N]: its processes end with their namespace, however it ends.
 soak() {
     as_root unshare --pid --fork --kill-child --mount-proc env "PYTHONPATH=$PWD/tests" "CURLEWD=${CURLEWD:-$PWD/build/curlewd}" \
-        ${TESTS_SLOWNESS:+"TESTS_SLOWNESS=$TESTS_SLOWNESS"} "$python" -B -m soak "$@"
+        "TESTS_SLOWNESS=$("$python" tests/harness/pace.py --soak)" "$python" -B -m soak "$@"
 }
 
 soak_if_root() {

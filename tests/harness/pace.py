@@ -2,9 +2,11 @@
 """Measures how slow this machine is. Tests state their times for an idle machine with two cores, and waits scale
 them by the slowness. It affects only timing, never what counts as correct."""
 import os
+import sys
 import time
 
 QUIET_S = 0.0025  # duration of one piece of work on an idle machine
+SOAK_QUIET_S = 0.0012  # the soak's floods fill two cores of this speed
 LOOK_S = 1
 MOST = 12
 VARIABLE = 'TESTS_SLOWNESS'
@@ -21,7 +23,7 @@ def runnable():
         return int(load.read().split()[3].partition('/')[0])
 
 
-def measure():
+def measure(quiet_s=QUIET_S):
     """Returns the larger of two figures: how many times longer a fixed piece of work takes than on an idle machine,
     and the runnable processes per processor. The load average is not used, because it counts processes that ended a
     minute ago."""
@@ -30,7 +32,7 @@ def measure():
         sum(range(100000))
         processes += runnable()
         pieces += 1
-    now = (time.monotonic() - began) / pieces / QUIET_S
+    now = (time.monotonic() - began) / pieces / quiet_s
     return max(1, now, processes / pieces / os.cpu_count())
 
 
@@ -54,4 +56,4 @@ def leisure(seconds):
 
 
 if __name__ == '__main__':
-    print(slowness())
+    print(max(slowness(), round(min(measure(SOAK_QUIET_S), MOST), 1)) if '--soak' in sys.argv else slowness())
