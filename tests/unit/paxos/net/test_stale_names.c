@@ -46,10 +46,16 @@ static void add(struct party *party, uint16_t node, uint16_t other, const char *
     party_tell(party, node);
 }
 
+// The node at 127.0.0.1 chooses the shared port, because other programs use many ports there.
 static void start(struct party *party, const char *two, const char *three)
 {
-    start_alone(party, 2, two, 0);
-    start_alone(party, 3, three, party->members[2].self.port);
+    if (strcmp(two, "127.0.0.1") == 0) {
+        start_alone(party, 2, two, 0);
+        start_alone(party, 3, three, party->members[2].self.port);
+    } else {
+        start_alone(party, 3, three, 0);
+        start_alone(party, 2, two, party->members[3].self.port);
+    }
     start_alone(party, 1, "127.0.0.1", 0);
     add(party, 1, 2, "two.example");
     add(party, 1, 3, three);
