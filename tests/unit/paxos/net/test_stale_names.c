@@ -72,7 +72,7 @@ static void a_stale_name_may_lead_to_a_node_that_refuses(void **state)
     WAIT_FOR(party, party_refusal(party, 1, 2)[0] != '\0');
     add(party, 2, 1, "127.0.0.1");
     WAIT_FOR(party, party_connected(party, 1, 2));
-    assert_string_equal(party_refusal(party, 1, 2), "");
+    WAIT_FOR(party, party_refusal(party, 1, 2)[0] == '\0'); // another channel can be refused later
 }
 
 // Node 3 does not know node 2, so it leaves the hello unanswered.
