@@ -71,8 +71,8 @@ def test_empty_node_gets_another_checkpoint_if_the_newest_is_damaged(make_cluste
         flip(newest, 1_000_000)
     lost.spawn()
     cluster.wait_ready()
-    assert lost.ask('GET', '/v1/znodes/n2?raw').body == VALUE
-    assert cluster.leader() is leader
+    for node in (lost, leader):  # the change of the voters causes an election, so any node may lead
+        assert node.ask('GET', '/v1/znodes/n2?raw').body == VALUE
 
 
 def test_node_with_a_damaged_identity_block_is_not_taken_for_an_older_copy(make_cluster):
