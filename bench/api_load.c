@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A closed-loop load generator for Curlew's HTTP API and etcd's gRPC API. It checks every reply and
-// event, and exits with status 1 at the first wrong one. It prints one line of JSON, which covers
-// neither the opening of connections nor the warm-up.
+// A load generator for Curlew's HTTP API and etcd's gRPC API. It checks every reply and event, and
+// exits with status 1 at the first wrong one. It prints one line of JSON, which covers neither the
+// opening of connections nor the warm-up.
 //
 // Usage: api_load http1|http2|grpc write|read|watch SERVERS CONNECTIONS CLIENTS SECONDS
 //
@@ -19,11 +19,17 @@
 //   TOKEN  the user's token
 //   QUERY  follows the path of Curlew's reads and writes, such as ?consistency=local
 //   PIDS   the servers' processes, separated by commas. `servers_s` is their processor time
+//   KEYS   makes the load a lasting one: it picks random keys among this many, which must exist. It
+//          has no warm-up, and also prints the replies in each second and the longest pause
+//   RATE   with KEYS: requests per second. Latency begins when a request is due, even if all
+//          clients are busy then. Without it, a client sends as soon as it has its reply
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/timerfd.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "bench/channel.h"
 #include "bench/figures.h"
@@ -63,7 +69,19 @@ static struct {
     size_t awaited; // replies, events and confirmations of watches
     uint64_t until_ns;
     struct figures figures;
+    size_t random_keys; // 0 unless the load is a lasting one
 } load;
+
+// The schedule of a load with a fixed rate.
+static struct {
+    size_t rate; // 0 if the load has none
+    int timer;
+    uint64_t period_ns;
+    uint64_t due_ns;                    // of the next request
+    struct exchange *idle[CLIENTS_MAX]; // a ring, so that all connections get their share
+    size_t idle_added;
+    size_t idle_taken;
+} pace;
 
 // ---- Protocol Buffers --------------------------------------------------------------------------
 
@@ -148,7 +166,8 @@ static void request(struct exchange *exchange)
         load.awaited += load.clients;
         key = HOT_KEY;
     } else {
-        snprintf(text, sizeof text, "/w/k%zu", load.sent % KEYS);
+        snprintf(text, sizeof text, "/w/k%zu",
+                 load.random_keys > 0 ? (size_t)random() % load.random_keys : load.sent % KEYS);
     }
     bytes_remove(&exchange->request, exchange->request.length);
     (load.grpc ? request_from_etcd : request_from_curlew)(exchange, key);
@@ -166,6 +185,8 @@ static void on_reply(struct exchange *exchange)
 
     if (exchange->status != 200 && exchange->status != 201)
         reject(exchange, "a request failed");
+    if (exchange->status == 201 && load.random_keys > 0)
+        reject(exchange, "a key did not exist");
     if (load.grpc && (exchange->grpc_status != 0 || !message_length(reply->data, reply->length)))
         reject(exchange, "a call failed");
     if (load.operation == READ && !has_value(reply->data, reply->length))
@@ -174,7 +195,10 @@ static void on_reply(struct exchange *exchange)
     if (load.operation == WATCH)
         return;
     figures_add(&load.figures, exchange->sent_ns);
-    if (now_ns() < load.until_ns || (load.operation == WRITE && load.sent < KEYS))
+    bool creating = load.operation == WRITE && load.random_keys == 0 && load.sent < KEYS;
+    if (pace.rate > 0)
+        pace.idle[pace.idle_added++ % CLIENTS_MAX] = exchange;
+    else if (now_ns() < load.until_ns || creating)
         request(exchange);
 }
 
@@ -298,17 +322,38 @@ static void watch_curlew(struct channel *channel, size_t watchers)
 
 // ---- The run -----------------------------------------------------------------------------------
 
-// Receives until nothing is awaited.
+static bool has_schedule(void)
+{
+    return pace.rate > 0 && pace.due_ns < load.until_ns;
+}
+
+static void send_due_requests(void)
+{
+    while (has_schedule() && pace.due_ns <= now_ns() && pace.idle_taken < pace.idle_added) {
+        struct exchange *exchange = pace.idle[pace.idle_taken++ % CLIENTS_MAX];
+        request(exchange);
+        exchange->sent_ns = pace.due_ns;
+        pace.due_ns += pace.period_ns;
+        channel_flush(exchange->channel);
+    }
+}
+
+// Receives until nothing is awaited or scheduled.
 static void finish(void)
 {
     struct epoll_event events[256];
     uint64_t limit_ns = now_ns();
 
     limit_ns = (limit_ns > load.until_ns ? limit_ns : load.until_ns) + SILENCE_S * 1000000000ull;
-    while (load.awaited > 0) {
+    while (load.awaited > 0 || has_schedule()) {
         int count = epoll_wait(load.epoll, events, 256, 1000);
-        for (int i = 0; i < count; i++)
-            channel_receive(events[i].data.ptr);
+        for (int i = 0; i < count; i++) {
+            if (events[i].data.ptr != NULL)
+                channel_receive(events[i].data.ptr);
+            else if (read(pace.timer, &(uint64_t){0}, sizeof(uint64_t)) < 0)
+                die("read of the timer");
+        }
+        send_due_requests();
         if (now_ns() > limit_ns)
             fail("%zu replies or events are missing after %d s", load.awaited, SILENCE_S);
     }
@@ -324,6 +369,28 @@ static void run(double seconds)
             channel_flush(load.requests[i].channel);
         finish();
     } while (now_ns() < load.until_ns);
+}
+
+static struct timespec timespec_of(uint64_t ns)
+{
+    return (struct timespec){(time_t)(ns / 1000000000), (long)(ns % 1000000000)};
+}
+
+static void run_at_rate(double seconds)
+{
+    pace.period_ns = 1000000000 / pace.rate;
+    pace.due_ns = now_ns();
+    load.until_ns = pace.due_ns + (uint64_t)(seconds * 1e9);
+    for (size_t i = 0; i < load.request_count; i++)
+        pace.idle[pace.idle_added++] = &load.requests[i];
+
+    struct itimerspec times = {timespec_of(pace.period_ns), timespec_of(pace.due_ns)};
+    struct epoll_event event = {.events = EPOLLIN};
+    pace.timer = timerfd_create(CLOCK_MONOTONIC, 0);
+    if (timerfd_settime(pace.timer, TFD_TIMER_ABSTIME, &times, NULL) != 0 ||
+        epoll_ctl(load.epoll, EPOLL_CTL_ADD, pace.timer, &event) != 0)
+        die("timer");
+    finish();
 }
 
 static void open_all(const struct sockaddr_in *servers, size_t server_count)
@@ -373,6 +440,8 @@ static void take_environment(void)
     const char *(*header)[2] = load.options.headers;
 
     load.options.tls = number_from("TLS", 1) != 0;
+    load.random_keys = number_from("KEYS", 0);
+    pace.rate = number_from("RATE", 0);
     load.query = query != NULL ? query : "";
     if (load.grpc) {
         memcpy(header++, (const char *[]){"content-type", "application/grpc"}, sizeof *header);
@@ -416,20 +485,26 @@ int main(int argc, char **argv)
     load.clients = strtoul(argv[5], NULL, 10);
     double seconds = strtod(argv[6], NULL);
     if (server_count == 0 || load.channel_count == 0 || load.clients < load.channel_count ||
-        load.clients > (load.options.http2 ? CLIENTS_MAX : load.channel_count))
+        load.clients > CLIENTS_MAX || (!load.options.http2 && load.clients > load.channel_count))
         usage();
     take_environment();
+    if (load.random_keys > 0 ? load.operation == WATCH : pace.rate > 0)
+        usage();
+    srandom((unsigned)pace.rate + 2); // loads of different rates pick different keys
     memset(load.value, 'x', VALUE_BYTES);
     figures_init(&load.figures);
 
     uint64_t opened_ns = now_ns();
     open_all(servers, server_count);
     load.figures.open_ms = (double)(now_ns() - opened_ns) / 1e6;
-    run(seconds / 10);
+    if (load.random_keys > 0)
+        figures_begin_timeline(&load.figures);
+    else
+        run(seconds / 10);
     load.figures.count = 0;
     double before_s = servers_s();
     uint64_t started_ns = now_ns();
-    run(seconds);
+    (pace.rate > 0 ? run_at_rate : run)(seconds);
     load.figures.servers_s = servers_s() - before_s;
     figures_print(&load.figures, started_ns);
     return 0;

@@ -30,7 +30,7 @@ import locks
 import nodes
 import python_client
 import watch
-from measure import ROUNDS, SECONDS, baseline, compare, curlewd, load, processor_s, request, resident_mib, row
+from measure import ROUNDS, SECONDS, baseline, compare, curlewd, fill, load, processor_s, request, resident_mib, row
 
 
 def reads(server, fixed, raw):
@@ -108,14 +108,6 @@ def side_by_side(name, servers, path, keys):
     for what, key, unit in (("rate", "rate", "req/s"), ("p99", "p99_us", "us")):
         ours, other = (statistics.median(result[key] for result in column) for column in zip(*results))
         row(f"{name}: {what}", ours, unit, other, ours / other)
-
-
-def fill(port, nodes, size=100):
-    for first in range(0, nodes, 1000):
-        ops = [{"op": "create", "path": f"/w/k{number}", "data": "x" * size} for number in range(first, first + 1000)]
-        status, body = request(port, "POST", "/v1/multi", json.dumps({"ops": ops}))
-        if status != 200:
-            sys.exit(f"multi failed: {body[:500]}")
 
 
 def live_directories(directory, memory):
@@ -311,7 +303,7 @@ def main():
     parser.add_argument("--watch", action="store_true", help="the table of watches and sessions")
     parser.add_argument("--access", action="store_true", help="the table of access control, TLS and HTTP/2")
     parser.add_argument("--etcd", nargs="?", const="", metavar="PROGRAM",
-                        help="three nodes with TLS and tokens beside three of Debian's etcd, or of PROGRAM")
+                        help="three nodes beside three of Debian's etcd, or of PROGRAM")
     parser.add_argument("--zookeeper", action="store_true",
                         help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
@@ -336,7 +328,7 @@ def main():
         print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
     try:
         if arguments.etcd is not None:
-            beside_etcd.table(directory, arguments.etcd, arguments.only)
+            beside_etcd.table(directory, arguments.etcd, arguments.only, arguments.znodes)
         elif arguments.zookeeper:
             beside_zookeeper.table(directory, arguments.only)
         elif arguments.access:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares Curlew's HTTP API with etcd's gRPC API: three nodes of each on one machine, with TLS for clients and between
-nodes, and a user's token. A figure is the median of the turns, and a ratio the median of their ratios.
+"""Compares Curlew's HTTP API with etcd's gRPC API: three nodes of each on one machine. The lasting loads come first. The
+short rows, which this file measures, use TLS for clients and between nodes, and a user's token. Their figures are the
+median of the turns, and a ratio is the median of their ratios.
 
 As a script, it runs only Curlew's nodes until Ctrl-C, and prints the variables for build/bench/api_load. That is for a
 profiler."""
@@ -12,7 +13,7 @@ import resource
 import signal
 import sys
 import tempfile
-from typing import Iterable, Iterator, NamedTuple
+from typing import Iterable, Iterator, NamedTuple, Optional
 
 from harness.certificates import make_certificate
 from harness.cluster import Node
@@ -20,6 +21,7 @@ from harness.loopback import OneAddress
 import access
 import api_load
 import etcd
+import lasting
 from api_load import Figures, in_turns, median, ratio
 from measure import BUILD, ROUNDS, SECONDS, addresses, request
 from nodes import Measured, leader_first
@@ -42,7 +44,7 @@ ROWS = {"writes": Row("writes, 63 connections", "write", 63, 63),
         "shared-reads": Row("linearizable reads, 256 in flight on 3 connections", "read", 3, 256),
         # With 300 watchers on a stream, etcd delivers a quarter of the events that it does with 100.
         "shared-events": Row("events, 900 watchers on 9 connections", "watch", 9, 900)}
-PARTS = list(ROWS)
+PARTS = ["lasting", "short", *ROWS]
 
 
 class Closed(Measured):
@@ -96,8 +98,8 @@ def compare(row: Row, ours: Closed, theirs: etcd.Etcd) -> bool:
     return met
 
 
-def table(directory: str, named: str, only: str) -> None:
-    program, place, files = etcd.find(named), pathlib.Path(directory), access.certificate(directory)[0].parent
+def short_rows(directory: str, program: str, only: Optional[str]) -> None:
+    place, files = pathlib.Path(directory), access.certificate(directory)[0].parent
     with etcd.started(program, place, files, NODES) as theirs, curlew(place, files) as ours:
         api_load.run(theirs, leader_first(theirs), "grpc", "write", 63, 63, SECONDS, TOKEN=theirs.new_token())  # creates the keys
         print(f"Aim for each row, over one of the HTTP versions: at most {COST_AIM:.2f} of etcd's processor time, and {P99_AIM:.2f} of its p99.")
@@ -105,9 +107,17 @@ def table(directory: str, named: str, only: str) -> None:
             print(f"etcd {theirs.version} has no {etcd.HTTP_APART}, which makes gRPC cheaper in later versions.")
         print()
         line("", "per second", "p99, ms", "ratio", "processor, us", "ratio", "aim")
-        met = {name: compare(row, ours, theirs) for name, row in ROWS.items() if only in (None, name)}
+        met = {name: compare(row, ours, theirs) for name, row in ROWS.items() if only in (None, "short", name)}
     missed = ", ".join(name for name in met if not met[name])
     print(f"\nRows that meet the aim: {sum(met.values())} of {len(met)}." + (f" Not met: {missed}." if missed else ""))
+
+
+def table(directory: str, named: str, only: Optional[str], keys: int) -> None:
+    program = etcd.find(named)
+    if only in (None, "lasting"):
+        lasting.table(directory, program, keys)
+    if only in (None, "short", *ROWS):
+        short_rows(directory, program, only)
 
 
 def main() -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Starts a cluster of etcd with TLS and a user, configured for its lowest cost."""
+"""Starts a cluster of etcd, configured for its lowest cost: with TLS and a user, or with neither."""
 import base64
 import contextlib
 import http.client
@@ -20,6 +20,8 @@ PASSWORD = "the-password-of-the-bench"
 # With this option, gRPC's own HTTP/2 server has the client port. Without it, TLS connections pass through that of Go's
 # library, which is slower.
 HTTP_APART = "--listen-client-http-urls"
+TXN_OPS = 1000
+LARGE = ["--max-txn-ops", str(TXN_OPS), "--quota-backend-bytes", str(8 << 30)]
 
 
 def find(named: str) -> str:
@@ -28,29 +30,45 @@ def find(named: str) -> str:
     return found or sys.exit(f"--etcd: there is no program {named or BUILD / 'etcd'}")
 
 
-def url(port: int) -> str:
-    return f"https://127.0.0.1:{port}"
+def url(port: int, files: Optional[pathlib.Path]) -> str:
+    return f"{'https' if files else 'http'}://127.0.0.1:{port}"
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def tls_options(files: pathlib.Path) -> list:
+    return ["--cert-file", files / "node.pem", "--key-file", files / "node.key",
+            "--peer-cert-file", files / "node.pem", "--peer-key-file", files / "node.key",
+            "--peer-trusted-ca-file", files / "authority.pem", "--peer-client-cert-auth"]
 
 
 class Member:
-    def __init__(self, program: str, directory: pathlib.Path, files: pathlib.Path, ports: list[int], peers: str, apart: bool):
+    def __init__(self, program: str, directory: pathlib.Path, files: Optional[pathlib.Path], ports: list[int], peers: str, apart: bool):
         self.port, peer_port, http_port = ports
         self.http_port = http_port if apart else self.port
-        self.log = directory / f"etcd{peer_port}.log"
-        self.trust = ssl.create_default_context(cafile=files / "authority.pem")
-        command = [program, "--name", str(peer_port), "--data-dir", directory / f"etcd{peer_port}", "--initial-cluster", peers,
-                   "--listen-client-urls", url(self.port), "--advertise-client-urls", url(self.port),
-                   "--listen-peer-urls", url(peer_port), "--initial-advertise-peer-urls", url(peer_port),
-                   "--cert-file", files / "node.pem", "--key-file", files / "node.key",
-                   "--peer-cert-file", files / "node.pem", "--peer-key-file", files / "node.key",
-                   "--peer-trusted-ca-file", files / "authority.pem", "--peer-client-cert-auth",
-                   "--auth-token", "simple", "--logger", "zap", "--log-level", "error",
-                   *([HTTP_APART, url(http_port)] if apart else [])]
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.directory, self.log = directory / f"etcd{peer_port}", directory / f"etcd{peer_port}.log"
+        self.trust = files and ssl.create_default_context(cafile=files / "authority.pem")
+        clients, peer = url(self.port, files), url(peer_port, files)
+        self.command = [program, "--name", str(peer_port), "--data-dir", self.directory, "--initial-cluster", peers,
+                        "--listen-client-urls", clients, "--advertise-client-urls", clients,
+                        "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                        "--auth-token", "simple", "--logger", "zap", "--log-level", "error",
+                        *(tls_options(files) if files else LARGE), *([HTTP_APART, url(http_port, files)] if apart else [])]
+        self.spawn()
+
+    def spawn(self) -> None:
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def connect(self) -> http.client.HTTPConnection:
+        if self.trust:
+            return http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=START_S, context=self.trust)
+        return http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=START_S)
 
     def ask(self, path: str, body: Optional[dict] = None) -> str:
-        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=START_S, context=self.trust)) as connection:
+        with contextlib.closing(self.connect()) as connection:
             connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body))
             reply = connection.getresponse()
             text = reply.read().decode()
@@ -68,26 +86,43 @@ class Member:
     def leads(self) -> bool:
         return "\netcd_server_is_leader 1\n" in self.ask("/metrics")
 
-    def stop(self) -> None:
+    def kill(self) -> None:
         self.process.kill()  # after SIGTERM, the last member would wait for the others
         self.process.wait()
 
 
 class Etcd:
-    """Running members. Their user may read and write the keys that begin with /w/."""
+    """Running members."""
 
     def __init__(self, members: list[Member]):
         self.members = members
         for member in members:
             wait_until(member.is_ready, START_S, "etcd is ready", lambda: tail(member.log), every_s=0.1)
         self.version = json.loads(members[0].ask("/version"))["etcdserver"]
-        keys = {"key": base64.b64encode(b"/w/").decode(), "range_end": base64.b64encode(b"/w0").decode()}
+
+    def require_tokens(self) -> None:
+        """Adds a user that may read and write the keys that begin with /w/."""
+        ask = self.members[0].ask
         for name in ("root", "web"):
-            members[0].ask("/v3/auth/role/add", {"name": name})
-            members[0].ask("/v3/auth/user/add", {"name": name, "password": PASSWORD})
-            members[0].ask("/v3/auth/user/grant", {"user": name, "role": name})
-        members[0].ask("/v3/auth/role/grant", {"name": "web", "perm": {"permType": "READWRITE", **keys}})
-        members[0].ask("/v3/auth/enable", {})
+            ask("/v3/auth/role/add", {"name": name})
+            ask("/v3/auth/user/add", {"name": name, "password": PASSWORD})
+            ask("/v3/auth/user/grant", {"user": name, "role": name})
+        ask("/v3/auth/role/grant", {"name": "web", "perm": {"permType": "READWRITE", "key": encoded("/w/"), "range_end": encoded("/w0")}})
+        ask("/v3/auth/enable", {})
+
+    def fill(self, keys: int) -> None:
+        """Creates /w/k0 and the following keys, with 100 bytes each."""
+        leader, value = self.leader(), encoded("x" * 100)
+        for first in range(0, keys, TXN_OPS):
+            numbers = range(first, min(first + TXN_OPS, keys))
+            leader.ask("/v3/kv/txn", {"success": [{"requestPut": {"key": encoded(f"/w/k{number}"), "value": value}} for number in numbers]})
+        if self.count("/w/") != keys:
+            sys.exit(f"etcd does not have the {keys} keys that were written")
+
+    def count(self, parent: str) -> int:
+        """Returns the number of keys that begin with `parent`, which ends in a slash."""
+        keys = {"key": encoded(parent), "range_end": encoded(parent[:-1] + "0"), "count_only": True}
+        return int(json.loads(self.leader().ask("/v3/kv/range", keys)).get("count", 0))
 
     def __iter__(self) -> Iterator[Member]:
         return iter(self.members)
@@ -101,14 +136,18 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def started(program: str, directory: pathlib.Path, files: pathlib.Path, count: int) -> Iterator[Etcd]:
-    """`files` is the directory with the authority and a certificate for 127.0.0.1."""
+def started(program: str, directory: pathlib.Path, files: Optional[pathlib.Path], count: int) -> Iterator[Etcd]:
+    """`files` is the directory with the authority and a certificate for 127.0.0.1. Without it, the cluster has
+    neither TLS nor a user, and takes large transactions and a large database."""
     apart = HTTP_APART in subprocess.run([program, "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
     ports = free_ports(3 * count)
-    peers = ",".join(f"{port}={url(port)}" for port in ports[1::3])
+    peers = ",".join(f"{port}={url(port, files)}" for port in ports[1::3])
     with contextlib.ExitStack() as stack:
         members = []
         for first in range(0, len(ports), 3):
             members.append(Member(program, directory, files, ports[first:first + 3], peers, apart))
-            stack.callback(members[-1].stop)
-        yield Etcd(members)
+            stack.callback(members[-1].kill)
+        cluster = Etcd(members)
+        if files:
+            cluster.require_tokens()
+        yield cluster

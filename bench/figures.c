@@ -33,10 +33,31 @@ void figures_init(struct figures *figures)
     *figures = (struct figures){.samples_us10 = malloc(SAMPLES_MAX * sizeof(uint32_t))};
 }
 
+void figures_begin_timeline(struct figures *figures)
+{
+    figures->per_second = calloc(TIMELINE_S, sizeof *figures->per_second);
+    figures->began_ns = figures->last_reply_ns = now_ns();
+}
+
+static size_t last_second(const struct figures *figures)
+{
+    size_t second = (figures->last_reply_ns - figures->began_ns) / 1000000000u;
+
+    return second < TIMELINE_S ? second : TIMELINE_S - 1;
+}
+
 void figures_add(struct figures *figures, uint64_t sent_ns)
 {
+    uint64_t now = now_ns();
+
     if (figures->count < SAMPLES_MAX)
-        figures->samples_us10[figures->count++] = (uint32_t)((now_ns() - sent_ns) / 100);
+        figures->samples_us10[figures->count++] = (uint32_t)((now - sent_ns) / 100);
+    if (figures->per_second == NULL)
+        return;
+    if (now - figures->last_reply_ns > figures->pause_ns)
+        figures->pause_ns = now - figures->last_reply_ns;
+    figures->last_reply_ns = now;
+    figures->per_second[last_second(figures)]++;
 }
 
 static int compare_samples(const void *a, const void *b)
@@ -53,6 +74,15 @@ static double percentile(const struct figures *figures, double part)
     return figures->samples_us10[(size_t)((double)(figures->count - 1) * part)] / 10.0;
 }
 
+static void print_timeline(const struct figures *figures)
+{
+    printf(",\"p999_us\":%.1f,\"pause_us\":%.1f,\"per_second\":[", percentile(figures, 0.999),
+           (double)figures->pause_ns / 1e3);
+    for (size_t i = 0; i <= last_second(figures); i++)
+        printf("%s%u", i > 0 ? "," : "", figures->per_second[i]);
+    putchar(']');
+}
+
 void figures_print(struct figures *figures, uint64_t started_ns)
 {
     double elapsed = (double)(now_ns() - started_ns) / 1e9;
@@ -61,10 +91,13 @@ void figures_print(struct figures *figures, uint64_t started_ns)
     qsort(figures->samples_us10, figures->count, sizeof *figures->samples_us10, compare_samples);
     printf(
         "{\"rate\":%.0f,\"requests\":%zu,\"p50_us\":%.1f,\"p99_us\":%.1f,\"max_us\":%.1f,"
-        "\"errors\":%zu,\"open_ms\":%.1f,\"load_s\":%.2f,\"servers_s\":%.6f,\"end_ms\":%.3f}\n",
+        "\"errors\":%zu,\"open_ms\":%.1f,\"load_s\":%.2f,\"servers_s\":%.6f,\"end_ms\":%.3f",
         (double)figures->count / elapsed, figures->count, percentile(figures, 0.5),
         percentile(figures, 0.99), percentile(figures, 1.0), figures->errors, figures->open_ms,
         load_s, figures->servers_s, (double)now_ns() / 1e6);
+    if (figures->per_second != NULL)
+        print_timeline(figures);
+    puts("}");
 }
 
 size_t servers_parse(char *list, struct sockaddr_in *servers, size_t most)

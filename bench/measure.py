@@ -127,6 +127,14 @@ def request(port, method, path, body=None, headers=None):
     return reply.status, data
 
 
+def fill(port, nodes, size=100):
+    for first in range(0, nodes, 1000):
+        ops = [{"op": "create", "path": f"/w/k{number}", "data": "x" * size} for number in range(first, min(first + 1000, nodes))]
+        status, body = request(port, "POST", "/v1/multi", json.dumps({"ops": ops}))
+        if status != 200:
+            sys.exit(f"multi failed: {body[:500]}")
+
+
 def row(name, value, unit, limit=None, ratio=None, aim=""):
     beside = f"{limit:12,.1f} {ratio:6.2f}" if limit is not None else " " * 19
     print(f"{name:46} {value:12,.1f} {unit:8} {beside}  {aim}", flush=True)
