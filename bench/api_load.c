@@ -33,13 +33,9 @@
 
 #include "bench/channel.h"
 #include "bench/figures.h"
+#include "bench/grpc.h"
 
 enum { SERVERS_MAX = 7, CLIENTS_MAX = 20000, KEYS = 1000, VALUE_BYTES = 100, SILENCE_S = 20 };
-enum { GRPC_PREFIX = 5 }; // a flag for compression, and the length of the message
-
-// Numbers of fields in etcd's rpc.proto.
-enum { KEY = 1, PUT_VALUE = 2, WATCH_CREATE = 1 };
-enum { WATCH_ID = 2, WATCH_CREATED = 3, WATCH_CANCELED = 4, WATCH_EVENTS = 11 };
 
 enum operation { WRITE, READ, WATCH };
 
@@ -82,48 +78,6 @@ static struct {
     size_t idle_added;
     size_t idle_taken;
 } pace;
-
-// ---- Protocol Buffers --------------------------------------------------------------------------
-
-// `length` is below 128, so it takes one byte.
-static void add_field(struct bytes *message, unsigned number, const char *data, size_t length)
-{
-    bytes_add(message, (uint8_t[]){(uint8_t)(number << 3 | 2), (uint8_t)length}, 2);
-    bytes_add(message, data, length);
-}
-
-// Adds a gRPC message of less than 256 bytes to a body, and empties `message`.
-static void add_message(struct bytes *body, struct bytes *message)
-{
-    bytes_add(body, (uint8_t[GRPC_PREFIX]){[4] = (uint8_t)message->length}, GRPC_PREFIX);
-    bytes_add(body, message->data, message->length);
-    bytes_remove(message, message->length);
-}
-
-// Returns the length of the first gRPC message with its prefix, or 0 if it is incomplete.
-static size_t message_length(const char *data, size_t length)
-{
-    uint32_t announced;
-
-    if (length < GRPC_PREFIX)
-        return 0;
-    memcpy(&announced, data + 1, sizeof announced);
-    size_t whole = GRPC_PREFIX + (size_t)ntohl(announced);
-    return whole <= length ? whole : 0;
-}
-
-static uint64_t take_number(const char **at, const char *end)
-{
-    uint64_t number = 0;
-
-    for (unsigned shift = 0; *at < end && shift < 64; shift += 7) {
-        uint8_t byte = (uint8_t) * (*at)++;
-        number |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
-            return number;
-    }
-    fail("a gRPC message ends inside a number");
-}
 
 // ---- Reads and writes --------------------------------------------------------------------------
 
@@ -223,19 +177,15 @@ static size_t take_from_etcd(struct stream *stream, const char *data, size_t len
     if (whole == 0)
         return 0;
     for (const char *at = data + GRPC_PREFIX, *end = data + whole; at < end;) {
-        uint64_t tag = take_number(&at, end), number = take_number(&at, end);
-        size_t size = (tag & 7) == 2 ? number : 0; // all other fields are numbers
-        if (size > (size_t)(end - at))
-            fail("a gRPC message ends inside a field");
-        if (tag >> 3 == WATCH_ID)
-            watcher = number;
-        else if (tag >> 3 == WATCH_CREATED)
+        struct field field = take_field(&at, end);
+        if (field.number == WATCH_ID)
+            watcher = field.value;
+        else if (field.number == WATCH_CREATED)
             load.awaited--;
-        else if (tag >> 3 == WATCH_CANCELED)
+        else if (field.number == WATCH_CANCELED)
             fail("etcd has cancelled a watch");
-        else if (tag >> 3 == WATCH_EVENTS)
-            count_event(stream, watcher, at, size);
-        at += size;
+        else if (field.number == WATCH_EVENTS)
+            count_event(stream, watcher, field.data, field.value);
     }
     return whole;
 }

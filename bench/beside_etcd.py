@@ -21,6 +21,7 @@ from harness.loopback import OneAddress
 import access
 import api_load
 import etcd
+import fleet
 import lasting
 from api_load import Figures, in_turns, median, ratio
 from measure import BUILD, ROUNDS, SECONDS, addresses, request
@@ -44,7 +45,7 @@ ROWS = {"writes": Row("writes, 63 connections", "write", 63, 63),
         "shared-reads": Row("linearizable reads, 256 in flight on 3 connections", "read", 3, 256),
         # With 300 watchers on a stream, etcd delivers a quarter of the events that it does with 100.
         "shared-events": Row("events, 900 watchers on 9 connections", "watch", 9, 900)}
-PARTS = ["lasting", "short", *ROWS]
+PARTS = ["lasting", "fleet", "idle", "short", *ROWS]
 
 
 class Closed(Measured):
@@ -116,6 +117,10 @@ def table(directory: str, named: str, only: Optional[str], keys: int) -> None:
     program = etcd.find(named)
     if only in (None, "lasting"):
         lasting.table(directory, program, keys)
+    if only in (None, "fleet"):
+        fleet.table(directory, program)
+    if only in (None, "idle"):
+        fleet.idle_table(directory)
     if only in (None, "short", *ROWS):
         short_rows(directory, program, only)
 

@@ -198,6 +198,7 @@ static void http2_request(struct exchange *exchange, const char *method, const c
                                             exchange->request.length > 0 ? &body : NULL, exchange);
     if (stream < 0)
         fail("HTTP/2 request: %s", nghttp2_strerror(stream));
+    exchange->stream = stream;
 }
 
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
@@ -330,6 +331,16 @@ void channel_request(struct exchange *exchange, const char *method, const char *
     exchange->grpc_status = -1;
     exchange->sent_ns = now_ns();
     (exchange->channel->http2 != NULL ? http2_request : http1_request)(exchange, method, path);
+}
+
+void channel_repeat_body(struct exchange *exchange)
+{
+    nghttp2_data_provider body = {.source.ptr = exchange, .read_callback = read_request};
+
+    exchange->request_sent = 0;
+    int code = nghttp2_submit_data(exchange->channel->http2, 0, exchange->stream, &body);
+    if (code != 0)
+        fail("HTTP/2 data: %s", nghttp2_strerror(code));
 }
 
 void channel_flush(struct channel *channel)

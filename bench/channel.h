@@ -20,6 +20,7 @@ struct exchange {
     struct bytes request; // the body
     size_t request_sent;
     bool endless;       // HTTP/2: the request stays open after its body
+    int32_t stream;     // HTTP/2
     struct bytes reply; // the part of the body that `on_data` has not removed
     long status;
     long grpc_status; // -1 if the reply has none
@@ -44,6 +45,8 @@ struct channel *channel_open(const struct sockaddr_in *server,
                              const struct channel_options *options, int epoll);
 // Queues a request. With HTTP/1.1, the previous reply must have ended.
 void channel_request(struct exchange *exchange, const char *method, const char *path);
+// Queues the body of an endless request again. The previous copy must have been sent.
+void channel_repeat_body(struct exchange *exchange);
 // Sends everything that is queued.
 void channel_flush(struct channel *channel);
 // Reads once, calls the callbacks of the exchanges, and sends the requests that they have queued.

@@ -2,8 +2,8 @@
 """Draws counts per second as a small line plot in SVG."""
 import itertools
 
-WIDTH, HEIGHT = 640, 280
-LEFT, RIGHT, TOP, BOTTOM = 64, 548, 36, 232  # the edges of the area with the lines
+WIDTH, HEIGHT = 660, 280
+LEFT, RIGHT, TOP, BOTTOM = 72, 556, 36, 232  # the edges of the area with the lines
 COLOURS = ("#0b62a4", "#b4530a")
 LABEL_HEIGHT = 16
 

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The load generators of `./dev bench --etcd` do not hide a stall, a missing key or a lost member."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import time
+from typing import Iterator
+
+import pytest
+
+from harness.client import Client
+from harness.needs import find, needs
+from harness.node import SOURCE, Daemon
+from harness.pace import patience
+from harness.processes import is_suspended
+from harness.wait import wait_until
+
+pytestmark = needs('cc')
+
+
+def compiled(name: str, directory: pathlib.Path) -> pathlib.Path:
+    """Compiles a load generator, because the build does so only for the benchmarks."""
+    sources = [f'bench/{file}.c' for file in (name, 'channel', 'figures', 'grpc')]
+    subprocess.run([find('cc'), '-D_GNU_SOURCE', '-I.', '-o', directory / name, *sources, '-lnghttp2', '-lgnutls'], cwd=SOURCE, check=True)
+    return directory / name
+
+
+@pytest.fixture
+def node(tmp_path: pathlib.Path) -> Iterator[Daemon]:
+    daemon = Daemon(tmp_path / 'data').start()
+    yield daemon
+    daemon.send(signal.SIGCONT)
+    daemon.stop()
+
+
+def writes(node: Daemon, directory: pathlib.Path) -> subprocess.Popen:
+    """Starts one client that writes /w/k0 100 times in one second."""
+    return subprocess.Popen([compiled('api_load', directory), 'http2', 'write', f'127.0.0.1:{node.port}', '1', '1', '1'], text=True,
+                            env={**os.environ, 'TLS': '0', 'KEYS': '1', 'RATE': '100'}, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+
+def has_timer(process: subprocess.Popen) -> bool:
+    """The timer is the last descriptor that the load opens, and its schedule has begun by then."""
+    descriptors = pathlib.Path(f'/proc/{process.pid}/fd')
+    return any('timerfd' in os.path.realpath(descriptor) for descriptor in descriptors.iterdir())
+
+
+def test_latency_counts_from_when_a_write_was_due(node: Daemon, tmp_path: pathlib.Path) -> None:
+    assert Client(node.port).request('PUT', '/v1/znodes/w/k0?parents', b'').status == 201
+    node.send(signal.SIGSTOP)
+    wait_until(lambda: is_suspended(node.process.pid), what='the suspension')
+    with writes(node, tmp_path) as load:
+        wait_until(lambda: has_timer(load), what='the schedule begins')
+        time.sleep(1.5)
+        node.send(signal.SIGCONT)
+        figures = json.loads(load.communicate(timeout=patience(30))[0])
+    # Only the first write was sent during the stall. Half of them were due a second or more before its end.
+    assert figures['p50_us'] >= 1e6
+    assert figures['pause_us'] >= 1.5e6
+    assert figures['per_second'][0] == 0
+    assert figures['requests'] == sum(figures['per_second']) == 100
+
+
+def test_a_lasting_load_fails_if_a_key_is_missing(node: Daemon, tmp_path: pathlib.Path) -> None:
+    assert Client(node.port).request('PUT', '/v1/znodes/w', b'').status == 201
+    with writes(node, tmp_path) as load:
+        assert 'a key did not exist' in load.communicate(timeout=patience(30))[1]
+    assert load.returncode == 1
+
+
+def test_a_fleet_notices_a_lost_member(node: Daemon, tmp_path: pathlib.Path) -> None:
+    with subprocess.Popen([compiled('fleet_load', tmp_path), 'http1', f'127.0.0.1:{node.port}', '1', '40'], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as fleet:
+        assert fleet.stdout.readline() == 'joined\n'
+        assert Client(node.port).request('DELETE', '/v1/znodes/fleet/member-0000000039').status < 300
+        assert fleet.wait(patience(30)) == 1
+        assert 'a member is lost' in fleet.stderr.read()
