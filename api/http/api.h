@@ -11,6 +11,8 @@
 #include "edge/protocol.h"
 #include "storage/view/live.h"
 
+enum { API_DAEMON_CONNECTIONS = 256 }; // of one daemon of libmicrohttpd: see http1.h
+
 struct api;
 
 // Starts the workers, which immediately answer requests about the node itself (/livez, /readyz,

@@ -13,7 +13,6 @@
 #include "api/http/kept_replies.h"
 #include "api/http/relay.h"
 #include "api/request.h"
-#include "api/watching/shared_reading.h"
 #include "api/http/worker.h"
 
 enum connection_phase {
@@ -30,12 +29,11 @@ enum connection_output {
     OUTPUT_SENDING, // a reply is being sent
 };
 
-// What the connections of one worker share.
+// What the connections of one daemon of the library share.
 struct library {
     struct worker *worker;
     struct kept_replies *kept;
-    bool due; // the library must run in this iteration
-    struct shared_reading shared_reading;
+    bool due;           // the library must run in this iteration
     unsigned idle_runs; // consecutive runs without an event or a callback
 };
 

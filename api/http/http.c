@@ -81,13 +81,17 @@ static void stop_lane(struct worker_task *task)
 
 static bool start_lanes(struct http *http)
 {
-    uint32_t count = http->service->limits.workers + http->service->limits.stream_workers;
+    const struct api_limits *limits = &http->service->limits;
+    uint32_t count = limits->workers + limits->stream_workers;
 
     http->lanes = memory_zalloc(count * sizeof *http->lanes);
     while (http->lane_count < count) {
         struct lane *lane = &http->lanes[http->lane_count];
+        uint32_t alike =
+            http->lane_count < limits->workers ? limits->workers : limits->stream_workers;
         lane->worker = worker_new(&http->service->frontend->busy_timers);
-        lane->http1 = http1_new(&http->connections, lane->worker, &http->library);
+        lane->http1 = http1_new(&http->connections, lane->worker, &http->library,
+                                http->service->frontend->limits.connections / alike);
         if (lane->http1 == NULL) {
             worker_free(lane->worker);
             return false;

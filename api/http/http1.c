@@ -10,12 +10,14 @@
 #include <string.h>
 #include <sys/epoll.h>
 
+#include "api/http/api.h"
 #include "api/http/dispatch.h"
 #include "api/http/exchange.h"
 #include "api/http/http_download.h"
 #include "api/http/http_heads.h"
 #include "api/http/http_reply.h"
 #include "api/http/http_stream.h"
+#include "api/watching/shared_reading.h"
 #include "base/assert.h"
 #include "base/memory.h"
 
@@ -29,16 +31,27 @@ enum {
     IDLE_MS = 10,
 };
 
-struct http1 {
+struct daemon {
     struct library library;
+    struct http1 *http1;
+    struct MHD_Daemon *handle;  // NULL unless it runs
+    struct worker_socket epoll; // the daemon's
+    unsigned open;              // connections
+};
+
+struct http1 {
     struct service *service;
     struct connections *connections;
     struct log_pace *pace;
-    struct MHD_Daemon *daemon;  // NULL after http1_stop
-    struct worker_socket epoll; // the daemon's
+    struct worker *worker;
+    struct kept_replies *kept;
     struct relays *relays;
     struct heads heads;
-    unsigned announced; // counts the connections that the library has announced
+    struct shared_reading shared_reading;
+    unsigned announced;  // counts the connections that the library has announced
+    size_t daemons_used; // none of the later ones has ever run
+    size_t daemons_most;
+    struct daemon daemons[]; // the first runs until http1_stop, the others while they are needed
 };
 
 // ---- Requests ----------------------------------------------------------------------------------
@@ -260,7 +273,8 @@ static void release(struct http1 *http1, const struct client *client)
 static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
                               enum MHD_ConnectionNotificationCode code)
 {
-    struct http1 *http1 = context;
+    struct daemon *daemon = context;
+    struct http1 *http1 = daemon->http1;
     struct connection *connection = *socket_context;
 
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
@@ -270,11 +284,13 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
             MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
         connection = connections_open(http1->connections, fd, client);
         http1->announced++;
+        daemon->open++;
         connection->handle = handle_;
-        connection->library = &http1->library;
-        connection->request.shared_reading = &http1->library.shared_reading;
+        connection->library = &daemon->library;
+        connection->request.shared_reading = &http1->shared_reading;
         *socket_context = connection;
     } else if (connection != NULL) {
+        daemon->open--;
         heads_end(connection);
         hangups_forget(http1->service->frontend->hangups, &connection->hangup);
         release(http1, &connection->client);
@@ -323,8 +339,9 @@ size_t http1_head_memory(const struct api_limits *limits)
     return pool_bytes(limits) - REPLY_HEAD_BYTES;
 }
 
-static struct MHD_Daemon *start_daemon(struct http1 *http1)
+static struct MHD_Daemon *start_library(struct daemon *daemon)
 {
+    struct http1 *http1 = daemon->http1;
     const struct api_limits *limits = &http1->service->limits;
     unsigned idle_s = idle_timeout_s(limits);
     unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
@@ -336,7 +353,59 @@ static struct MHD_Daemon *start_daemon(struct http1 *http1)
         MHD_OPTION_CONNECTION_TIMEOUT, idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         pool_bytes(limits), MHD_OPTION_URI_LOG_CALLBACK, take_target, http1,
         MHD_OPTION_UNESCAPE_CALLBACK, keep_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
-        http1, MHD_OPTION_NOTIFY_CONNECTION, notice_connection, http1, MHD_OPTION_END);
+        http1, MHD_OPTION_NOTIFY_CONNECTION, notice_connection, daemon, MHD_OPTION_END);
+}
+
+// ---- Daemons -----------------------------------------------------------------------------------
+
+static void note_event(struct worker_socket *socket, uint32_t events)
+{
+    (void)events;
+    CONTAINER_OF(socket, struct daemon, epoll)->library.due = true;
+}
+
+static void stop_daemon(struct daemon *daemon)
+{
+    if (daemon->handle == NULL)
+        return;
+    worker_watch(daemon->library.worker, &daemon->epoll, 0);
+    MHD_stop_daemon(daemon->handle);
+    daemon->handle = NULL;
+}
+
+static bool start_daemon(struct http1 *http1, size_t index)
+{
+    struct daemon *daemon = &http1->daemons[index];
+
+    *daemon = (struct daemon){.library = {.worker = http1->worker, .kept = http1->kept},
+                              .http1 = http1,
+                              .epoll.ready = note_event};
+    daemon->handle = start_library(daemon);
+    if (daemon->handle == NULL)
+        return false;
+    if (index >= http1->daemons_used)
+        http1->daemons_used = index + 1;
+    daemon->epoll.fd = MHD_get_daemon_info(daemon->handle, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    if (!worker_watch(http1->worker, &daemon->epoll, EPOLLIN))
+        stop_daemon(daemon);
+    return daemon->handle != NULL;
+}
+
+// Returns the first daemon that has room, or else the one with the fewest connections.
+static struct daemon *choose_daemon(struct http1 *http1)
+{
+    struct daemon *emptiest = &http1->daemons[0];
+
+    for (size_t i = 0; i < http1->daemons_most; i++) {
+        struct daemon *daemon = &http1->daemons[i];
+        if (daemon->handle == NULL && !start_daemon(http1, i))
+            break;
+        if (daemon->open < API_DAEMON_CONNECTIONS)
+            return daemon;
+        if (daemon->open < emptiest->open)
+            emptiest = daemon;
+    }
+    return emptiest;
 }
 
 // ---- The worker's loop -------------------------------------------------------------------------
@@ -346,28 +415,24 @@ static struct MHD_Daemon *start_daemon(struct http1 *http1)
 void http1_adopt(struct http1 *http1, struct transport transport)
 {
     struct client client = {.address = transport.address, .wire = transport.fd};
+    struct daemon *daemon = choose_daemon(http1);
     int fd = transport.fd;
 
-    if (transport.tls != NULL && (client.relay = relay_open(http1->relays, transport, &fd)) == NULL)
+    if (transport.tls != NULL &&
+        (client.relay = relay_open(http1->relays, transport, &daemon->library.due, &fd)) == NULL)
         return;
     unsigned announced = http1->announced;
-    if (MHD_add_connection(http1->daemon, fd, &client.address.any, sizeof client) != MHD_YES &&
+    if (MHD_add_connection(daemon->handle, fd, &client.address.any, sizeof client) != MHD_YES &&
         announced == http1->announced)
         release(http1, &client);
-    http1->library.due = true;
+    daemon->library.due = true;
 }
 
-static void note_event(struct worker_socket *socket, uint32_t events)
-{
-    (void)events;
-    CONTAINER_OF(socket, struct http1, epoll)->library.due = true;
-}
-
-static int library_wait_ms(const struct http1 *http1)
+static int library_wait_ms(const struct daemon *daemon)
 {
     MHD_UNSIGNED_LONG_LONG timeout_ms;
 
-    if (MHD_get_timeout(http1->daemon, &timeout_ms) != MHD_YES || timeout_ms > WORKER_FOR_EVER)
+    if (MHD_get_timeout(daemon->handle, &timeout_ms) != MHD_YES || timeout_ms > WORKER_FOR_EVER)
         return WORKER_FOR_EVER;
     return (int)timeout_ms;
 }
@@ -376,54 +441,58 @@ static int library_wait_ms(const struct http1 *http1)
 // but asks to be called again immediately, until the request times out. So wait IDLE_MS after more
 // than IDLE_RUNS_MAX idle runs. Fewer are normal: the library reads the end of a head that barely
 // fits at 128 bytes per run.
-static int run_library(struct http1 *http1)
+static int run_library(struct daemon *daemon)
 {
-    struct library *library = &http1->library;
-    int wait_ms = library->due ? 0 : library_wait_ms(http1);
+    struct library *library = &daemon->library;
+    int wait_ms = library->due ? 0 : library_wait_ms(daemon);
 
     if (wait_ms > 0)
         return wait_ms;
     library->idle_runs = library->due ? 0 : library->idle_runs + 1;
     library->due = false;
-    MHD_run(http1->daemon);
-    wait_ms = library_wait_ms(http1);
+    MHD_run(daemon->handle);
+    wait_ms = library_wait_ms(daemon);
     return library->idle_runs > IDLE_RUNS_MAX && wait_ms < IDLE_MS ? IDLE_MS : wait_ms;
 }
 
 int http1_finish(struct http1 *http1)
 {
-    int library_ms = http1->daemon != NULL ? run_library(http1) : WORKER_FOR_EVER;
-    int relays_ms = relays_finish(http1->relays);
+    int library_ms = WORKER_FOR_EVER;
 
+    for (size_t i = 0; i < http1->daemons_used; i++) {
+        struct daemon *daemon = &http1->daemons[i];
+        int wait_ms = daemon->handle != NULL ? run_library(daemon) : WORKER_FOR_EVER;
+        library_ms = wait_ms < library_ms ? wait_ms : library_ms;
+        if (i > 0 && daemon->open == 0)
+            stop_daemon(daemon);
+    }
+    int relays_ms = relays_finish(http1->relays);
     return library_ms < relays_ms ? library_ms : relays_ms;
 }
 
 struct http1 *http1_new(struct connections *connections, struct worker *worker,
-                        struct log_pace *pace)
+                        struct log_pace *pace, uint32_t share)
 {
-    struct http1 *http1 = memory_zalloc(sizeof *http1);
+    const size_t most = 1 + share / API_DAEMON_CONNECTIONS;
+    struct http1 *http1 = memory_zalloc(sizeof *http1 + most * sizeof *http1->daemons);
 
     http1->service = connections->service;
     http1->connections = connections;
     http1->pace = pace;
-    http1->daemon = start_daemon(http1);
-    if (http1->daemon == NULL) {
-        free(http1);
-        return NULL;
-    }
-    http1->library.worker = worker;
-    http1->library.kept = kept_replies_new();
-    http1->relays = relays_new(worker, http1->service->frontend->admission, &http1->library.due);
-    http1->epoll.fd = MHD_get_daemon_info(http1->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-    http1->epoll.ready = note_event;
-    ASSERT(worker_watch(worker, &http1->epoll, EPOLLIN));
-    return http1;
+    http1->worker = worker;
+    http1->kept = kept_replies_new();
+    http1->relays = relays_new(worker, http1->service->frontend->admission);
+    http1->daemons_most = most;
+    if (start_daemon(http1, 0))
+        return http1;
+    http1_free(http1);
+    return NULL;
 }
 
 void http1_stop(struct http1 *http1)
 {
-    MHD_stop_daemon(http1->daemon);
-    http1->daemon = NULL;
+    for (size_t i = 0; i < http1->daemons_used; i++)
+        stop_daemon(&http1->daemons[i]);
 }
 
 bool http1_is_done(const struct http1 *http1)
@@ -434,6 +503,6 @@ bool http1_is_done(const struct http1 *http1)
 void http1_free(struct http1 *http1)
 {
     relays_free(http1->relays);
-    kept_replies_free(http1->library.kept);
+    kept_replies_free(http1->kept);
     free(http1);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// HTTP/1.1 for one worker: a daemon of libmicrohttpd, and the relays of its TLS connections.
+// HTTP/1.1 for one worker: daemons of libmicrohttpd, and the relays of its TLS connections.
+//
+// To resume one connection, a daemon walks all of its suspended ones. So a worker starts another
+// daemon for every API_DAEMON_CONNECTIONS connections, and idle streams cost the others little.
 //
 // The library's own threads are not used, for two reasons. First, their loop blocks for ever when
 // the number of ready sockets is exactly what one epoll_wait can return (128 in version 0.9.75):
@@ -16,9 +19,10 @@ struct http1;
 size_t http1_head_memory(const struct api_limits *limits);
 
 // The arguments are borrowed, and the worker must not run yet. `pace` limits the library's log
-// lines. Returns NULL, with errno, if the library cannot start.
+// lines. `share` is the worker's part of the limit on connections, which limits its daemons.
+// Returns NULL, with errno, if the library cannot start.
 struct http1 *http1_new(struct connections *connections, struct worker *worker,
-                        struct log_pace *pace);
+                        struct log_pace *pace, uint32_t share);
 // Takes over a counted connection. Thread: the worker's, for all functions below.
 void http1_adopt(struct http1 *http1, struct transport transport);
 // Runs the library if it has work. For the worker's `finish`, and with the same result.

@@ -20,6 +20,7 @@ struct relay {
     struct transport transport;
     struct tunnel tunnel;
     struct worker_socket ends[TUNNEL_ENDS];
+    bool *input;
     bool released;
     uint64_t deadline_ns;    // once it is released
     TAILQ_ENTRY(relay) link; // in `leaving`, once it is released
@@ -28,7 +29,6 @@ struct relay {
 struct relays {
     struct worker *worker;
     struct admission *admission;
-    bool *input;
     TAILQ_HEAD(, relay) leaving; // by deadline
     uint8_t scratch[TUNNEL_SCRATCH_BYTES];
 };
@@ -75,7 +75,7 @@ static void wire_ready(struct worker_socket *socket, uint32_t events)
 {
     struct relay *relay = CONTAINER_OF(socket, struct relay, ends[TUNNEL_WIRE]);
 
-    *relay->relays->input = true;
+    *relay->input = true;
     carry(relay, TUNNEL_WIRE, events);
 }
 
@@ -85,7 +85,7 @@ static void inner_ready(struct worker_socket *socket, uint32_t events)
 }
 
 // Like the client's own socket (edge/door/door.c), the pair buffers only a few unread bytes.
-struct relay *relay_open(struct relays *relays, struct transport transport, int *fd)
+struct relay *relay_open(struct relays *relays, struct transport transport, bool *input, int *fd)
 {
     int pair[2], bytes = BUDGET_SMALL_BYTES;
 
@@ -99,6 +99,7 @@ struct relay *relay_open(struct relays *relays, struct transport transport, int 
     struct relay *relay = memory_alloc(sizeof *relay);
     *relay = (struct relay){
         .relays = relays,
+        .input = input,
         .transport = transport,
         .tunnel = {.tls = transport.tls, .fd = {transport.fd, pair[0]}},
         .ends = {{.fd = transport.fd, .ready = wire_ready}, {.fd = pair[0], .ready = inner_ready}}};
@@ -155,13 +156,12 @@ bool relays_are_leaving(const struct relays *relays)
     return !TAILQ_EMPTY(&relays->leaving);
 }
 
-struct relays *relays_new(struct worker *worker, struct admission *admission, bool *input)
+struct relays *relays_new(struct worker *worker, struct admission *admission)
 {
     struct relays *relays = memory_zalloc(sizeof *relays);
 
     relays->worker = worker;
     relays->admission = admission;
-    relays->input = input;
     TAILQ_INIT(&relays->leaving);
     return relays;
 }

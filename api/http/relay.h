@@ -10,8 +10,8 @@
 struct relays; // those of one worker
 struct relay;
 
-// A relay sets *input when it has passed something on. All arguments are borrowed.
-struct relays *relays_new(struct worker *worker, struct admission *admission, bool *input);
+// All arguments are borrowed.
+struct relays *relays_new(struct worker *worker, struct admission *admission);
 // Frees relays that have ended or timed out. Returns the ms until the next timeout, or
 // WORKER_FOR_EVER. Call it in the worker's `finish`.
 int relays_finish(struct relays *relays);
@@ -22,7 +22,8 @@ void relays_free(struct relays *relays);
 
 // Takes over the transport and its count in the admission. Stores the socket for the library in
 // *fd, which the caller owns. Returns NULL, and closes the connection, if descriptors are short.
-struct relay *relay_open(struct relays *relays, struct transport transport, int *fd);
+// The relay sets *input whenever it has passed something on.
+struct relay *relay_open(struct relays *relays, struct transport transport, bool *input, int *fd);
 // Reports that the library has closed its socket, or is about to. Until then, the transport stays
 // open. Afterwards the relay lasts while the client reads the rest.
 void relay_release(struct relay *relay);

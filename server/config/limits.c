@@ -7,6 +7,7 @@
 #include <malloc.h>
 #include <sys/resource.h>
 
+#include "api/http/api.h"
 #include "base/log.h"
 #include "edge/door/door.h"
 #include "paxos/net/peers.h"
@@ -15,7 +16,7 @@
 enum {
     OWN_FILES = 34,        // data directory, database, thread wake-ups, and a margin
     FILES_PER_WORKER = 2,  // its epoll and its inbox
-    FILES_PER_LIBRARY = 2, // the same for libmicrohttpd, in each HTTP worker
+    FILES_PER_LIBRARY = 2, // the same for each daemon of libmicrohttpd
     FILES_PER_PEER = 6,    // three connections each way
     CLIENTS_MIN = 16,      // the node does not start with fewer
     LARGE_BLOCK_BYTES = 128 << 10,
@@ -47,6 +48,12 @@ static uint64_t descriptors_of_a_client(const struct options *options)
     return options->tls_certificate[0] != '\0' ? DOOR_TLS_DESCRIPTORS : 1;
 }
 
+// Each HTTP worker has one daemon. More start with the connections, in both kinds of workers.
+static uint64_t descriptors_of_daemons(uint64_t connections)
+{
+    return 2 * FILES_PER_LIBRARY * (connections / API_DAEMON_CONNECTIONS);
+}
+
 // Lowers --max-connections to what the descriptor limit allows. Excess connections then get an
 // error reply instead of being left waiting.
 static enum error fit_connections(struct options *options, struct failure *failure)
@@ -60,9 +67,12 @@ static enum error fit_connections(struct options *options, struct failure *failu
     limit.rlim_cur = limit.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
         getrlimit(RLIMIT_NOFILE, &limit);
-    uint64_t possible = limit.rlim_cur > own ? (limit.rlim_cur - own) / each : 0;
-    if (possible >= options->max_connections)
+    uint64_t needed =
+        own + options->max_connections * each + descriptors_of_daemons(options->max_connections);
+    if (limit.rlim_cur >= needed)
         return ERROR_OK;
+    uint64_t left = limit.rlim_cur > own ? limit.rlim_cur - own : 0;
+    uint64_t possible = (left - descriptors_of_daemons(left / each)) / each;
     if (possible < CLIENTS_MIN)
         return failure_set(failure, ERROR_USAGE,
                            "this process may have %" PRIu64
@@ -71,7 +81,7 @@ static enum error fit_connections(struct options *options, struct failure *failu
                            (uint64_t)limit.rlim_cur, own, CLIENTS_MIN * (int)each);
     log_write(LOG_WARNING, "fewer connections than --max-connections: too few file descriptors",
               "connections=%" PRIu64 " descriptors=%" PRIu64 " needed=%" PRIu64, possible,
-              (uint64_t)limit.rlim_cur, options->max_connections * each + own);
+              (uint64_t)limit.rlim_cur, needed);
     options->max_connections = possible;
     return ERROR_OK;
 }
