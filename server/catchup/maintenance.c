@@ -27,6 +27,7 @@ enum {
     CHECK_NEAR_MS = 10,
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
     CANCELLED_PAUSE_MS = 1000,
+    SPARES_PAUSE_MS = 500, // making them keeps a checkpoint's view open for longer
     // Recovery loads this many bytes of a checkpoint as fast as it executes one change.
     CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
@@ -53,9 +54,9 @@ struct maintenance {
     atomic_bool damaged;          // a damaged file was found
     atomic_uint_fast64_t left_by_exports; // as of the last check
     uint64_t unreleased_bytes;            // free pages that the last release_free_pages has left
-    struct checkpoint_pace pace;          // of the checkpoint that is being written
-    struct growth growth;                 // of the database during that checkpoint
+    struct growth growth;                 // of the database while a checkpoint is written
     bool is_reading;                      // that checkpoint's view is open
+    uint64_t spares_ns;                   // until then, it makes no spare segments
     bool cancelled;          // the last one was cancelled because the database grew too much
     struct download *served; // the file open for downloads; NULL: none
     uint64_t served_until_ns;
@@ -123,11 +124,20 @@ static uint64_t superfluous_bytes(struct maintenance *maintenance)
            journal_bytes_since(maintenance->ports.journal, slot);
 }
 
+// Stretches an interval between large checkpoints by up to a third, differently on each node.
+// Otherwise all nodes would write theirs in the same second, and no majority would be fast.
+static uint64_t stagger(const struct maintenance *maintenance, uint64_t interval)
+{
+    uint64_t percent = (maintenance->ports.identity.node - UINT64_C(1)) * 13 % 35;
+
+    return interval + interval * percent / 100;
+}
+
 // Returns the journal growth since the newest checkpoint above which the next is normally due.
 static uint64_t journal_limit(const struct maintenance *maintenance)
 {
     return larger(maintenance->settings.checkpoint_journal_bytes,
-                  maintenance->retention.newest.bytes);
+                  stagger(maintenance, maintenance->retention.newest.bytes));
 }
 
 // Many small changes make startup slow long before the journal is as large as the checkpoint. Zxids
@@ -139,7 +149,8 @@ static bool slows_a_start(struct maintenance *maintenance)
 {
     const struct checkpoint_info *newest = &maintenance->retention.newest;
     struct state_position now = read_position(maintenance);
-    uint64_t most = larger(maintenance->settings.checkpoint_changes, newest->bytes / CHANGE_BYTES);
+    uint64_t most = stagger(maintenance, larger(maintenance->settings.checkpoint_changes,
+                                                newest->bytes / CHANGE_BYTES));
 
     return !atomic_load(&maintenance->has_lagging) &&
            (now.zxid > newest->position.zxid + most ||
@@ -224,17 +235,17 @@ static bool is_overdue(const struct maintenance *maintenance)
 static void begin_growth(struct maintenance *maintenance)
 {
     const struct room *room = &maintenance->room;
-    bool is_tight = growth_is_tight(room, journal_limit(maintenance));
     struct growth_start start = {
         .room = room_measure_database(&maintenance->meter, UINT64_MAX),
         .reserve_bytes = room_database_reserve(&room->facts),
         .disk_bytes = room->facts.shares_disk ? room->disk.spare : UINT64_MAX,
-        .is_last_resort = is_tight || is_overdue(maintenance),
+        .is_last_resort =
+            growth_is_tight(room, journal_limit(maintenance)) || is_overdue(maintenance),
     };
 
     maintenance->growth = growth_begin(&start);
     maintenance->meter.known.view_yields = !start.is_last_resort;
-    maintenance->pace.hurry = maintenance->cancelled || is_tight;
+    maintenance->spares_ns = clock_monotonic_ns() + SPARES_PAUSE_MS * 1000000ull;
     maintenance->cancelled = false;
 }
 
@@ -242,11 +253,9 @@ static void begin_growth(struct maintenance *maintenance)
 static bool check_growth(struct maintenance *maintenance)
 {
     struct state_room room =
-        room_measure_database(&maintenance->meter, maintenance->growth.comfortable_bytes);
-    enum growth_advice advice = growth_advise(&maintenance->growth, &room);
+        room_measure_database(&maintenance->meter, maintenance->growth.least_bytes);
 
-    maintenance->pace.hurry |= advice == GROWTH_HURRY;
-    maintenance->cancelled = advice == GROWTH_GIVE_UP;
+    maintenance->cancelled = !growth_is_bearable(&maintenance->growth, &room);
     return !maintenance->cancelled;
 }
 
@@ -259,8 +268,10 @@ static bool pace_checkpoint(void *context, uint64_t bytes)
         if (maintenance->is_reading && !check_growth(maintenance))
             return false;
         check_space(maintenance, bytes);
-        if (!maintenance->is_reading || !maintenance->pace.hurry)
+        if (!maintenance->is_reading || maintenance->checked_ns >= maintenance->spares_ns) {
             make_spares(maintenance);
+            maintenance->spares_ns = clock_monotonic_ns() + SPARES_PAUSE_MS * 1000000ull;
+        }
     }
     return !atomic_load(&maintenance->stopping) && !atomic_load(&maintenance->draining);
 }
@@ -298,8 +309,6 @@ static enum error copy_state(struct maintenance *maintenance, struct checkpoint_
 {
     struct live_view live;
 
-    maintenance->pace =
-        (struct checkpoint_pace){.keep_going = pace_checkpoint, .context = maintenance};
     begin_growth(maintenance);
     if (live_acquire(maintenance->ports.live, &live) != ERROR_OK)
         fatal_exit("the database could not be read", ERROR_IO);
@@ -307,7 +316,7 @@ static enum error copy_state(struct maintenance *maintenance, struct checkpoint_
     enum error error = ERROR_DRAINING; // if nothing is executed yet, try later
     if (view_position(live.view)->applied > 0)
         error = checkpoint_draft(maintenance->ports.disk, &maintenance->ports.identity, live.view,
-                                 &maintenance->pace, draft);
+                                 pace_checkpoint, maintenance, draft);
     maintenance->is_reading = maintenance->meter.known.view_yields = false;
     live_release(maintenance->ports.live, &live);
     return error;

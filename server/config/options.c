@@ -159,7 +159,8 @@ static const struct option_row rows[] = {
     ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
         1024 * GIB, "BYTES",
         "write a checkpoint when the journal has grown by this much. After a larger checkpoint, "
-        "wait for its size, or for a million transactions or new znodes (more above 1 GB)"),
+        "wait for its size, or for a million transactions or new znodes (more above 1 GB); some "
+        "nodes wait up to a third longer"),
     ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
         "number of threads for HTTP requests and their TLS. Handshakes and ZooKeeper's clients "
         "each get as many again; without this option ZooKeeper's get one if the node may run on at "

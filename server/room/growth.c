@@ -21,7 +21,6 @@ struct growth growth_begin(const struct growth_start *start)
         growth.disk_bytes = UINT64_MAX;
         growth.least_bytes = start->reserve_bytes / 2;
     }
-    growth.comfortable_bytes = (growth.least_bytes + start->room.free_bytes) / 2;
     return growth;
 }
 
@@ -32,15 +31,11 @@ static bool is_blocked_by_view(const struct growth *growth, const struct state_r
            room->free_bytes + room->held_bytes >= growth->least_bytes + growth->least_bytes / 16;
 }
 
-enum growth_advice growth_advise(const struct growth *growth, const struct state_room *room)
+bool growth_is_bearable(const struct growth *growth, const struct state_room *room)
 {
     // A database that was installed from another node may be smaller.
     uint64_t grown =
         room->used_bytes > growth->used_bytes ? room->used_bytes - growth->used_bytes : 0;
 
-    if (grown > growth->disk_bytes || is_blocked_by_view(growth, room))
-        return GROWTH_GIVE_UP;
-    if (grown > growth->disk_bytes / 2 || room->free_bytes < growth->comfortable_bytes)
-        return GROWTH_HURRY;
-    return GROWTH_FINE;
+    return grown <= growth->disk_bytes && !is_blocked_by_view(growth, room);
 }

@@ -3,13 +3,12 @@
 //
 // Writes free database pages, but LMDB cannot reuse them while the checkpoint's view is open, so
 // the database grows. When the view closes the pages become reusable, but the file does not shrink.
-// These pure rules decide when a checkpoint hurries, and when the node cancels it to keep space for
-// writes.
+// These pure rules decide when the node cancels a checkpoint to keep space for writes.
 //
-// A checkpoint that hurries copies its rows without waiting for the disk. A cancelled one is
-// retried after a second, and a backup that waits for it gets 507. If the journal cannot grow, or
-// is four times the length that makes a checkpoint due, the checkpoint continues even if the node
-// must refuse writes. It is then cancelled only if the database has used half of its reserve.
+// A cancelled checkpoint is retried after a second, and a backup that waits for it gets 507. If the
+// journal cannot grow, or is four times the length that makes a checkpoint due, the checkpoint
+// continues even if the node must refuse writes. It is then cancelled only if the database has used
+// half of its reserve.
 #pragma once
 
 #include "server/room/rules.h"
@@ -23,15 +22,13 @@ struct growth_start {
 };
 
 struct growth {
-    uint64_t used_bytes;        // size of the database when the view was opened
-    uint64_t disk_bytes;        // how much the database file may grow
-    uint64_t least_bytes;       // minimum free space in the database
-    uint64_t comfortable_bytes; // with less free space, the rows are copied faster
+    uint64_t used_bytes;  // size of the database when the view was opened
+    uint64_t disk_bytes;  // how much the database file may grow
+    uint64_t least_bytes; // minimum free space in the database
 };
-
-enum growth_advice { GROWTH_FINE, GROWTH_HURRY, GROWTH_GIVE_UP };
 
 // Returns whether the node is full, or may be before its journal has grown by `journal_bytes`.
 bool growth_is_tight(const struct room *room, uint64_t journal_bytes);
 struct growth growth_begin(const struct growth_start *start);
-enum growth_advice growth_advise(const struct growth *growth, const struct state_room *room);
+// Returns whether the view can stay open.
+bool growth_is_bearable(const struct growth *growth, const struct state_room *room);

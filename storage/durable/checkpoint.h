@@ -21,27 +21,19 @@ struct checkpoint_info {
     struct executed executed;       // set when a file is verified
 };
 
-// How the caller controls a checkpoint while it is written.
-struct checkpoint_pace {
-    // Called with the size of the file so far, after each chunk and each flushed piece. If it
-    // returns false, the temporary file is removed and the write fails with ERROR_DRAINING. May be
-    // NULL.
-    bool (*keep_going)(void *context, uint64_t bytes);
-    void *context;
-    // If true, checkpoint_draft does not wait for the device. The view is then open for a shorter
-    // time, but the file stays in the page cache until checkpoint_finish. `keep_going` may set it.
-    bool hurry;
-};
-
 // A checkpoint under its temporary name: all rows are copied, but not all are durable.
 struct checkpoint_draft;
 
-// Copies the rows of the view, which is not needed afterwards. Only checkpoint_finish frees the
-// draft, and `pace` must stay valid until then. After an error nothing is kept. Errors: CORRUPT
-// (the rows differ from what was written into the state), DRAINING (see `keep_going`), DISK_FULL,
-// IO. Thread: in a node, storage maintenance.
+// Copies the rows of the view, which is not needed afterwards. It does not wait for the device,
+// because the database grows for as long as the view is open. Only checkpoint_finish frees the
+// draft. After an error nothing is kept. Errors: CORRUPT (the rows differ from what was written
+// into the state), DRAINING, DISK_FULL, IO. Thread: in a node, storage maintenance.
+//
+// `keep_going` gets the size of the file so far, after each chunk and each flushed piece. If it
+// returns false, the temporary file is removed and the write fails with DRAINING. It may be NULL.
 enum error checkpoint_draft(struct disk *disk, const struct identity *identity, struct view *view,
-                            struct checkpoint_pace *pace, struct checkpoint_draft **draft);
+                            bool (*keep_going)(void *context, uint64_t bytes), void *context,
+                            struct checkpoint_draft **draft);
 // Makes the checkpoint durable, gives it its final name, and frees the draft. After an error the
 // file is removed, unless only the final sync of the directory failed: the complete file then stays
 // under its final name.
@@ -57,8 +49,8 @@ enum error checkpoint_write(struct disk *disk, const struct identity *identity, 
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);
-// Verifies a checkpoint without loading it. `pace` works like `keep_going` in struct
-// checkpoint_pace; NULL is allowed.
+// Verifies a checkpoint without loading it. `pace` works like `keep_going` of checkpoint_draft;
+// NULL is allowed.
 enum error checkpoint_verify(struct disk *disk, const struct identity *identity, paxos_slot slot,
                              bool (*pace)(void *context, uint64_t bytes), void *context,
                              struct checkpoint_info *info, struct failure *failure);

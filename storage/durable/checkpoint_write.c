@@ -12,18 +12,17 @@ struct checkpoint_draft {
     struct disk *disk;
     struct disk_file *file;
     struct state_position position;
-    struct checkpoint_pace *pace;
+    bool (*keep_going)(void *context, uint64_t bytes);
+    void *context;
     uint64_t offset;
-    uint64_t written_out; // bytes of the file that were handed to the device
-    struct buffer chunk;  // chunk header and payload
+    struct buffer chunk; // chunk header and payload
     uint32_t chunk_rows;
     struct checkpoint_sum sum;
 };
 
 static bool should_continue(const struct checkpoint_draft *draft)
 {
-    return draft->pace->keep_going == NULL ||
-           draft->pace->keep_going(draft->pace->context, draft->offset);
+    return draft->keep_going == NULL || draft->keep_going(draft->context, draft->offset);
 }
 
 static enum error append(struct checkpoint_draft *draft, const struct buffer *bytes)
@@ -54,12 +53,6 @@ static enum error write_header(struct checkpoint_draft *draft, const struct iden
     return append(draft, header);
 }
 
-static enum error write_out(struct checkpoint_draft *draft, uint64_t bytes)
-{
-    draft->written_out = bytes;
-    return draft->disk->operations->write_out(draft->file, bytes);
-}
-
 static void begin_chunk(struct checkpoint_draft *draft)
 {
     buffer_clear(&draft->chunk);
@@ -86,9 +79,6 @@ static enum error end_chunk(struct checkpoint_draft *draft)
     draft->sum.rows += draft->chunk_rows;
     enum error error = append(draft, &draft->chunk);
     begin_chunk(draft);
-    if (error == ERROR_OK && !draft->pace->hurry &&
-        draft->offset - draft->written_out >= DISK_BULK_BYTES)
-        error = write_out(draft, draft->offset);
     return error == ERROR_OK && !should_continue(draft) ? ERROR_DRAINING : error;
 }
 
@@ -155,14 +145,16 @@ static void free_draft(struct checkpoint_draft *draft)
 }
 
 enum error checkpoint_draft(struct disk *disk, const struct identity *identity, struct view *view,
-                            struct checkpoint_pace *pace, struct checkpoint_draft **draft)
+                            bool (*keep_going)(void *context, uint64_t bytes), void *context,
+                            struct checkpoint_draft **draft)
 {
     char temporary[CHECKPOINT_NAME_MAX];
     struct checkpoint_draft *made = memory_zalloc(sizeof *made);
 
     made->disk = disk;
     made->position = *view_position(view);
-    made->pace = pace;
+    made->keep_going = keep_going;
+    made->context = context;
     checkpoint_name(temporary, made->position.applied, true);
     enum error error = create_file(disk, temporary, &made->file);
     if (error == ERROR_OK) {
@@ -177,14 +169,14 @@ enum error checkpoint_draft(struct disk *disk, const struct identity *identity, 
     return error;
 }
 
-// Hands the data that `hurry` left in the page cache to the device in pieces, so that journal
-// flushes can run in between. Then syncs.
+// Hands the file to the device in pieces, so that journal flushes can run in between. Then syncs.
 static enum error flush(struct checkpoint_draft *draft)
 {
     enum error error = ERROR_OK;
 
-    while (error == ERROR_OK && draft->offset - draft->written_out > DISK_BULK_BYTES) {
-        error = write_out(draft, draft->written_out + DISK_BULK_BYTES);
+    for (uint64_t end = DISK_BULK_BYTES; error == ERROR_OK && end < draft->offset;
+         end += DISK_BULK_BYTES) {
+        error = draft->disk->operations->write_out(draft->file, end);
         if (error == ERROR_OK && !should_continue(draft))
             error = ERROR_DRAINING;
     }
@@ -215,9 +207,8 @@ enum error checkpoint_write(struct disk *disk, const struct identity *identity, 
                             bool (*keep_going)(void *context, uint64_t bytes), void *context,
                             struct checkpoint_info *info)
 {
-    struct checkpoint_pace pace = {.keep_going = keep_going, .context = context};
     struct checkpoint_draft *draft;
-    enum error error = checkpoint_draft(disk, identity, view, &pace, &draft);
+    enum error error = checkpoint_draft(disk, identity, view, keep_going, context, &draft);
 
     return error == ERROR_OK ? checkpoint_finish(draft, info) : error;
 }

@@ -301,11 +301,11 @@ static bool begins_checkpoint(void)
     return atomic_load(&shrinking.begun);
 }
 
-// The last checkpoint is larger than the journal. At its size of 8 KiB, the ninth change makes the
-// next one due.
-static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
+// The last checkpoint is larger than the journal. At its size of 8 KiB, the change with the number
+// `due` makes the next one due.
+static void change_until_due(void **context, uint16_t node, int due)
 {
-    const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
+    const struct identity identity = {.cluster = "cluster-cluster", .node = node, .boot_count = 1};
     const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1,
                                                   .checkpoint_changes = 2};
     struct fixture *fixture = *context;
@@ -321,7 +321,7 @@ static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **
                                             .live = keeping.live,
                                             .room = note_room};
     keeping.maintenance = maintenance_start(&settings, &ports, &newest, 0);
-    for (int i = 0; i < 8; i++)
+    for (int i = 1; i < due; i++)
         assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
     assert_false(begins_checkpoint());
     maintenance_note_lagging(keeping.maintenance, true);
@@ -333,6 +333,16 @@ static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **
     maintenance_stop(keeping.maintenance);
     fixture->state = NULL;
     keeping_end(&keeping);
+}
+
+static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
+{
+    change_until_due(context, 1, 9);
+}
+
+static void other_nodes_write_their_checkpoints_later(void **context)
+{
+    change_until_due(context, 3, 11);
 }
 
 enum { SMALL_MAP_BYTES = 32 << 20, SMALL_RESERVE_BYTES = 8 << 20 };
@@ -720,6 +730,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             many_changes_bring_a_checkpoint_forward_unless_a_member_lags, fixture_setup,
             fixture_teardown),
+        cmocka_unit_test_setup_teardown(other_nodes_write_their_checkpoints_later, fixture_setup,
+                                        fixture_teardown),
         cmocka_unit_test_setup_teardown(core_does_not_wait_for_a_removal, fixture_setup,
                                         fixture_teardown),
     };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When the database's growth makes a checkpoint hurry, and when it cancels the checkpoint.
+// When the database's growth cancels a checkpoint.
 #include "server/room/growth.h"
 
 #include "tests/unit/cmocka_test.h"
@@ -13,8 +13,8 @@ static const struct growth_start usual = {
     .disk_bytes = 400 * MIB,
 };
 
-static enum growth_advice look(const struct growth_start *start, uint64_t used_mib,
-                               uint64_t free_mib, uint64_t held_mib)
+static bool look(const struct growth_start *start, uint64_t used_mib, uint64_t free_mib,
+                 uint64_t held_mib)
 {
     struct growth growth = growth_begin(start);
     struct state_room room = {.used_bytes = used_mib * MIB,
@@ -22,16 +22,7 @@ static enum growth_advice look(const struct growth_start *start, uint64_t used_m
                               .held_bytes = held_mib * MIB,
                               .total_bytes = 500 * MIB};
 
-    return growth_advise(&growth, &room);
-}
-
-static void checkpoint_hurries_before_it_is_cancelled(void **context)
-{
-    (void)context;
-    assert_int_equal(look(&usual, 200, 300, 0), GROWTH_FINE);
-    assert_int_equal(look(&usual, 290, 210, 80), GROWTH_FINE);
-    assert_int_equal(look(&usual, 330, 170, 120), GROWTH_HURRY);
-    assert_int_equal(look(&usual, 390, 110, 180), GROWTH_HURRY);
+    return growth_is_bearable(&growth, &room);
 }
 
 static void database_grows_by_at_most_half_of_the_free_disk(void **context)
@@ -40,8 +31,9 @@ static void database_grows_by_at_most_half_of_the_free_disk(void **context)
 
     (void)context;
     elsewhere.disk_bytes = UINT64_MAX;
-    assert_int_equal(look(&usual, 401, 99, 190), GROWTH_GIVE_UP);
-    assert_int_equal(look(&elsewhere, 401, 99, 190), GROWTH_HURRY);
+    assert_true(look(&usual, 390, 110, 180));
+    assert_false(look(&usual, 401, 99, 190));
+    assert_true(look(&elsewhere, 401, 99, 190));
 }
 
 static void database_keeps_the_space_that_writes_need(void **context)
@@ -50,9 +42,9 @@ static void database_keeps_the_space_that_writes_need(void **context)
 
     (void)context;
     elsewhere.disk_bytes = UINT64_MAX;
-    assert_int_equal(look(&elsewhere, 437, 63, 230), GROWTH_GIVE_UP);
+    assert_false(look(&elsewhere, 437, 63, 230));
     // The database is full of data: cancelling the checkpoint would free too little space.
-    assert_int_equal(look(&elsewhere, 437, 63, 1), GROWTH_HURRY);
+    assert_true(look(&elsewhere, 437, 63, 1));
 }
 
 // Once the database is below its reserve, this node refuses writes. Writes through other nodes
@@ -63,20 +55,19 @@ static void last_resort_checkpoint_is_cancelled_before_the_database_is_full(void
 
     (void)context;
     last.is_last_resort = true;
-    assert_int_equal(look(&last, 437, 63, 230), GROWTH_HURRY);
-    assert_int_equal(look(&last, 469, 31, 260), GROWTH_GIVE_UP);
+    assert_true(look(&last, 437, 63, 230));
+    assert_false(look(&last, 469, 31, 260));
 }
 
 static void smaller_database_from_another_node_does_not_count_as_growth(void **context)
 {
     (void)context;
-    assert_int_equal(look(&usual, 10, 490, 0), GROWTH_FINE);
+    assert_true(look(&usual, 10, 490, 0));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checkpoint_hurries_before_it_is_cancelled),
         cmocka_unit_test(database_grows_by_at_most_half_of_the_free_disk),
         cmocka_unit_test(database_keeps_the_space_that_writes_need),
         cmocka_unit_test(last_resort_checkpoint_is_cancelled_before_the_database_is_full),

@@ -13,7 +13,6 @@
 enum {
     VALUES = 40,
     VALUE_BYTES = 100 << 10,
-    CHUNK_BYTES = 64 << 10, // plus the row that reaches this size
 };
 
 // Tracks how much of the file has been written out to the device.
@@ -45,11 +44,12 @@ static void fill(struct fixture *fixture)
     free(value);
 }
 
-// Writes a checkpoint. Returns how many bytes had reached the device when the view was closed.
-static uint64_t write_checkpoint(struct fixture *fixture, bool hurry)
+// The database would grow while the view waits for the device. A journal flush has to wait for at
+// most one piece of the checkpoint.
+static void device_gets_a_checkpoint_in_pieces_after_the_view_is_closed(void **context)
 {
+    struct fixture *fixture = *context;
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1};
-    struct checkpoint_pace pace = {.hurry = hurry};
     struct disk *disk = disk_fake_new();
     struct disk_operations operations = *disk->operations;
     struct checkpoint_draft *draft;
@@ -57,34 +57,21 @@ static uint64_t write_checkpoint(struct fixture *fixture, bool hurry)
     struct failure failure;
     struct view *view;
 
-    memset(&device, 0, sizeof device);
+    fill(fixture);
     device.original = disk->operations;
     operations.write_out = write_out;
     disk->operations = &operations;
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(checkpoint_draft(disk, &identity, view, &pace, &draft), ERROR_OK);
+    assert_int_equal(checkpoint_draft(disk, &identity, view, NULL, NULL, &draft), ERROR_OK);
     view_close(view);
-    uint64_t bytes = device.bytes;
+    assert_int_equal(device.bytes, 0);
     assert_int_equal(checkpoint_finish(draft, &info), ERROR_OK);
     assert_true(info.bytes - device.bytes <= DISK_BULK_BYTES);
+    assert_int_equal(device.largest_piece, DISK_BULK_BYTES);
     assert_int_equal(
         checkpoint_verify(disk, &identity, info.position.applied, NULL, NULL, &info, &failure),
         ERROR_OK);
     disk_fake_free(disk);
-    return bytes;
-}
-
-// With or without `hurry`, a journal flush has to wait for at most one piece of the checkpoint.
-static void device_gets_a_checkpoint_in_pieces(void **context)
-{
-    const uint64_t most = DISK_BULK_BYTES + CHUNK_BYTES + 2 * VALUE_BYTES;
-
-    fill(*context);
-    assert_true(write_checkpoint(*context, false) > 2 * DISK_BULK_BYTES);
-    assert_in_range(device.largest_piece, DISK_BULK_BYTES, most);
-    // With `hurry`, nothing is written out while the view is open.
-    assert_int_equal(write_checkpoint(*context, true), 0);
-    assert_in_range(device.largest_piece, DISK_BULK_BYTES, most);
 }
 
 static bool stop_at_third_chunk(void *context, uint64_t bytes)
@@ -119,8 +106,8 @@ static void pace_can_stop_the_writing(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(device_gets_a_checkpoint_in_pieces, fixture_setup,
-                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(device_gets_a_checkpoint_in_pieces_after_the_view_is_closed,
+                                        fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(pace_can_stop_the_writing, fixture_setup, fixture_teardown),
     };
 
