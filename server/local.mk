@@ -92,7 +92,6 @@ server_libserver_a_SOURCES = \
 	server/node/node_rivals.c \
 	server/node/node_room.c \
 	server/node/node_upgrade.c \
-	server/node/prefault.c server/node/prefault.h \
 	server/node/traces.c server/node/traces.h \
 	server/replication/backlog.c server/replication/backlog.h \
 	server/replication/bulk_queue.c server/replication/bulk_queue.h \

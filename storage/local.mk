@@ -13,8 +13,10 @@ storage_libstorage_a_SOURCES = \
 	storage/command/principal.c storage/command/principal.h \
 	storage/command/result.c \
 	storage/command/sum.c storage/command/sum.h \
+	storage/db/front.c storage/db/front.h \
 	storage/db/room.h \
-	storage/db/tables.c storage/db/tables.h \
+	storage/db/tables.c storage/db/tables.h storage/db/tables_internal.h \
+	storage/db/tables_room.c \
 	storage/db/undo.c storage/db/undo.h \
 	storage/durable/backup_check.c storage/durable/backup_check.h \
 	storage/durable/checkpoint.c storage/durable/checkpoint.h \

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "server/host/database_space.h"
+#include "server/host/memory_limit.h"
 
 enum { LOCKED_TRIES = 500, LOCKED_PAUSE_NS = 10000000 };
 
@@ -123,6 +124,7 @@ enum error installer_load(struct installer *installer, paxos_slot slot, struct s
 
     if (error != ERROR_OK)
         return error;
+    state_fit_memory(*state, memory_available(""));
     error = checkpoint_load(installer->disk, installer->identity, slot, *state, info, failure);
     if (error == ERROR_OK)
         error = installer_check_size(installer, *state, failure);

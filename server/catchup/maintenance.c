@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "server/catchup/retention.h"
 #include "server/host/fatal.h"
+#include "server/host/memory_limit.h"
 #include "server/room/growth.h"
 #include "server/room/measure.h"
 #include "storage/durable/checkpoint_transfer.h"
@@ -48,6 +49,8 @@ struct maintenance {
     uint64_t peak_bytes;          // the largest estimate for a checkpoint since the newest one
     uint64_t roomy_ns;            // time of the last check that found room
     uint64_t checked_ns;          // time of the last check
+    uint64_t available_bytes;     // of memory
+    uint64_t available_ns;        // when that was read
     uint64_t no_room_ns;          // no checkpoint is tried before this time
     bool newest_is_damaged;       // the newest checkpoint is known to be damaged
     atomic_uint_fast64_t renewed; // slot passed to maintenance_renew; 0: none
@@ -200,11 +203,22 @@ static uint64_t check_pause_ns(const struct maintenance *maintenance)
            1000000ull;
 }
 
+// The database takes its disk space in this step, so it comes before every measurement.
+static void fit_memory(struct maintenance *maintenance)
+{
+    if (clock_monotonic_ns() - maintenance->available_ns >= CHECK_MS * 1000000ull) {
+        maintenance->available_bytes = memory_available("");
+        maintenance->available_ns = clock_monotonic_ns();
+    }
+    live_fit_memory(maintenance->ports.live, maintenance->available_bytes);
+}
+
 // `written`: the bytes of the next checkpoint that are on the disk already.
 static void check_space(struct maintenance *maintenance, uint64_t written)
 {
     struct room *room = &maintenance->room;
 
+    fit_memory(maintenance);
     room_measure(&maintenance->meter, written, room);
     atomic_store(&maintenance->left_by_exports, room_left_by_exports(room));
     maintenance->peak_bytes = larger(maintenance->peak_bytes, maintenance->room.checkpoint_bytes);

@@ -8,9 +8,10 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
-enum { PATH_BYTES = 4352, LINE_BYTES = 4096 };
+enum { PATH_BYTES = 4352, LINE_BYTES = 4096, NEVER_OVERCOMMIT = 2 };
 
 enum {
     CONNECTIONS_MAX = 10000,
@@ -25,33 +26,79 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-// Returns the number in a file, or UINT64_MAX if it has none, as with "max".
-static uint64_t read_number(const char *path)
+// Returns the number after `label` at the start of a line, or UINT64_MAX if there is none, as with
+// "max".
+static uint64_t read_number(const char *directory, const char *name, const char *label)
 {
+    char path[PATH_BYTES + 2 * LINE_BYTES], line[LINE_BYTES];
     uint64_t number = UINT64_MAX;
-    FILE *file = fopen(path, "re");
 
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    FILE *file = fopen(path, "re");
     if (file == NULL)
         return UINT64_MAX;
-    if (fscanf(file, "%" SCNu64, &number) != 1)
-        number = UINT64_MAX;
+    while (number == UINT64_MAX && fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, label, strlen(label)) == 0 &&
+            sscanf(line + strlen(label), "%" SCNu64, &number) != 1)
+            number = UINT64_MAX;
+    }
     fclose(file);
     return number;
 }
 
-static uint64_t limit_of_groups(const char *root, const char *mount, const char *group,
-                                const char *name)
+// Reads one figure of the cgroup with this directory. UINT64_MAX means no limit.
+typedef uint64_t group_figure(const char *directory, bool is_version_1);
+
+// Above `high` the kernel does not kill the process, but slows it down so much that a node stops
+// answering.
+static uint64_t group_limit(const char *directory, bool is_version_1)
 {
-    uint64_t limit = UINT64_MAX;
-    char path[PATH_BYTES + LINE_BYTES];
+    if (is_version_1)
+        return read_number(directory, "memory.limit_in_bytes", "");
+    return least(read_number(directory, "memory.max", ""),
+                 read_number(directory, "memory.high", ""));
+}
+
+// With version 1, all of the machine's swap counts.
+static uint64_t group_swap(const char *directory, bool is_version_1)
+{
+    if (is_version_1)
+        return UINT64_MAX;
+    return least(read_number(directory, "memory.swap.max", ""),
+                 read_number(directory, "memory.swap.high", ""));
+}
+
+// The page cache counts as available. A figure that cannot be read counts against the process.
+static uint64_t group_available(const char *directory, bool is_version_1)
+{
+    static const char *const caches[2][2] = {{"active_file ", "inactive_file "},
+                                             {"total_active_file ", "total_inactive_file "}};
+    const uint64_t limit = group_limit(directory, is_version_1);
+
+    if (limit > UINT64_MAX / 4) // version 1 writes almost 2^63 for "no limit"
+        return UINT64_MAX;
+    uint64_t taken =
+        read_number(directory, is_version_1 ? "memory.usage_in_bytes" : "memory.current", "");
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t cache = read_number(directory, "memory.stat", caches[is_version_1][i]);
+        taken -= cache != UINT64_MAX ? least(cache, taken) : 0;
+    }
+    return limit - least(taken, limit);
+}
+
+static uint64_t least_of_ancestors(const char *root, const char *group, bool is_version_1,
+                                   group_figure *figure)
+{
+    uint64_t result = UINT64_MAX;
+    char directory[PATH_BYTES + LINE_BYTES];
 
     for (const char *end = strchr(group, '\0'); end != NULL;
          end = memrchr(group, '/', (size_t)(end - group))) {
-        snprintf(path, sizeof path, "%s/sys/fs/cgroup%s%.*s/%s", root, mount, (int)(end - group),
-                 group, name);
-        limit = least(limit, read_number(path));
+        snprintf(directory, sizeof directory, "%s/sys/fs/cgroup%s%.*s", root,
+                 is_version_1 ? "/memory" : "", (int)(end - group), group);
+        result = least(result, figure(directory, is_version_1));
     }
-    return limit;
+    return result;
 }
 
 // Returns whether a comma-separated list contains the controller "memory".
@@ -66,16 +113,8 @@ static bool has_memory(const char *controllers, size_t length)
     return false;
 }
 
-// The files that hold a limit in each version of cgroups. Above `high` the kernel does not kill the
-// process, but slows it down so much that a node stops answering.
-struct limit_files {
-    const char *version_1; // NULL: there is none
-    const char *max;
-    const char *high;
-};
-
 // A line is "number:controllers:path"; in version 2 there are no controllers.
-static uint64_t limit_of_line(const char *root, char *line, const struct limit_files *files)
+static uint64_t least_of_line(const char *root, char *line, group_figure *figure)
 {
     char *controllers = strchr(line, ':');
     char *group = controllers != NULL ? strchr(controllers + 1, ':') : NULL;
@@ -85,62 +124,53 @@ static uint64_t limit_of_line(const char *root, char *line, const struct limit_f
     controllers++;
     size_t length = (size_t)(group++ - controllers);
     group[strcspn(group, "\n")] = '\0';
-    if (length == 0)
-        return least(limit_of_groups(root, "", group, files->max),
-                     limit_of_groups(root, "", group, files->high));
-    if (files->version_1 != NULL && has_memory(controllers, length))
-        return limit_of_groups(root, "/memory", group, files->version_1);
-    return UINT64_MAX;
+    if (length > 0 && !has_memory(controllers, length))
+        return UINT64_MAX;
+    return least_of_ancestors(root, group, length > 0, figure);
 }
 
-static uint64_t limit_of_cgroups(const char *root, const struct limit_files *files)
+// Returns the least of a line of /proc/meminfo, and of a figure of the process's cgroups.
+static uint64_t least_of_all(const char *root, const char *label, group_figure *figure)
 {
+    const uint64_t kib = read_number(root, "proc/meminfo", label);
+    uint64_t result = kib != UINT64_MAX ? kib * 1024 : UINT64_MAX;
     char path[PATH_BYTES], line[LINE_BYTES];
-    uint64_t limit = UINT64_MAX;
 
     snprintf(path, sizeof path, "%s/proc/self/cgroup", root);
     FILE *file = fopen(path, "re");
     if (file == NULL)
-        return UINT64_MAX;
+        return result;
     while (fgets(line, sizeof line, file) != NULL)
-        limit = least(limit, limit_of_line(root, line, files));
+        result = least(result, least_of_line(root, line, figure));
     fclose(file);
-    return limit;
-}
-
-// Returns the value of one line of /proc/meminfo, in bytes. `label` ends with a colon.
-static uint64_t memory_of_machine(const char *root, const char *label)
-{
-    char path[PATH_BYTES], line[LINE_BYTES];
-    uint64_t bytes = UINT64_MAX, kib;
-
-    snprintf(path, sizeof path, "%s/proc/meminfo", root);
-    FILE *file = fopen(path, "re");
-    if (file == NULL)
-        return UINT64_MAX;
-    while (bytes == UINT64_MAX && fgets(line, sizeof line, file) != NULL) {
-        if (strncmp(line, label, strlen(label)) == 0 &&
-            sscanf(line + strlen(label), "%" SCNu64, &kib) == 1)
-            bytes = kib * 1024;
-    }
-    fclose(file);
-    return bytes;
+    return result;
 }
 
 uint64_t memory_limit(const char *root, uint64_t address_space)
 {
-    const struct limit_files files = {"memory.limit_in_bytes", "memory.max", "memory.high"};
-
-    return least(least(memory_of_machine(root, "MemTotal:"), limit_of_cgroups(root, &files)),
-                 address_space);
+    return least(least_of_all(root, "MemTotal:", group_limit), address_space);
 }
 
-// With cgroups version 1, all of the machine's swap counts.
+// Returns whether memory counts as taken as soon as it is mapped.
+static bool counts_unused_pages(const char *root)
+{
+    struct rlimit data;
+
+    return read_number(root, "proc/sys/vm/overcommit_memory", "") == NEVER_OVERCOMMIT ||
+           getrlimit(RLIMIT_DATA, &data) != 0 || data.rlim_cur != RLIM_INFINITY;
+}
+
+uint64_t memory_available(const char *root)
+{
+    uint64_t available = least_of_all(root, "MemAvailable:", group_available);
+
+    return available == UINT64_MAX || counts_unused_pages(root) ? 0 : available;
+}
+
 static uint64_t limit_with_swap(const char *root)
 {
-    const struct limit_files files = {NULL, "memory.swap.max", "memory.swap.high"};
     uint64_t memory = memory_limit(root, UINT64_MAX);
-    uint64_t swap = least(memory_of_machine(root, "SwapTotal:"), limit_of_cgroups(root, &files));
+    uint64_t swap = least_of_all(root, "SwapTotal:", group_swap);
 
     return swap < UINT64_MAX - memory ? memory + swap : UINT64_MAX;
 }

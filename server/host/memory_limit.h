@@ -10,6 +10,10 @@
 // ignored. `root` is "" except in tests, which put their own files below it. `address_space` is
 // RLIMIT_AS.
 uint64_t memory_limit(const char *root, uint64_t address_space);
+// Returns how much memory the process could take at this moment, beside all other processes of its
+// machine and its cgroups, and without swap. Returns 0 if that is unknown, or if mapped pages count
+// before they are used (vm.overcommit_memory=2, RLIMIT_DATA).
+uint64_t memory_available(const char *root);
 // Returns how much more memory this process may use, including swap. `tmpfs_bytes` is the size of
 // its files in a tmpfs, which count as its memory. The process itself counts with at least what it
 // needs to start again.

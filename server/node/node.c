@@ -24,10 +24,10 @@
 #include "server/members/bootstrap.h"
 #include "server/members/bootstrap_rules.h"
 #include "server/members/addresses.h"
+#include "server/host/memory_limit.h"
 #include "server/host/no_space.h"
 #include "server/config/client_url.h"
 #include "server/node/node_parts.h"
-#include "server/node/prefault.h"
 #include "server/node/traces.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
@@ -144,9 +144,8 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
 
     if (error != ERROR_OK)
         return error;
-    struct prefault *prefault = prefault_start(state);
+    state_fit_memory(state, memory_available(""));
     error = recovery_run(node->disk, &node->identity, &settings, state, recovered, failure);
-    prefault_stop(prefault);
     if (error == ERROR_OK)
         error = installer_check_size(&node->installer, state, failure);
     if (error != ERROR_OK) {

@@ -189,9 +189,13 @@ static void write_disk(struct buffer *text, const struct node *node)
                      (journal.segments + journal.spares) * JOURNAL_SEGMENT_BYTES);
     exposition_counter(text, "curlew_journal_written_bytes_total", "Bytes written to the journal.",
                        journal.appended_bytes);
-    if (live_room(node->live, 0, &room) == ERROR_OK)
+    if (live_room(node->live, 0, &room) == ERROR_OK) {
         exposition_gauge(text, "curlew_store_bytes", "Size of the database pages that are in use.",
                          room.used_bytes);
+        exposition_gauge(text, "curlew_store_file_bytes",
+                         "The part of the database that is in its file, not in the node's memory.",
+                         room.used_bytes - room.front_bytes);
+    }
     if (node->disk->operations->free_bytes(node->disk, "", &free_bytes) == ERROR_OK)
         exposition_gauge(text, "curlew_disk_free_bytes",
                          "Free space of the data directory's file system.", free_bytes);

@@ -7,6 +7,7 @@
 
 struct state_room {
     uint64_t used_bytes;      // the size of the environment, including free pages
+    uint64_t front_bytes;     // the part of it that is not in the file (front.h)
     uint64_t free_bytes;      // the smaller of the next two
     uint64_t map_free_bytes;  // within the limit
     uint64_t disk_free_bytes; // within the file system

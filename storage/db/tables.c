@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The only file that uses LMDB: plain keys (no DUPSORT), one writer, and reader slots that belong
+// The tables in LMDB: plain keys (no DUPSORT), one writer, and reader slots that belong
 // to the transaction instead of the thread. Nothing is synced: see state.h.
 //
 // The writer changes pages directly in the map (MDB_WRITEMAP) instead of writing each with a system
@@ -13,17 +13,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <linux/magic.h>
-#include <lmdb.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -31,6 +26,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/directory_lock.h"
+#include "storage/db/tables_internal.h"
 #include "storage/db/undo.h"
 
 #ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map
@@ -43,19 +39,6 @@ enum {
     READERS_MAX = 512,
     MAP_GRAIN = 64 << 10,
     PROBE_BYTES = 1 << 20,
-    HOLE_PAGES = 8, // fewer adjacent free pages are not worth a system call
-};
-
-struct tables {
-    int directory; // descriptor, locked
-    MDB_env *environment;
-    MDB_dbi handles[TABLE_COUNT];
-    char *data_name;
-    char *lock_name;
-    uint64_t limit;
-    unsigned in_place;       // IN_PLACE or 0
-    uint8_t *map;            // NULL: unknown
-    pthread_mutex_t writing; // held by a write transaction, and while free pages are released
 };
 
 static const char *const table_names[] = {
@@ -67,7 +50,7 @@ _Static_assert(sizeof table_names / sizeof *table_names == TABLE_COUNT, "each ta
 
 // ---- Environment -------------------------------------------------------------------------------
 
-static enum error failed(int code)
+enum error tables_error(int code)
 {
     if (code == MDB_NOTFOUND)
         return ERROR_MISSING;
@@ -165,6 +148,24 @@ static uint8_t *find_map(struct tables *tables)
     return map;
 }
 
+// A file in a tmpfs is memory already.
+static void prepare_front(struct tables *tables)
+{
+    struct front *front = &tables->front;
+    int major, minor, patch;
+    struct statfs disk;
+    MDB_envinfo info;
+
+    ASSERT(front->bytes == 0);
+    mdb_version(&major, &minor, &patch);
+    mdb_env_info(tables->environment, &info);
+    bool suits = tables->in_place != 0 && front_suits_lmdb(major, minor, patch) &&
+                 mdb_env_get_fd(tables->environment, &front->file) == 0 &&
+                 fstatfs(front->file, &disk) == 0 && disk.f_type != TMPFS_MAGIC;
+    front->map = suits ? tables->map : NULL;
+    front->map_bytes = info.me_mapsize;
+}
+
 static int open_tables(struct tables *tables)
 {
     MDB_txn *txn;
@@ -182,6 +183,7 @@ static int open_tables(struct tables *tables)
     else
         mdb_txn_abort(txn);
     tables->map = code == 0 ? find_map(tables) : NULL;
+    prepare_front(tables);
     return code;
 }
 
@@ -263,7 +265,7 @@ void tables_close(struct tables *tables)
     free(tables);
 }
 
-static uint64_t used_bytes(const struct tables *tables)
+uint64_t tables_used_bytes(const struct tables *tables)
 {
     MDB_envinfo map;
     MDB_stat stat;
@@ -277,12 +279,13 @@ static uint64_t used_bytes(const struct tables *tables)
 // in use, because tools that copy a directory would write out the whole map.
 enum error tables_save(struct tables *tables, const char *name)
 {
+    ASSERT(tables->front.bytes == 0);
     int code = mdb_env_sync(tables->environment, 1);
 
-    if (code == 0 && (truncate(tables->data_name, (off_t)used_bytes(tables)) != 0 ||
+    if (code == 0 && (truncate(tables->data_name, (off_t)tables_used_bytes(tables)) != 0 ||
                       renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0))
         code = errno;
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 static int reopen_environment(struct tables *tables, size_t map)
@@ -311,12 +314,12 @@ enum error tables_resume(struct tables *tables, const char *name)
     MDB_envinfo map;
 
     if (renameat(tables->directory, name, AT_FDCWD, tables->data_name) != 0)
-        return errno == ENOENT ? ERROR_MISSING : failed(errno);
+        return errno == ENOENT ? ERROR_MISSING : tables_error(errno);
     if (fsync(tables->directory) != 0 || stat(tables->data_name, &saved) != 0)
-        return failed(errno);
+        return tables_error(errno);
     mdb_env_info(tables->environment, &map);
     int code = reopen_environment(tables, map.me_mapsize);
-    if (code != 0 || used_bytes(tables) > (uint64_t)saved.st_size) {
+    if (code != 0 || tables_used_bytes(tables) > (uint64_t)saved.st_size) {
         remove_files(tables);
         code = reopen_environment(tables, map.me_mapsize);
     } else {
@@ -324,181 +327,7 @@ enum error tables_resume(struct tables *tables, const char *name)
     }
     if (code == 0)
         code = open_tables(tables);
-    return code == 0 ? ERROR_OK : failed(code);
-}
-
-// ---- Free space --------------------------------------------------------------------------------
-
-// LMDB describes each reader in a line of text: its process, its thread, and the transaction whose
-// state it reads or "-".
-static int note_reader(const char *line, void *context)
-{
-    uint64_t *oldest = context;
-    uint64_t transaction;
-
-    if (sscanf(line, "%*d %*x %" SCNu64, &transaction) == 1 && transaction < *oldest)
-        *oldest = transaction;
-    return 0;
-}
-
-static void punch_hole(const struct tables *tables, uint64_t offset, uint64_t length)
-{
-    int file;
-
-    if (mdb_env_get_fd(tables->environment, &file) == 0)
-        fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)length);
-}
-
-static size_t item_of(const MDB_val *list, size_t index)
-{
-    size_t item;
-
-    memcpy(&item, (const uint8_t *)list->mv_data + index * sizeof item, sizeof item);
-    return item;
-}
-
-// The list has its length in front, and then the numbers of pages, highest first.
-static void release_pages(const struct tables *tables, const MDB_val *list)
-{
-    MDB_stat stat;
-    size_t count = item_of(list, 0), run = 0;
-
-    mdb_env_stat(tables->environment, &stat);
-    for (size_t i = 1; i <= count; i++) {
-        run++;
-        if (i < count && item_of(list, i + 1) + 1 == item_of(list, i))
-            continue;
-        if (run >= HOLE_PAGES)
-            punch_hole(tables, (uint64_t)item_of(list, i) * stat.ms_psize,
-                       (uint64_t)run * stat.ms_psize);
-        run = 0;
-    }
-}
-
-struct free_pages {
-    uint64_t ready; // reused before the file grows
-    uint64_t held;  // still needed by a reader
-};
-
-// LMDB keeps lists of free pages in its table 0, each under the transaction that freed them. Like
-// LMDB, `release` spares those of the last one, because a reader may be about to begin before it.
-static int visit_free_pages(struct tables *tables, bool release, struct free_pages *pages)
-{
-    uint64_t oldest = UINT64_MAX;
-    MDB_txn *txn;
-    MDB_cursor *cursor;
-    MDB_val key, value;
-
-    *pages = (struct free_pages){0};
-    mdb_reader_list(tables->environment, note_reader, &oldest);
-    int code = mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &txn);
-    if (code != 0)
-        return code;
-    code = mdb_cursor_open(txn, 0, &cursor);
-    if (code == 0) {
-        while ((code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
-            size_t transaction = item_of(&key, 0);
-            *(transaction < oldest ? &pages->ready : &pages->held) += item_of(&value, 0);
-            if (release && transaction < oldest && transaction < mdb_txn_id(txn))
-                release_pages(tables, &value);
-        }
-        mdb_cursor_close(cursor);
-    }
-    mdb_txn_abort(txn);
-    return code == MDB_NOTFOUND ? 0 : code;
-}
-
-bool tables_release_free_pages(struct tables *tables)
-{
-    struct free_pages pages;
-
-    if (pthread_mutex_trylock(&tables->writing) != 0)
-        return false;
-    visit_free_pages(tables, true, &pages);
-    pthread_mutex_unlock(&tables->writing);
-    return true;
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-void tables_limit(struct tables *tables, uint64_t bytes)
-{
-    tables->limit = bytes;
-}
-
-// A free page counts for the file system only if it is not a hole.
-enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room)
-{
-    const uint64_t used = used_bytes(tables), limit = tables->limit;
-    struct free_pages pages = {0};
-    struct statfs disk;
-    struct stat file;
-    MDB_stat stat;
-    int descriptor, code = mdb_env_get_fd(tables->environment, &descriptor);
-
-    if (code != 0 || fstatfs(descriptor, &disk) != 0 || fstat(descriptor, &file) != 0)
-        return failed(code != 0 ? code : errno);
-    mdb_env_stat(tables->environment, &stat);
-    const uint64_t available = disk.f_bavail * (uint64_t)disk.f_frsize;
-    if (smaller(limit - smaller(used, limit), available) < enough)
-        code = visit_free_pages(tables, false, &pages);
-    const uint64_t needed = used - smaller(pages.ready * stat.ms_psize, used);
-    const uint64_t allocated = smaller((uint64_t)file.st_blocks * 512, used);
-    *room = (struct state_room){.used_bytes = used,
-                                .map_free_bytes = limit - smaller(needed, limit),
-                                .reusable_bytes = allocated - smaller(needed, allocated),
-                                .held_bytes = pages.held * stat.ms_psize,
-                                .disk_bytes = disk.f_blocks * (uint64_t)disk.f_frsize,
-                                .in_memory = disk.f_type == TMPFS_MAGIC};
-    room->disk_free_bytes = available + room->reusable_bytes;
-    room->free_bytes = smaller(room->map_free_bytes, room->disk_free_bytes);
-    room->total_bytes = smaller(limit, room->disk_bytes);
-    return code == 0 ? ERROR_OK : failed(code);
-}
-
-// The other causes are a truncated file, a page that cannot be read, and a file system that has
-// become read-only.
-bool tables_lacks_space_at(const struct tables *tables, const void *address)
-{
-    struct statvfs disk;
-    uint8_t byte;
-    int file;
-
-    return tables->map != NULL && mdb_env_get_fd(tables->environment, &file) == 0 &&
-           pread(file, &byte, 1, (off_t)((uintptr_t)address - (uintptr_t)tables->map)) == 1 &&
-           fstatvfs(file, &disk) == 0 && (disk.f_flag & ST_RDONLY) == 0;
-}
-
-// A virtual machine may fault again at the first write, so write to each page once. The write is
-// atomic and changes no bit, so it cannot undo a write by LMDB.
-bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
-{
-    MDB_envinfo info;
-    MDB_stat stat;
-
-    mdb_env_info(tables->environment, &info);
-    mdb_env_stat(tables->environment, &stat);
-    if (stat.ms_psize > (unsigned)getpagesize() || offset + length > info.me_mapsize)
-        return false;
-    uint8_t *map = tables->map;
-    if (map == NULL || madvise(map + offset, length, MADV_POPULATE_WRITE) != 0)
-        return false;
-    for (size_t at = 0; at < length; at += stat.ms_psize)
-        atomic_fetch_or((volatile atomic_uchar *)(map + offset + at), 0);
-    return true;
-}
-
-// If the file system cannot punch holes, the pages stay allocated until the database grows into
-// them.
-void tables_release_unused(struct tables *tables, uint64_t end)
-{
-    uint64_t used = used_bytes(tables);
-
-    if (end > used)
-        punch_hole(tables, used, end - used);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 enum error table_count(struct transaction *transaction, enum table table, uint64_t *count)
@@ -507,7 +336,7 @@ enum error table_count(struct transaction *transaction, enum table table, uint64
     int code = mdb_stat(transaction->handle, transaction->tables->handles[table], &stat);
 
     *count = code == 0 ? stat.ms_entries : 0;
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 enum error table_bytes(struct transaction *transaction, enum table table, uint64_t *bytes)
@@ -516,7 +345,7 @@ enum error table_bytes(struct transaction *transaction, enum table table, uint64
     int code = mdb_stat(transaction->handle, transaction->tables->handles[table], &stat);
 
     *bytes = (uint64_t)(stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 // ---- Read transactions -------------------------------------------------------------------------
@@ -525,7 +354,7 @@ enum error transaction_read(struct tables *tables, struct transaction *transacti
 {
     *transaction = (struct transaction){.tables = tables};
     int code = mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &transaction->handle);
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 void transaction_reset(struct transaction *transaction)
@@ -538,7 +367,7 @@ void transaction_reset(struct transaction *transaction)
 enum error transaction_renew(struct transaction *transaction)
 {
     int code = mdb_txn_renew(transaction->handle);
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 void transaction_end_read(struct transaction *transaction)
@@ -564,7 +393,7 @@ enum error transaction_begin(struct tables *tables, struct transaction *transact
     int code = mdb_txn_begin(tables->environment, NULL, 0, &transaction->handle);
     if (code != 0)
         pthread_mutex_unlock(&tables->writing);
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 // LMDB closes the cursors of a write transaction when it ends.
@@ -581,7 +410,7 @@ enum error transaction_commit(struct transaction *transaction)
     int code = mdb_txn_commit(transaction->handle);
 
     end_writing(transaction);
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 void transaction_abort(struct transaction *transaction)
@@ -635,7 +464,7 @@ enum error table_get(struct transaction *transaction, enum table table, struct b
         code = mdb_get(transaction->handle, transaction->tables->handles[table], &k, &v);
     }
     if (code != 0)
-        return failed(code);
+        return tables_error(code);
     *value = to_bytes(v);
     return ERROR_OK;
 }
@@ -650,7 +479,7 @@ static enum error move(struct transaction *transaction, enum table table, MDB_cu
     if (code == 0)
         code = mdb_cursor_get(cursor, &k, &v, operation);
     if (code != 0)
-        return failed(code);
+        return tables_error(code);
     *row = (struct row){.key = to_bytes(k), .value = to_bytes(v)};
     return ERROR_OK;
 }
@@ -726,7 +555,7 @@ enum error table_put(struct transaction *transaction, enum table table, struct b
 {
     int code = put(transaction, table, key, value);
 
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 enum error table_remove(struct transaction *transaction, enum table table, struct bytes key)
@@ -738,11 +567,11 @@ enum error table_remove(struct transaction *transaction, enum table table, struc
     if (code == 0)
         code = mdb_cursor_get(cursor, &k, &old, MDB_SET);
     if (code != 0)
-        return failed(code);
+        return tables_error(code);
     struct bytes before = to_bytes(old);
     undo_row_changes(transaction, table, key, &before);
     code = mdb_cursor_del(cursor, 0);
-    return code == 0 ? ERROR_OK : failed(code);
+    return code == 0 ? ERROR_OK : tables_error(code);
 }
 
 enum error table_append(struct transaction *transaction, enum table table, struct bytes key,
@@ -759,7 +588,7 @@ enum error table_append(struct transaction *transaction, enum table table, struc
     if (code == MDB_KEYEXIST)
         return ERROR_CORRUPT;
     if (code != 0)
-        return failed(code);
+        return tables_error(code);
     undo_row_changes(transaction, table, key, NULL);
     undo_row_added(transaction, table, key, value);
     return ERROR_OK;
@@ -770,7 +599,7 @@ enum error tables_clear(struct transaction *transaction)
     for (unsigned i = 0; i < TABLE_COUNT; i++) {
         int code = mdb_drop(transaction->handle, transaction->tables->handles[i], 0);
         if (code != 0)
-            return failed(code);
+            return tables_error(code);
     }
     transaction->digest = (struct hash128){0};
     transaction->bytes = 0;

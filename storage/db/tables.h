@@ -94,9 +94,8 @@ void tables_limit(struct tables *tables, uint64_t bytes);
 enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room);
 bool tables_release_free_pages(struct tables *tables);
 bool tables_lacks_space_at(const struct tables *tables, const void *address);
-// See state_prefault and state_release_unused.
-bool tables_prefault(struct tables *tables, uint64_t offset, size_t length);
-void tables_release_unused(struct tables *tables, uint64_t end);
+// See state_fit_memory.
+void tables_fit_memory(struct tables *tables, uint64_t available);
 
 // Begin a read transaction once, and then reset and renew it, which is much cheaper.
 enum error transaction_read(struct tables *tables, struct transaction *transaction);

@@ -127,15 +127,9 @@ bool state_lacks_space_at(const struct state *state, const void *address)
     return tables_lacks_space_at(state->tables, address);
 }
 
-bool state_prefault(struct state *state, uint64_t offset, size_t length)
+void state_fit_memory(struct state *state, uint64_t available)
 {
-    return tables_prefault(state->tables, offset, length);
-}
-
-void state_release_unused(struct state *state, uint64_t end)
-{
-    if (state->writer.handle == NULL)
-        tables_release_unused(state->tables, end);
+    tables_fit_memory(state->tables, available);
 }
 
 void state_bootstrap(struct state *state, const struct paxos_members *members)

@@ -67,13 +67,11 @@ bool state_release_free_pages(struct state *state);
 // Returns whether a SIGBUS at this address means that the file system has no space for a page of
 // the environment. The write can then be repeated. Thread: the writer, in its signal handler.
 bool state_lacks_space_at(const struct state *state, const void *address);
-// Takes the page faults for this range of the file in advance, without changing its content. Both
-// numbers are multiples of the page size. Returns false if the range is not within the map, or the
-// system cannot do it. Thread: any.
-bool state_prefault(struct state *state, uint64_t offset, size_t length);
-// Frees the disk and memory between the used pages and this offset. Does nothing while a write
-// transaction is open, as after a failed load.
-void state_release_unused(struct state *state, uint64_t end);
+// Moves pages between the file and the process's own memory (storage/db/front.h). `available` is
+// the memory that the process could still take. Call it before the state is filled, and regularly
+// afterwards. It rules out state_save and state_resume. Thread: any, one at a time, that has no
+// write transaction open.
+void state_fit_memory(struct state *state, uint64_t available);
 
 // Receives the result of each command of an entry, in order. The receiver borrows `result` and may
 // take a reference. It is NULL if the command was skipped: it was already executed, an earlier one

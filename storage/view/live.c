@@ -124,6 +124,14 @@ bool live_release_free_pages(struct live *live)
     return released;
 }
 
+void live_fit_memory(struct live *live, uint64_t available)
+{
+    struct holder *holder = enter(live);
+
+    state_fit_memory(holder->state, available);
+    leave(live, holder);
+}
+
 struct state *live_state(struct live *live)
 {
     pthread_mutex_lock(&live->lock);

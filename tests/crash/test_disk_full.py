@@ -14,7 +14,7 @@ import pytest
 from kazoo.client import KazooClient
 
 from harness.client import Client, expect
-from harness.faults.cramped import MIB, fill, free_bytes, tmpfs
+from harness.faults.cramped import IN_FILE, MIB, fill, free_bytes, tmpfs
 from harness.needs import find, need
 from harness.node import binary, environment
 from harness.sessions import Session
@@ -233,7 +233,7 @@ def test_a_node_logs_a_full_disk_once(make, disk, tmp_path):
 
 def test_truncated_database_ends_the_node_with_a_message(make, tmp_path):
     """Truncation has the same effect as a file system that has no space for a page, or cannot read one."""
-    node = make()
+    node = make(prefix=IN_FILE)
     node.expected_errors = True
     api = Client(node.start().port)
     expect(api.put('/a', 'kept'), 201)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Startup of a node whose database is large enough for its pages to be prefaulted (server/node/prefault.h)."""
+"""Startup of a node with a large database."""
 import pytest
 
 from harness.client import Client, expect

@@ -13,9 +13,9 @@ ENOUGH, ALLOWED_AT_FIRST = 36, Sample(kib=49152, descriptors=300)
 
 
 def measure(pid):
-    """Counts only private memory, because the page cache follows the limit."""
-    status = pathlib.Path(f'/proc/{pid}/status').read_text(encoding='utf-8')
-    return Sample(int(re.search(r'RssAnon:\s*(\d+)', status)[1]), len(os.listdir(f'/proc/{pid}/fd')))
+    """Counts neither the page cache nor the database, because both follow the limit. Core dumps leave out the database (`dd`)."""
+    regions = re.findall(r'^Anonymous: +(\d+) kB$.*?^VmFlags:(.*?)$', pathlib.Path(f'/proc/{pid}/smaps').read_text(encoding='utf-8'), re.M | re.S)
+    return Sample(sum(int(kib) for kib, flags in regions if 'dd' not in flags.split()), len(os.listdir(f'/proc/{pid}/fd')))
 
 
 class Growth:

@@ -14,6 +14,7 @@ from harness.wait import wait_until
 
 GROUPS = pathlib.Path('/sys/fs/cgroup')
 MIB = 1 << 20
+IN_FILE = ('prlimit', f'--data={1 << 50}')  # with any such limit, a node keeps its whole database in the file
 EXT4_IOC_SHUTDOWN, NOLOGFLUSH = 0x8004587d, 2
 
 

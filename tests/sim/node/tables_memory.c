@@ -169,18 +169,10 @@ bool tables_lacks_space_at(const struct tables *tables, const void *address)
     return false;
 }
 
-bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
+void tables_fit_memory(struct tables *tables, uint64_t available)
 {
     (void)tables;
-    (void)offset;
-    (void)length;
-    return false;
-}
-
-void tables_release_unused(struct tables *tables, uint64_t end)
-{
-    (void)tables;
-    (void)end;
+    (void)available;
 }
 
 // ---- Transactions ------------------------------------------------------------------------------

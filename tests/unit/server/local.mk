@@ -7,10 +7,6 @@ tests_unit_server_replication_test_replica_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/node/test_access_setup
 tests_unit_server_node_test_access_setup_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/node/test_prefault
-tests_unit_server_node_test_prefault_SOURCES = tests/unit/server/node/test_prefault.c $(STATE_FIXTURE)
-tests_unit_server_node_test_prefault_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-
 check_PROGRAMS += tests/unit/server/replication/test_round
 tests_unit_server_replication_test_round_SOURCES = tests/unit/server/replication/test_round.c $(REPLICA_FIXTURE)
 tests_unit_server_replication_test_round_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

@@ -47,6 +47,9 @@ check_PROGRAMS += tests/unit/storage/state/test_tree
 tests_unit_storage_state_test_tree_SOURCES = tests/unit/storage/state/test_tree.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_tree_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/db/test_front
+tests_unit_storage_db_test_front_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/storage/db/test_tables
 tests_unit_storage_db_test_tables_SOURCES = tests/unit/storage/db/test_tables.c $(STATE_FIXTURE)
 tests_unit_storage_db_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

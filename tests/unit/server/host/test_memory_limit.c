@@ -69,6 +69,16 @@ static uint64_t left_in(const struct file *files, uint64_t tmpfs_bytes)
     return left;
 }
 
+static uint64_t available_in(const struct file *files)
+{
+    char root[ROOT_PATH_MAX];
+
+    write_files(files, root);
+    uint64_t available = memory_available(root);
+    remove_files(root);
+    return available;
+}
+
 #define MACHINE                                                                                    \
     {                                                                                              \
         "/proc/meminfo", "MemTotal:        2097152 kB\nMemFree: 1 kB\n"                            \
@@ -173,6 +183,52 @@ static void tmpfs_takes_memory_and_swap(void **state)
     assert_true(left_in(unknown, 100 * mib) > UINT64_MAX / 2);
 }
 
+static const struct file half_free = {"/proc/meminfo",
+                                      "MemTotal: 2097152 kB\nMemAvailable: 1048576 kB\n"};
+
+// The parent allows 512 MiB. Its processes have taken 400, of which 100 are page cache.
+static void other_processes_reduce_the_available_memory(void **state)
+{
+    const struct file machine[] = {half_free, {"/proc/self/cgroup", "0::/\n"}, {0}};
+    const struct file version_1[] = {
+        half_free,
+        {"/proc/self/cgroup", "4:memory:/a/b\n"},
+        {"/sys/fs/cgroup/memory/a/b/memory.limit_in_bytes", "9223372036854771712\n"},
+        {"/sys/fs/cgroup/memory/a/memory.limit_in_bytes", "536870912\n"},
+        {"/sys/fs/cgroup/memory/a/memory.usage_in_bytes", "419430400\n"},
+        {"/sys/fs/cgroup/memory/a/memory.stat",
+         "active_file 1\ntotal_inactive_file 62914560\ntotal_active_file 41943040\n"},
+        {0}};
+    const struct file version_2[] = {
+        half_free,
+        {"/proc/self/cgroup", "0::/a/b\n"},
+        {"/sys/fs/cgroup/a/b/memory.max", "max\n"},
+        {"/sys/fs/cgroup/a/memory.high", "536870912\n"},
+        {"/sys/fs/cgroup/a/memory.current", "419430400\n"},
+        {"/sys/fs/cgroup/a/memory.stat", "file 1\ninactive_file 62914560\nactive_file 41943040\n"},
+        {0}};
+
+    (void)state;
+    assert_int_equal(available_in(machine), 1024 * mib);
+    assert_int_equal(available_in(version_1), 212 * mib);
+    assert_int_equal(available_in(version_2), 212 * mib);
+}
+
+static void no_memory_is_available_in_case_of_doubt(void **state)
+{
+    const struct file unknown[] = {{0}};
+    const struct file strict[] = {half_free, {"/proc/sys/vm/overcommit_memory", "2\n"}, {0}};
+    const struct file unknown_use[] = {half_free,
+                                       {"/proc/self/cgroup", "0::/\n"},
+                                       {"/sys/fs/cgroup/memory.max", "536870912\n"},
+                                       {0}};
+
+    (void)state;
+    assert_int_equal(available_in(unknown), 0);
+    assert_int_equal(available_in(strict), 0);
+    assert_int_equal(available_in(unknown_use), 0);
+}
+
 static void bodies_get_a_share_of_the_memory(void **state)
 {
     (void)state;
@@ -199,6 +255,8 @@ int main(void)
         cmocka_unit_test(the_lower_of_high_and_max_counts),
         cmocka_unit_test(a_container_finds_its_own_limit),
         cmocka_unit_test(tmpfs_takes_memory_and_swap),
+        cmocka_unit_test(other_processes_reduce_the_available_memory),
+        cmocka_unit_test(no_memory_is_available_in_case_of_doubt),
         cmocka_unit_test(bodies_get_a_share_of_the_memory),
         cmocka_unit_test(connections_get_a_share_of_the_memory),
     };
