@@ -110,17 +110,6 @@ def side_by_side(name, servers, path, keys):
         row(f"{name}: {what}", ours, unit, other, ours / other)
 
 
-def live_directories(directory, memory):
-    """Compares random writes to 100,000 znodes with the database on the journal's disk and in memory."""
-    servers = [curlewd(f"{directory}/beside"), curlewd(f"{directory}/apart", "--live-dir", memory)]
-    for server in servers:
-        request(server.port, "PUT", "/v1/znodes/w", b"")
-        fill(server.port, 100000)
-    side_by_side("random writes, live dir on disk and tmpfs", servers, "/v1/znodes/w/k%u", keys=100000)
-    for server in servers:
-        server.stop()
-
-
 def old_values(directory):
     """Measures the cost of the default history of format 19 when it is full, compared with format 18."""
     for size, connections, keys in ((100, 64, 10000), (4000, 64, 1000), (500000, 4, 10)):
@@ -268,15 +257,13 @@ def million(directory, nodes):
     server.stop()
 
 
-def table(directory, memory, arguments, most_files):
+def table(directory, arguments, most_files):
     if arguments.only in (None, "small"):
         reads_and_writes(directory)
     if arguments.only in (None, "python"):
         python_client.table(directory)
     if arguments.only in (None, "connections"):
         many_connections(directory, min(9900, most_files - 200))
-    if arguments.only in (None, "live"):
-        live_directories(directory, f"{memory}/live")
     if arguments.only in (None, "undo"):
         old_values(directory)
     if arguments.only in (None, "long"):
@@ -292,7 +279,7 @@ def parts_of(arguments):
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "live", "undo", "long", "checkpoints", "million"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "undo", "long", "checkpoints", "million"])
 
 
 def main():
@@ -350,7 +337,7 @@ def main():
         elif arguments.nodes > 1:
             nodes.table(directory, arguments.nodes, arguments.only)
         else:
-            table(directory, memory, arguments, most_files)
+            table(directory, arguments, most_files)
     finally:
         shutil.rmtree(directory, ignore_errors=True)
         shutil.rmtree(memory, ignore_errors=True)

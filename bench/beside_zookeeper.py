@@ -137,9 +137,8 @@ def failovers(both):
 # ---- The table ---------------------------------------------------------------------------------
 
 def memory(clusters, when):
-    for name, kind, aim in (("own memory", "RssAnon", "<= 0.10"), ("  with pages of files", "VmRSS", "")):
-        turn = [max(resident_mib(node.process, kind) for node in cluster) for cluster in clusters]
-        row_of_three(f"{name} of a node, {when}", "MiB", [turn], (aim, ""))
+    turn = [max(resident_mib(node.process) for node in cluster) for cluster in clusters]
+    row_of_three(f"memory of a node with its database, {when}", "MiB", [turn])
 
 
 def requests(clusters):
@@ -148,7 +147,7 @@ def requests(clusters):
 
     compare(clusters, "write, 1 client at the leader", [("{}: p50", "p50_us", "<= 0.60", ""), cost], 1, "set", 100)
     compare(clusters, "writes, 16 clients", [("{}", "rate"), p99, cost], 16, "set", 100)
-    for clients, rate_aim, cost_aim in ((64, ">= 0.70", "<= 2.10"), (256, ">= 0.55", "<= 2.50")):
+    for clients, rate_aim, cost_aim in ((64, ">= 0.75", "<= 2.10"), (256, ">= 0.60", "<= 2.50")):
         compare(clusters, f"writes, {clients} clients",
                 [("{}", "rate", ">= 4.00", rate_aim), p99, (*cost, "", cost_aim), load_cost], clients, "set", 100)
     compare(clusters, "reads, 64 clients", [("{}", "rate", ">= 4.00", ">= 0.95"), p99, cost, load_cost], 64, "get")

@@ -23,11 +23,10 @@ ROUNDS = int(os.environ.get("BENCH_ROUNDS", "3"))
 START_S = 30  # time limit for a server to print its port
 
 
-def resident_mib(process, kind="VmRSS"):
-    """Returns resident memory in MiB. RssAnon is the part that the kernel cannot reclaim; the rest is file-backed
-    pages."""
+def resident_mib(process):
+    """Returns resident memory in MiB, with the pages of mapped files."""
     text = pathlib.Path(f"/proc/{process.pid}/status").read_text()
-    return int(re.search(rf"{kind}:\s+(\d+)", text).group(1)) / 1024
+    return int(re.search(r"VmRSS:\s+(\d+)", text).group(1)) / 1024
 
 
 def processor_s(process):
