@@ -51,6 +51,7 @@ struct maintenance {
     uint64_t checked_ns;          // time of the last check
     uint64_t available_bytes;     // of memory
     uint64_t available_ns;        // when that was read
+    bool stays_in_file;           // the database has given its free pages to a full disk
     uint64_t no_room_ns;          // no checkpoint is tried before this time
     bool newest_is_damaged;       // the newest checkpoint is known to be damaged
     atomic_uint_fast64_t renewed; // slot passed to maintenance_renew; 0: none
@@ -210,7 +211,9 @@ static void fit_memory(struct maintenance *maintenance)
         maintenance->available_bytes = memory_available("");
         maintenance->available_ns = clock_monotonic_ns();
     }
-    live_fit_memory(maintenance->ports.live, maintenance->available_bytes);
+    maintenance->stays_in_file &= !room_fits_free_pages(&maintenance->room);
+    live_fit_memory(maintenance->ports.live,
+                    maintenance->stays_in_file ? 0 : maintenance->available_bytes);
 }
 
 // `written`: the bytes of the next checkpoint that are on the disk already.
@@ -430,7 +433,7 @@ static void drop_older_checkpoint(struct maintenance *maintenance)
     trim(maintenance);
 }
 
-// The database's file never shrinks by itself.
+// The database's file never shrinks by itself. Pages in memory need their disk space, so they move to the file first.
 static void release_free_pages(struct maintenance *maintenance)
 {
     struct live *live = maintenance->ports.live;
@@ -439,6 +442,8 @@ static void release_free_pages(struct maintenance *maintenance)
     if (live_room(live, UINT64_MAX, &room) != ERROR_OK)
         return;
     if (room.reusable_bytes >= maintenance->unreleased_bytes + ROOM_RELIEF_BYTES) {
+        maintenance->stays_in_file = true;
+        live_fit_memory(live, 0);
         if (live_release_free_pages(live) && live_room(live, UINT64_MAX, &room) == ERROR_OK)
             maintenance->unreleased_bytes = room.reusable_bytes;
     } else if (room.reusable_bytes < maintenance->unreleased_bytes) {

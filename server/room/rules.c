@@ -182,6 +182,11 @@ bool room_wants_spares(const struct room *room)
            room->journal.free >= room->facts.segment;
 }
 
+bool room_fits_free_pages(const struct room *room)
+{
+    return room->disk.spare >= room->facts.database.used_bytes;
+}
+
 // The margin is for other exports that run at the same time.
 uint64_t room_left_by_exports(const struct room *room)
 {

@@ -60,6 +60,8 @@ uint64_t room_database_reserve(const struct room_facts *facts);
 
 bool room_fits_checkpoint(const struct room *room);
 bool room_wants_spares(const struct room *room);
+// Returns whether the database can take back the disk space of the pages that it has released.
+bool room_fits_free_pages(const struct room *room);
 // Returns the free bytes that an export must leave in the data directory.
 uint64_t room_left_by_exports(const struct room *room);
 

@@ -95,6 +95,7 @@ bool front_step(struct front *front, uint64_t goal, uint64_t used)
             return false;
     }
     front->bytes = end;
+    front->reserved_bytes = smaller(front->reserved_bytes, end); // the file may get holes
     return true;
 }
 

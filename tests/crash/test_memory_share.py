@@ -10,7 +10,7 @@ import pytest
 from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.exposition import gauge
-from harness.faults.cramped import IN_FILE, MIB, ext4, memory_limit
+from harness.faults.cramped import IN_FILE, MIB, ext4, fill, memory_limit
 from harness.wait import wait_until
 
 MB = 1_000_000
@@ -50,6 +50,10 @@ def in_memory(node):
     return gauge(node.port, 'curlew_store_bytes') - in_file(node)
 
 
+def on_disk(node):
+    return (node.directory / 'live' / 'curlew.mdb').stat().st_blocks * 512
+
+
 def file_has(node, text):
     with open(node.directory / 'live' / 'curlew.mdb', 'rb') as file:
         return text in file.read(100 * MB)
@@ -68,9 +72,26 @@ def test_writes_reach_the_file_only_if_memory_is_short(make, disk, prefix):
 def test_pages_in_memory_keep_their_disk_space(make, disk):
     node = make(directory=disk / 'data').start()
     store(node.port, 20)
-    file = node.directory / 'live' / 'curlew.mdb'
-    wait_until(lambda: file.stat().st_blocks * 512 >= 20 * MB, what='the reservation')
+    wait_until(lambda: on_disk(node) >= 20 * MB, what='the reservation')
     assert in_file(node) == 0
+
+
+def test_a_full_disk_gets_the_free_pages_and_the_database_stays_in_its_file(make, tmp_path):
+    """Otherwise, pages in memory would have no disk space to move to."""
+    with ext4(tmp_path / 'disk', 500) as small:
+        node = make(directory=small / 'data').start()
+        node.expected_errors = True
+        store(node.port, 60)
+        api = Client(node.port)
+        expect(api.multi(*({'op': 'delete', 'path': f'/{number}'} for number in range(10, 60))), 200)
+        store(node.port, 1)  # the pages of the last transaction are not free yet
+        fill(small, 20 * MIB)
+        wait_until(lambda: on_disk(node) < 40 * MB, what='the release of free pages')
+        assert in_memory(node) == 0
+        (small / 'ballast').unlink()
+        wait_until(lambda: in_file(node) == 0 and on_disk(node) >= 60 * MB, what='the return to the memory')
+        check(node.port, 10)
+        node.stop()
 
 
 def test_a_tree_larger_than_the_memory_works(make, disk):
