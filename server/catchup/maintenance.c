@@ -433,7 +433,8 @@ static void drop_older_checkpoint(struct maintenance *maintenance)
     trim(maintenance);
 }
 
-// The database's file never shrinks by itself. Pages in memory need their disk space, so they move to the file first.
+// The database's file never shrinks by itself. Pages in memory need their disk space, so they move
+// to the file first.
 static void release_free_pages(struct maintenance *maintenance)
 {
     struct live *live = maintenance->ports.live;

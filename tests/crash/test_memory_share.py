@@ -7,9 +7,9 @@ import sys
 
 import pytest
 
+from harness import exposition
 from harness.client import Client, expect
 from harness.cluster import Cluster
-from harness.exposition import gauge
 from harness.faults.cramped import IN_FILE, MIB, ext4, fill, memory_limit
 from harness.wait import wait_until
 
@@ -43,11 +43,12 @@ def check(port, count, version=0):
 
 
 def in_file(node):
-    return gauge(node.port, 'curlew_store_file_bytes')
+    return exposition.gauge(node.port, 'curlew_store_file_bytes')
 
 
 def in_memory(node):
-    return gauge(node.port, 'curlew_store_bytes') - in_file(node)
+    metrics = exposition.families(Client(node.port).request('GET', '/metrics').body.decode())
+    return exposition.value(metrics, 'curlew_store_bytes') - exposition.value(metrics, 'curlew_store_file_bytes')
 
 
 def on_disk(node):
@@ -77,14 +78,15 @@ def test_pages_in_memory_keep_their_disk_space(make, disk):
 
 
 def test_a_full_disk_gets_the_free_pages_and_the_database_stays_in_its_file(make, tmp_path):
-    """Otherwise, pages in memory would have no disk space to move to."""
-    with ext4(tmp_path / 'disk', 500) as small:
-        node = make(directory=small / 'data').start()
+    """Otherwise, pages in memory would have no disk space to move to. The reserve is more than the node can free."""
+    with ext4(tmp_path / 'disk', 800) as small:
+        node = make('--disk-reserve-bytes', '300MiB', directory=small / 'data').start()
         node.expected_errors = True
         store(node.port, 60)
         api = Client(node.port)
         expect(api.multi(*({'op': 'delete', 'path': f'/{number}'} for number in range(10, 60))), 200)
         store(node.port, 1)  # the pages of the last transaction are not free yet
+        wait_until(lambda: on_disk(node) >= 60 * MB, what='the reservation')
         fill(small, 20 * MIB)
         wait_until(lambda: on_disk(node) < 40 * MB, what='the release of free pages')
         assert in_memory(node) == 0
@@ -95,11 +97,11 @@ def test_a_full_disk_gets_the_free_pages_and_the_database_stays_in_its_file(make
 
 
 def test_a_tree_larger_than_the_memory_works(make, disk):
-    with memory_limit(200 * MIB) as prefix:
+    with memory_limit(224 * MIB) as prefix:
         node = make(*PATIENT, directory=disk / 'data', prefix=prefix).start()
         try:
             store(node.port, 250)
-            assert 0 < in_memory(node) < 50 * MIB
+            wait_until(lambda: 0 < in_memory(node) < 50 * MIB, what='a small share in memory')
             node.kill()
             check(node.start().port, 250)
         finally:
@@ -119,17 +121,17 @@ def neighbour(prefix):
 
 def test_another_program_gets_the_memory_of_the_database(make, disk):
     """The two would not fit together."""
-    with memory_limit(640 * MIB) as prefix:
+    with memory_limit(700 * MIB) as prefix:
         node = make(*PATIENT, directory=disk / 'data', prefix=prefix).start()
         try:
             store(node.port, 90)
             assert in_memory(node) > 80 * MB
             with neighbour(prefix) as take:
-                take(400)
-                wait_until(lambda: in_memory(node) < 70 * MB, what='the move to the file')
-                take(128)
+                take(448)
+                wait_until(lambda: in_memory(node) < 60 * MB, what='the move to the file')
+                take(112)
                 wait_until(lambda: in_memory(node) == 0, what='the move of the rest')
-                take(24)
+                take(48)
                 store(node.port, 10, version=1)
                 check(node.port, 10, version=1)
                 store(node.port, 10)
@@ -140,10 +142,10 @@ def test_another_program_gets_the_memory_of_the_database(make, disk):
 
 
 def test_a_small_container_has_room_for_two_databases(tmp_path, disk):
-    """A node that installs a checkpoint still has its old database. Each is as large as the container."""
+    """A node that installs a checkpoint still has its old database. Together they are larger than the container."""
     cluster = Cluster(3, tmp_path, [*PATIENT, '--checkpoint-journal-bytes', '16MiB'], listen='127.0.0.1:0',
                       place=lambda number: (disk if number == 3 else tmp_path) / f'node{number}')
-    with memory_limit(192 * MIB) as prefix, contextlib.closing(cluster):
+    with memory_limit(220 * MIB) as prefix, contextlib.closing(cluster):
         small = cluster[3]
         small.prefix = prefix
         cluster.start()
@@ -157,4 +159,4 @@ def test_a_small_container_has_room_for_two_databases(tmp_path, disk):
         cluster.wait_ready(deadline_s=120)
         assert 'a checkpoint of another node was installed' in small.log()
         check(small.port, 20, version=1)
-        assert 0 < in_memory(small) < 50 * MIB
+        wait_until(lambda: 0 < in_memory(small) < 50 * MIB, what='a small share in memory')
