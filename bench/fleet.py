@@ -58,7 +58,7 @@ def table(directory: str, program: str) -> None:
         theirs = hold(other, "grpc", lambda: other.count("/fleet/"))
     line("", "Curlew", f"etcd {other.version}", "ratio", "target")
     compare("processor of three nodes, %", ours["percent"], theirs["percent"], "<= 0.33")
-    compare("memory of a node with mapped files, MiB", ours["memory"], theirs["memory"])
+    compare("memory of a node, MiB", ours["memory"], theirs["memory"])
     print()
 
 

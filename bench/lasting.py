@@ -45,10 +45,11 @@ LOADS = {"200": Load("200 writes/s", 200, 63, 30 * SCALE, {"rate": "", "p99_ms":
          "2000": Load("2,000 writes/s", 2000, 63, 60 * SCALE, {"rate": "", "p99_ms": "<= 0.75", "p999_ms": "", "cost_us": "", "disk": ""}),
          "full": Load("256 writes in flight", 0, 256, 60 * SCALE,
                       {"rate": ">= 4.00", "slowest": ">= 1.20", "p99_ms": "", "p999_ms": "<= 0.33", "pause_ms": "<= 1.00",
-                       "cost_us": "<= 0.25", "disk": "<= 1.00", "memory": "", "restart_s": "<= 1.00"})}
+                       "cost_us": "<= 0.25", "disk": "<= 1.00", "memory_before": "", "memory": "", "restart_s": "<= 1.00"})}
 NAMES = {"rate": "writes per second", "slowest": "writes in the slowest second", "p99_ms": "p99, ms", "p999_ms": "p99.9, ms",
          "pause_ms": "longest pause, ms", "cost_us": "processor per write, three nodes, us", "disk": "disk bytes per write, one node",
-         "memory": "memory of a node with mapped files, MiB", "restart_s": "a killed follower serves again, s"}
+         "memory_before": "memory of a node before the load, MiB", "memory": "memory of a node after the load, MiB",
+         "restart_s": "a killed follower serves again, s"}
 
 
 def line(name: str, *cells: str) -> None:
@@ -113,13 +114,13 @@ def memory_mib(servers: Iterable) -> float:
 
 def run(servers: Iterable, protocol: str, load: Load, keys: int) -> Figures:
     on_files(servers, os.fsync)  # so that no load pays for the one before it
-    before = sum(map(disk_bytes, servers))
+    before, memory_before = sum(map(disk_bytes, servers)), memory_mib(servers)
     with writing_back(servers):
         figures = api_load.run(servers, leader_first(servers), protocol, "write", NODES, load.in_flight, load.seconds,
                                TLS="0", KEYS=str(keys), RATE=str(load.rate))
     whole_seconds = figures["per_second"][:max(1, int(load.seconds))]
     return {**figures, **{f"{key}_ms": figures[f"{key}_us"] / 1000 for key in ("p99", "p999", "pause")},
-            "per_second": whole_seconds, "slowest": min(whole_seconds), "memory": memory_mib(servers),
+            "per_second": whole_seconds, "slowest": min(whole_seconds), "memory_before": memory_before, "memory": memory_mib(servers),
             "disk": (sum(map(disk_bytes, servers)) - before) / NODES / figures["requests"]}
 
 
