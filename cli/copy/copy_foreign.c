@@ -227,10 +227,13 @@ static const char *take_entry(struct foreign *foreign, struct json_object *entry
 
 // ---- Exports ------------------------------------------------------------------------------------
 
+// etcd omits `kvs` if no key matches. Its answer to a transaction has more members.
 bool foreign_is_part(struct json_object *value, const struct json_place *place)
 {
     if (place->entry == 0)
-        return !json_is_null(value, "kvs");
+        return !json_is_null(value, "kvs") ||
+               (!json_is_null(json_member(value, "header"), "revision") &&
+                json_object_object_length(value) == 1 + !json_is_null(value, "count"));
     return place->in_kvs || json_is_null(value, "path") || json_text(value, "key")[0] != '\0';
 }
 
@@ -242,7 +245,7 @@ const char *foreign_take(struct foreign *foreign, struct json_object *value,
 
     if (place->entry > 0)
         return take_entry(foreign, value, place);
-    if (!json_object_is_type(entries, json_type_array))
+    if (entries != NULL && !json_object_is_type(entries, json_type_array))
         return "has an invalid kvs. Expected an array, as `etcdctl get -w json` prints it";
     // The entries are still in the object if it begins with a member that etcd does not write.
     for (size_t i = 0; i < json_length(entries) && wrong == NULL; i++) {
@@ -255,6 +258,11 @@ const char *foreign_take(struct foreign *foreign, struct json_object *value,
     if (foreign->copy->lack == NULL && json_number(value, "count") > (int64_t)foreign->entries)
         foreign->copy->lack = memory_format("etcd has %" PRId64 " keys, but the input has %zu",
                                             json_number(value, "count"), foreign->entries);
+    if (entries == NULL)
+        json_warn(place, "is an export of etcd without keys. Check the prefix of `etcdctl get`");
+    else if (foreign->entries > 0 && !foreign->valued)
+        json_warn(place, "is an export of etcd without values, so existing znodes keep theirs");
+    foreign->keyless |= entries == NULL;
     foreign->entries = 0;
     return NULL;
 }
@@ -262,6 +270,8 @@ const char *foreign_take(struct foreign *foreign, struct json_object *value,
 enum status foreign_finish(struct foreign *foreign)
 {
     buffer_deinit(&foreign->unvalued);
+    if (foreign->keyless && foreign->copy->count == 0 && foreign->copy->lack == NULL)
+        copy_put(foreign->copy, ""); // like an empty directory
     if (foreign->bad > COPY_SHOWN_MAX)
         notify("%zu more keys cannot be znodes as they are", foreign->bad - COPY_SHOWN_MAX);
     if (foreign->status != STATUS_DONE)

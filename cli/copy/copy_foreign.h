@@ -18,6 +18,7 @@ struct foreign {
     // The caller zeroes the rest.
     size_t entries;         // of the current export
     bool valued;            // the current export has values
+    bool keyless;           // the input has an export of etcd without keys
     struct buffer unvalued; // indexes of its items, while it has shown no value
     size_t bad, leased;     // numbers of keys
     enum status status;     // STATUS_DONE unless a bad key is refused

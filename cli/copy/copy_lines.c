@@ -124,8 +124,6 @@ struct reading {
 // Rejects the API's pages and problem objects, although they also have a `path`.
 static const char *check_line(struct json_object *line, struct json_place *place)
 {
-    if (!json_is_null(json_member(line, "header"), "revision") && json_is_null(line, "path"))
-        return "is an export of etcd without keys. Check the prefix of `etcdctl get`";
     if (!json_object_is_type(line, json_type_object) || !json_is_null(line, "nodes") ||
         !json_is_null(line, "request_id") ||
         (json_is_null(line, "path") && members_find_misnamed(line, "path") == NULL))

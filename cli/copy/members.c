@@ -65,19 +65,28 @@ static bool is_typo(const char *name, const char *known)
 
 static const char *synonyms_of(const char *known)
 {
-    if (strcmp(known, "data") == 0 || strcmp(known, "value") == 0)
+    if (is_among(known, "data value "))
         return "data value val content contents text body base64 b64 data_base64 value_base64 ";
     if (strcmp(known, "encoding") == 0)
         return "base64 b64 data_base64 enc ";
     return strcmp(known, "ttl_ms") == 0 ? "ttl ttl_sec ttl_seconds " : "";
 }
 
+// Returns whether the value is null, false, 0, "", [] or {}.
+static bool is_empty(struct json_object *value)
+{
+    return json_object_is_type(value, json_type_object)
+               ? json_object_object_length(value) == 0
+               : json_length(value) == 0 && !json_object_get_boolean(value);
+}
+
+// Nothing is lost if an empty member is ignored, except 0 as a znode's value. "date" is no typo.
 const char *members_find_misnamed(struct json_object *object, const char *known)
 {
     json_object_object_foreach(object, name, value)
     {
-        bool says_no = json_object_is_type(value, json_type_boolean) && !json_flag(object, name);
-        if (value != NULL && !says_no && strcmp(name, known) != 0 &&
+        bool is_value = json_object_is_type(value, json_type_int) && is_among(known, "data value ");
+        if ((is_value || !is_empty(value)) && !is_among(name, "date ") &&
             (is_typo(name, known) || is_among(name, synonyms_of(known))))
             return name;
     }
@@ -114,7 +123,7 @@ static bool has_kind(struct json_object *value, const struct member *member)
         return is_number(value, member->most);
     case FLAG: // json-c reads every other string as true, even "false"
         return is_string(value)
-                   ? strcasecmp(json_object_get_string(value), "true") == 0
+                   ? is_empty(value) || strcasecmp(json_object_get_string(value), "true") == 0
                    : json_object_is_type(value, json_type_boolean) || is_number(value, 1);
     case LIST:
         for (size_t i = 0; i < json_length(value); i++) {
@@ -158,13 +167,14 @@ static const char *check_meaning(struct json_object *line)
 {
     const char *encoding = json_text(line, "encoding");
 
-    if (!json_is_null(line, "op") && !is_among(json_text(line, "op"), "create set put set_acl "))
+    if (!is_empty(json_member(line, "op")) &&
+        !is_among(json_text(line, "op"), "create set put update set_acl "))
         return "has an \"op\", but an import only creates and sets znodes. Send operations with "
                "`curlew api POST /v1/multi`";
     if (json_flag(line, "sequential"))
         return "has \"sequential\", but an import uses each path as it is. Remove that member";
     if (encoding[0] != '\0' && strcmp(encoding, "base64") != 0 &&
-        !is_among(encoding, "utf8 utf-8 ascii text plain string "))
+        !is_among(encoding, "utf8 utf-8 ascii text plain string json "))
         return "has an invalid encoding. Expected \"utf8\" or \"base64\"";
     if (json_flag(line, "container") && json_number(line, "ttl_ms") > 0)
         return "has both \"container\" and \"ttl_ms\". Remove one of them";

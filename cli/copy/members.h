@@ -8,6 +8,6 @@
 
 // Returns NULL, or what is wrong with the line of a znode. The line must be an object.
 const char *members_check(struct json_object *line, struct json_place *place);
-// Returns the name of a member that seems to be meant as the member `known`, or NULL. The object
-// must not have `known` itself.
+// Returns the name of a member that seems to be meant as the member `known`, or NULL. In the
+// object, `known` itself must be absent or null.
 const char *members_find_misnamed(struct json_object *object, const char *known);

@@ -105,8 +105,8 @@ static void advance(struct input *input, size_t length)
         input->line += input->window.data[input->at++] == '\n';
 }
 
-// Skips white space, # comments and byte order marks, up to TEXT_MAX bytes. Returns the next byte,
-// or EOF.
+// Skips white space, comments after # or //, and byte order marks, up to TEXT_MAX bytes. Returns
+// the next byte, or EOF.
 static int peek(struct input *input)
 {
     bool comment = false;
@@ -114,7 +114,7 @@ static int peek(struct input *input)
     for (size_t skipped = 0; fill(input, LOOK_AHEAD) > 0; skipped++) {
         const char *at = rest(input);
         bool mark = strncmp(at, "\xef\xbb\xbf", 3) == 0;
-        comment = *at == '#' || (comment && *at != '\n');
+        comment = *at == '#' || strncmp(at, "//", 2) == 0 || (comment && *at != '\n');
         if ((!comment && !mark && !isspace((unsigned char)*at)) || skipped == TEXT_MAX)
             return (unsigned char)*at;
         advance(input, mark ? 3 : 1);
@@ -303,7 +303,7 @@ static const char *read_all(struct input *input, const char *expected)
             wrong = begins_like_etcd(input) ? read_by_member(input) : read_value(input);
         else if (next == '[')
             wrong = take(input, '[') ? read_array(input, false) : NULL;
-        else if (next == '/' && (rest(input)[1] == '/' || rest(input)[1] == '*'))
+        else if (next == '/' && rest(input)[1] == '*')
             wrong = read_value(input); // json-c skips such a comment
         else if (input->line == ended)
             wrong = "has a comma or other text after the end of its JSON. Remove it";

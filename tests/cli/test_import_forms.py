@@ -40,6 +40,11 @@ FORMS = {
     'comment': (line('"data":"1","comment":"x","date":"today"'), [], ONE, ['line 2 has the unknown member "comment"', '"date"']),
     'later release': (line('"data":"1","colour":{"a":[1]},"stat":{"new":1}'), [], ONE, ['"colour", which is ignored']),
     'op create': (line('"op":"create","data":"1"'), [], ONE, ['"op", which is ignored']),
+    'op update': (line('"op":"update","data":"1"'), [], ONE, ['"op", which is ignored']),
+    'empty members': (line('"data":"1","ttl":0,"acls":[],"enc":"","ACL":{},"op":"","container":""'), [], ONE,
+                      ['"ttl", which is ignored', '"acls", which is ignored']),
+    'date without data': (line('"date":"today"'), [], {'': b'', '/a': b''}, ['"date", which is ignored']),
+    'json': (line('"data":"1","encoding":"json"'), [], ONE, []),
     'twice': (line('"data":"0"') + '{"path":"/e/a","data":"1"}', [], ONE, ['line 3 replaces the value of an earlier line for /e/a']),
     'latin-1': (line('"data":"ß"').encode('latin-1'), [], {'': b'', '/a': b'\xdf'}, ['line 2 has a value that is not UTF-8']),
     'Data': (line('"Data":"1"'), [], 74, ['line 2', '"Data". Write "data"']),
@@ -48,6 +53,9 @@ FORMS = {
     'Path': ('{"Path":"/e"}', [], 74, ['"Path". Write "path"']),
     'acls': (line('"data":"1","acls":["sasl:web:r"]'), [], 74, ['"acls". Write "acl"']),
     'ttl': (line('"data":"1","ttl":60'), [], 74, ['"ttl_ms", in milliseconds']),
+    'ttl after an empty one': (line('"data":"1","ttl":0,"ttl_sec":60'), [], 74, ['"ttl_sec". Write "ttl_ms"']),
+    'acls as an object': (line('"data":"1","acls":{"sasl:web":"r"}'), [], 74, ['"acls". Write "acl"']),
+    'content 0': (line('"content":0'), [], 74, ['"content". Write "data"']),
     'data and base64': (line('"data":"1","base64":"MQ=="'), [], 74, ['"base64". Put the value into "data"']),
     'op delete': (line('"op":"delete"'), [], 74, ['line 2 has an "op"', '/v1/multi']),
     'sequential': (line('"sequential":true'), [], 74, ['"sequential"']),
@@ -65,13 +73,21 @@ FORMS = {
     'cut array': (json.dumps(LINES)[:-1], [], 74, ['is cut off']),
     'utf-16 without a mark': (TOP.encode('utf-16-le'), [], 74, ['iconv -f UTF-16']),
     'consul api': ('[{"LockIndex":0,"Key":"d/","Flags":0,"Value":null,"CreateIndex":5},{"Key":"a","Value":"MQ=="}]', [], ONE | {'/d': b''}, []),
+    'consul with a comment': ('// from staging\n[{"key":"a","value":"MQ=="}]', [], ONE, []),
     'consul data': ('[{"key":"a","data":"MQ=="}]', [], 74, ['entry 1', '"data". Write "value"']),
+    'consul data 0': ('[{"key":"a","data":0}]', [], 74, ['"data". Write "value"']),
     'consul text': ('[{"key":"a","value":"MQ=="},{"key":"b","value":"a b!"}]', [], 74, ['entry 2', 'not base64, for the key "b"']),
     'consul prefix': ('[{"key":"e/","value":""},{"key":"e/a","value":"MQ=="}]', ['--strip-prefix', 'e/'], ONE, []),
     'etcd sorted': (etcd({'/a': '1'}, indent=2, sort_keys=True), [], ONE, []),
     'etcd with a note': ('{"note":1,' + etcd({'/a': '1'})[1:], [], ONE, []),
     'etcd cut': (etcd({'/a': '1'})[:-1], [], 74, ['is cut off']),
-    'etcd empty': ('{"header":{"revision":1}}', [], 74, ['etcd without keys']),
+    'etcd empty': ('{"header":{"revision":1}}', [], {'': b''}, ['etcd without keys']),
+    'etcd empty and sorted': ('{"count":0,"header":{"revision":1}}', ['--strip-prefix', '/e'], {'': b''}, ['etcd without keys']),
+    'etcd empty and not': ('{"header":{"revision":1}}\n' + etcd({'/a': '1'}) + '\n{"header":{"revision":9}}', [], ONE, ['line 1 is an export']),
+    'etcd count': ('{"header":{"revision":1},"count":2}', [], 1, ['etcd without keys', 'has no znodes']),
+    'etcd transaction': ('{"header":{"revision":1},"succeeded":true,"responses":[]}', [], 74, ['is not a znode']),
+    'etcd without values': (etcd({'/a': ''}), [], {'': b'', '/a': b''}, ['without values, so existing znodes keep theirs']),
+    'etcd with an empty value': (etcd({'/b': '', '/a': '1'}), [], ONE | {'/b': b''}, []),
     'etcd entries': (json.dumps(json.loads(etcd({'/ab': '1'}))['kvs']), [], {'': b'', '/L2Fi': b'1'}, ['its key is not decoded']),
     'etcd prefix': (etcd({'/e': 'top', '/e/a': '1'}), ['--strip-prefix', '/e'], ONE | {'': b'top'}, []),
     'etcd neighbour': (etcd({'/e/a': '1', '/etc': '2'}), ['--strip-prefix', '/e'], 64, ['"/etc" of entry 2', 'not below']),
@@ -111,6 +127,14 @@ def test_values_of_any_length_survive_the_pieces_in_which_input_is_read(curlew, 
     tree = {'': b'', **{f'/{i}': ('ü😀"' * (i * i * 7)).encode() for i in range(40)}}
     curlew('import', '-', top, stdin=json.dumps([{'path': f'/x{path}', 'data': value.decode()} for path, value in tree.items()]).encode())
     assert read(api, top) == tree
+
+
+@pytest.mark.parametrize('options', [[], ['--delete'], ['--delete', '--yes']], ids=' '.join)
+def test_an_export_of_etcd_without_keys_changes_nothing(curlew, api, top, options):
+    plant(api, top, {'': b'stays', '/a': b'1'})
+    ended = curlew.run('import', *options, '-', top, stdin=b'{"header":{"revision":1}}')
+    assert (ended.returncode, 'is empty, so nothing was deleted' in ended.stderr) == ((1, True) if options else (0, False))
+    assert read(api, top) == {'': b'stays', '/a': b'1'}
 
 
 def test_an_empty_value_of_consuls_api_replaces_a_value(curlew, api, top):
