@@ -286,6 +286,11 @@ bool settings_explain_tls(const struct settings *settings, char *into, size_t si
         small_file_deinit(&files[0]);
         small_file_deinit(&files[1]);
     }
+    const char *lone = can_check(key) ? key : settings->certificate; // the other one is a pipe
+    if (error == ERROR_OK && settings->certificate != NULL && can_check(lone) &&
+        access(lone, R_OK) != 0)
+        error = failure_set(&failure, ERROR_IO, "%s cannot be read: %s", secret_text_shown(lone),
+                            strerror(errno));
     if (error != ERROR_OK)
         snprintf(into, size, "%s", failure.text);
     return error != ERROR_OK;

@@ -122,6 +122,12 @@ def test_command_says_what_its_authority_is(root, files, name, message):
     check(root.run('status'), 69, message)
 
 
+@pytest.mark.parametrize('missing, pipe', [('CURLEW_KEY', 'CURLEW_CERTIFICATE'), ('CURLEW_CERTIFICATE', 'CURLEW_KEY')])
+def test_command_names_a_missing_file_beside_a_pipe(root, files, missing, pipe):
+    root.environ.update({missing: str(files / 'missing'), pipe: '/dev/stdin'})
+    check(root.run('status'), 69, f'{files}/missing cannot be read: No such file')
+
+
 def test_a_key_in_place_of_its_name_is_not_printed(root, files, tmp_path):
     key = '-----BEGIN PRIVATE KEY-----\nhush\n-----END PRIVATE KEY-----'
     refusal(tmp_path, '--tls-certificate', files / 'node.pem', f'--tls-key={key}')
