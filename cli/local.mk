@@ -40,11 +40,9 @@ curlew_SOURCES = \
 	cli/jobs/foreground.c cli/jobs/foreground.h \
 	cli/jobs/guarded.c cli/jobs/guarded.h \
 	cli/jobs/health.c cli/jobs/health.h \
+	cli/jobs/holder.c cli/jobs/holder.h \
 	cli/jobs/kept_file.c cli/jobs/kept_file.h \
 	cli/jobs/lock_entry.c cli/jobs/lock_entry.h \
-	cli/jobs/lock_entry_parts.h cli/jobs/lock_entry_proofs.c \
-	cli/jobs/lock_entry_state.c cli/jobs/lock_entry_stream.c \
-	cli/jobs/membership.c cli/jobs/membership.h \
 	cli/jobs/overdue.c cli/jobs/overdue.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \

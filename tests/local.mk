@@ -62,6 +62,7 @@ include $(srcdir)/tests/unit/edge/local.mk
 include $(srcdir)/tests/unit/api/local.mk
 include $(srcdir)/tests/unit/zookeeper/local.mk
 include $(srcdir)/tests/unit/server/local.mk
+include $(srcdir)/tests/unit/cli/local.mk
 include $(srcdir)/tests/sim/local.mk
 include $(srcdir)/tests/fuzz/local.mk
 include $(srcdir)/tests/sim/marks.mk

@@ -138,6 +138,11 @@ static void require_route(const struct request *request, struct reply *reply)
              "the node knows no such route, so the path before /v1 may be wrong");
 }
 
+static bool is_stopped(const struct client *client)
+{
+    return client->options.stop != NULL && atomic_load(client->options.stop);
+}
+
 static bool is_short(const struct client *client, const struct request *request)
 {
     return request->short_ms != 0 && client->settings->node_count == 1 &&
@@ -166,6 +171,12 @@ static void attempt_node(struct client *client, const struct request *request, u
     if (others == OTHERS_FULL)
         left_ms /= 2;
     attempt.hold_s = at_most((left_ms + 999) / 1000, others_left ? HOLD_S : HOLD_MAX_S);
+    if (request->before_attempt != NULL) { // its caller takes a longer wait for silence
+        attempt.hold_s = at_most(attempt.hold_s, 1);
+        request->before_attempt(request->context);
+        if (is_stopped(client))
+            return;
+    }
     attempt.silence_ms = attempt.hold_s * 1000 + SLACK_MS;
     if (others_left && client->options.node_ms != 0) {
         attempt.connect_ms = at_most(attempt.connect_ms, client->options.node_ms);
@@ -203,11 +214,6 @@ static bool is_done(const struct reply *reply)
 }
 
 // ---- Tokens and limits --------------------------------------------------------------------------
-
-static bool is_stopped(const struct client *client)
-{
-    return client->options.stop != NULL && atomic_load(client->options.stop);
-}
 
 // Sleeps for `ms`. Returns false if the client was stopped.
 static bool pause_for(const struct client *client, unsigned ms)

@@ -35,7 +35,7 @@ struct client {
     char key[KEY_MAX]; // Idempotency-Key of the last request; "": none
     uint64_t haste_ns; // the request's short attempts must end by this time
     enum fence fence;
-    bool is_direct;               // the reply with the cluster's id showed no proxy
+    atomic_bool is_direct;        // the reply with the cluster's id showed no proxy
     bool in_doubt;                // the last change may have been applied, but no node confirmed it
     atomic_bool in_outage;        // the caller retries: one round over the nodes, unless `in_doubt`
     char token[SECRET_MAX_BYTES]; // sent with each request; "": none

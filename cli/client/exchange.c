@@ -4,6 +4,7 @@
 #include "cli/client/exchange.h"
 
 #include <curl/curl.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,6 +42,9 @@ struct exchange {
     bool resent;       // the transfer has opened a socket after it sent its request
     char error[CURL_ERROR_SIZE];
 };
+
+// Keeps exchange_interrupt from hitting another connection that has got the number of a closed one.
+static pthread_mutex_t closing = PTHREAD_MUTEX_INITIALIZER;
 
 // The state that the callbacks of one transfer share.
 struct transfer {
@@ -149,17 +153,14 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     return size * count;
 }
 
-// Enforces the idle timeout, `due_ns` and `stop`. libcurl calls this at least once a second, and
+// Enforces the idle timeout and `stop`. libcurl calls this at least once a second, and
 // ends the transfer if it returns nonzero.
 static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
                          curl_off_t up)
 {
     struct transfer *transfer = context;
-    const uint64_t *due_ns = transfer->request->due_ns;
 
     (void)down_total, (void)up_total;
-    if (due_ns != NULL && *due_ns != 0 && clock_monotonic_ns() >= *due_ns)
-        return 1;
     if (down + up != transfer->moved) {
         transfer->moved = down + up;
         transfer->heard_ns = clock_monotonic_ns();
@@ -273,23 +274,26 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
     return opened;
 }
 
-// Also shuts the connection down for processes that have inherited it. Otherwise a lock entry would
-// last as long as they do.
+// Also shuts the connection down for a process that this one has just forked.
 static int close_socket(void *context, curl_socket_t opened)
 {
     struct exchange *exchange = context;
     int last = opened;
 
+    pthread_mutex_lock(&closing);
     if (atomic_compare_exchange_strong(&exchange->socket, &last, exchange->rival) ||
         opened == exchange->rival)
         exchange->rival = -1;
+    pthread_mutex_unlock(&closing);
     shutdown(opened, SHUT_RDWR);
     return close(opened);
 }
 
-int exchange_socket(const struct exchange *exchange)
+void exchange_interrupt(struct exchange *exchange)
 {
-    return atomic_load(&exchange->socket);
+    pthread_mutex_lock(&closing);
+    shutdown(atomic_load(&exchange->socket), SHUT_RDWR);
+    pthread_mutex_unlock(&closing);
 }
 
 static void set_callbacks(CURL *curl, struct transfer *transfer)
@@ -414,7 +418,7 @@ static bool choose_connection(struct exchange *exchange, const struct route *rou
     if (exchange->connected == route &&
         idle_ms < (attempt->reused_ms != 0 ? IDLE_MAX_MS : TRUSTED_MS)) {
         curl_easy_reset(exchange->curl);
-        return exchange_socket(exchange) >= 0;
+        return atomic_load(&exchange->socket) >= 0;
     }
     curl_easy_cleanup(exchange->curl);
     exchange->curl = curl_easy_init();

@@ -28,8 +28,8 @@ struct request {
     bool secret;         // --curl must not print the body
     unsigned silence_ms; // idle timeout for the reply; 0: that of the attempt
     bool prompt;         // the reply starts promptly: silence_ms applies only after that
-    // The transfer ends at this time, which the sink may change; NULL or 0: never.
-    const uint64_t *due_ns;
+    // If set, the client calls it before each attempt, and sends nothing if it is stopped then.
+    void (*before_attempt)(void *context);
     // The only address may be a proxy, which sends each attempt to any node, even one that hangs.
     // With one address, the attempts in the first `haste_ms` get only `short_ms` each.
     unsigned haste_ms, short_ms;
@@ -81,8 +81,8 @@ void exchange_run(struct exchange *exchange, const struct request *request,
 bool exchange_awaits_name(const struct exchange *exchange);
 // Looks up the names of all nodes side by side, and waits at most `most_ms` for the results.
 void exchange_look_up(const struct exchange *exchange, unsigned most_ms);
-// Returns the socket of the connection, or -1 if that is closed. It is close-on-exec.
-int exchange_socket(const struct exchange *exchange);
+// Breaks the connection, so that a transfer whose `stop` is set ends immediately. Thread: any.
+void exchange_interrupt(struct exchange *exchange);
 // Returns the name of the environment variable that sets a proxy for this URL, or NULL. Does not
 // check no_proxy.
 const char *exchange_proxy(const char *url);

@@ -15,7 +15,7 @@ enum cause { CAUSE_AWAY = 1, CAUSE_SETTINGS = 2, CAUSE_TOKEN = 4, CAUSE_GRANTS =
 
 static enum cause cause_of(const struct reply *reply)
 {
-    if (reply->status == 401 || reply->status == 403)
+    if (problem_is_denial(reply))
         return reply->status == 401 ? CAUSE_TOKEN : CAUSE_GRANTS;
     return reply->misconfigured ? CAUSE_SETTINGS : CAUSE_AWAY;
 }
@@ -37,15 +37,18 @@ static bool may_be_temporary(const struct outage *outage, const struct settings 
     }
     if (outage->answered && problem_slug(reply).text[0] == '\0')
         return true; // such as the 404 of a proxy that has lost its route
-    return reply->status < 300 || reply->status >= 500 || reply->status == 408 ||
-           reply->status == 429;
+    return problem_is_temporary(reply);
 }
 
 int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct reply *reply)
 {
-    int64_t left_ms = outage->answered ? INT64_MAX : call_start_left_ms(call);
     enum cause cause = cause_of(reply);
+    // If a 401 is already being retried, it must not become final when --wait expires.
+    bool awaits_token = cause == CAUSE_TOKEN && outage->pause_ms != 0;
 
+    outage->answered |=
+        outage->insists && (awaits_token || (cause == CAUSE_AWAY && problem_is_temporary(reply)));
+    int64_t left_ms = outage->answered ? INT64_MAX : call_start_left_ms(call);
     if (left_ms <= 0 || !may_be_temporary(outage, &call->settings, reply))
         return -1;
     if ((outage->reported & cause) == 0)

@@ -4,8 +4,9 @@
 
 #include "cli/client/call.h"
 
-// Starts zeroed.
+// Starts zeroed, except for `insists`.
 struct outage {
+    bool insists;          // wait out an outage at the start, even at a terminal or beyond --wait
     bool answered;         // the agent has had a successful reply, or must retry as if it had
     unsigned pause_ms;     // upper limit of the last pause; 0: there is no outage
     unsigned reported;     // the causes that were reported, one bit each

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/errors.h"
 #include "cli/client/target.h"
 #include "cli/text/json.h"
 
@@ -23,6 +22,22 @@ struct problem_slug problem_slug(const struct reply *reply)
         snprintf(found.text, sizeof found.text, "%s", slug + 1);
     json_object_put(problem);
     return found;
+}
+
+enum error problem_error(const struct reply *reply)
+{
+    return error_by_slug(problem_slug(reply).text);
+}
+
+bool problem_is_denial(const struct reply *reply)
+{
+    return reply->status == 401 || reply->status == 403;
+}
+
+bool problem_is_temporary(const struct reply *reply)
+{
+    return reply->status < 300 || reply->status >= 500 || reply->status == 408 ||
+           reply->status == 429;
 }
 
 static enum status status_of_http(long status)
@@ -48,7 +63,7 @@ static enum status status_of_http(long status)
 enum status problem_status(const struct client *client, const struct request *request,
                            const struct reply *reply)
 {
-    enum error error = error_by_slug(problem_slug(reply).text);
+    enum error error = problem_error(reply);
 
     if (request_changes(request) && (client->in_doubt || reply->delivered))
         return STATUS_UNKNOWN;
@@ -144,7 +159,7 @@ void problem_report_retry(const struct settings *settings, const struct reply *r
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
 
     report_cause(settings, reply, problem,
-                 reply->status == 401 || reply->status == 403
+                 problem_is_denial(reply)
                      ? "; this is a refusal, not an outage: check the token and its grants; trying "
                        "again until the cluster answers differently"
                      : "; trying again until the cluster answers");

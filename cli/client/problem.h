@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "base/errors.h"
 #include "cli/client/client.h"
 #include "cli/text/notify.h"
 
@@ -18,6 +19,12 @@ struct problem_slug {
     char text[64];
 };
 struct problem_slug problem_slug(const struct reply *reply);
+// Returns ERROR_COUNT if the reply is no problem of a node, such as a proxy's error page.
+enum error problem_error(const struct reply *reply);
+// Returns whether the reply refuses the client's token or grants.
+bool problem_is_denial(const struct reply *reply);
+// Returns whether there is no reply, or one of a cluster that is away or busy.
+bool problem_is_temporary(const struct reply *reply);
 enum status problem_status(const struct client *client, const struct request *request,
                            const struct reply *reply);
 // Reports the failure, and returns the exit status. With `json`, prints the API's problem object

@@ -31,37 +31,42 @@ static void note_answer(struct progress *progress)
         notify("changes made before now are not shown; `curlew log` lists them");
 }
 
-static void take_line(struct progress *progress)
+bool stream_split(const struct stream *stream, struct buffer *line, const void *data, size_t length)
 {
-    struct json_object *event = json_read(progress->line.data, progress->line.length);
+    const char *at = data, *end = at + length, *newline;
+    bool continues = true;
+
+    while (continues && (newline = memchr(at, '\n', (size_t)(end - at))) != NULL) {
+        buffer_append(line, at, (size_t)(newline - at));
+        struct json_object *event = json_read(line->data, line->length);
+        continues = event == NULL || stream->event(stream->context, event);
+        json_object_put(event);
+        buffer_clear(line);
+        at = newline + 1;
+    }
+    buffer_append(line, at, (size_t)(end - at));
+    return continues && line->length <= LINE_MAX_BYTES;
+}
+
+static bool take_event(void *context, struct json_object *event)
+{
+    struct progress *progress = context;
     const char *id = json_text(event, "id");
 
-    if (event != NULL && strcmp(json_text(event, "event"), "problem") != 0)
+    if (strcmp(json_text(event, "event"), "problem") != 0)
         note_answer(progress);
-    if (event != NULL)
-        progress->ended = !progress->stream->event(progress->stream->context, event);
+    progress->ended = !progress->stream->event(progress->stream->context, event);
     if (id[0] != '\0')
         snprintf(progress->position, POSITION_MAX, "Last-Event-ID: %s", id);
-    json_object_put(event);
-    buffer_clear(&progress->line);
+    return !progress->ended;
 }
 
 static bool take_bytes(void *context, const void *data, size_t length)
 {
     struct progress *progress = context;
-    const char *at = data, *end = at + length;
 
-    while (at < end && !progress->ended) {
-        const char *newline = memchr(at, '\n', (size_t)(end - at));
-        size_t piece = newline != NULL ? (size_t)(newline - at) : (size_t)(end - at);
-        if (progress->line.length + piece > LINE_MAX_BYTES)
-            return false;
-        buffer_append(&progress->line, at, piece);
-        if (newline != NULL)
-            take_line(progress);
-        at += piece + 1;
-    }
-    return !progress->ended;
+    return stream_split(&(struct stream){.event = take_event, .context = progress}, &progress->line,
+                        data, length);
 }
 
 // Delivers a `reset` event, for a stream that broke before its first id and so must start over.

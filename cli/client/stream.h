@@ -15,5 +15,9 @@ struct stream {
     bool lasting; // retry during outages, as cli/client/outage.h decides
 };
 
+// Splits a part of a reply into lines, and passes each one that is JSON to stream->event. `line`
+// keeps an incomplete one. Returns whether to continue, which is also false after too long a line.
+bool stream_split(const struct stream *stream, struct buffer *line, const void *data,
+                  size_t length);
 // Returns STATUS_DONE if `event` has ended the stream, or else the status of the failure.
 enum status stream_follow(struct call *call, const struct stream *stream);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The command has its own process group. Without -o and --keep, it inherits the
-// connection that the lock entry is tied to, so that the connection stays open if this program is
-// killed.
+// See the header. The command has its own process group.
 //
 // This process is the first guard. The second guard is a separate process in its own session. It
 // kills the command when the last proof of the lock (see cli/jobs/lock_entry.h) is too old, even if
@@ -116,7 +114,7 @@ static void make_variables(struct run *run, const struct call *call, const char 
     buffer_text(&run->variables[FENCE], "CURLEW_FENCE=");
     if (outer != NULL && fence_applies(&call->settings, cluster, lock))
         buffer_printf(&run->variables[FENCE], "%s,", outer);
-    buffer_printf(&run->variables[FENCE], "%" PRIu64, lock_entry_token(run->entry));
+    buffer_printf(&run->variables[FENCE], "%" PRIu64, run->entry->token);
     for (size_t i = 0; i < VARIABLES; i++)
         buffer_u8(&run->variables[i], '\0');
 }
@@ -181,7 +179,6 @@ void guarded_exec(char *const *command, char *const *environment, const sigset_t
 static _Noreturn void exec_child(const struct guarded *guarded, const struct run *run, pid_t parent,
                                  char **environment, const sigset_t *mask)
 {
-    int socket = lock_entry_socket(run->entry);
     char opened;
 
     setpgid(0, 0);
@@ -189,8 +186,6 @@ static _Noreturn void exec_child(const struct guarded *guarded, const struct run
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent)
         _exit(GUARDED_FAILED);
-    if (!guarded->free && socket >= 0)
-        fcntl(socket, F_SETFD, 0);
     // Wait for both guards, then check the lock again: this program may have been stopped or killed
     // since the fork. Only tests/cluster/test_lock_command.py hits that, by chance.
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
@@ -241,12 +236,12 @@ static void rename_guard(char *const *command)
     snprintf(begin, (size_t)(end - begin), "%s", SECOND_NAME);
 }
 
-// The second guard. It closes all files, so that it does not keep the command's pipes or connection
+// The second guard. It closes all files, so that it does not keep the command's pipes
 // open. It has its own session, so signals for this program's group or terminal do not reach it.
 //
-// If the first guard dies, the command gets only KILL_DELAY_NS: nothing renews the lock, and the
-// command may not have the current connection. Under an enclosing lock it gets no time, because the
-// loss of that lock may be what ended the first guard.
+// If the first guard dies, the command gets only KILL_DELAY_NS, because nothing renews the lock.
+// Under an enclosing lock it gets no time, because the loss of that lock may be what ended the
+// first guard.
 static _Noreturn void run_second_guard(struct run *run, pid_t first)
 {
     const uint64_t kill_delay_ns = getenv("CURLEW_LOCK") != NULL ? 0 : KILL_DELAY_NS;
@@ -272,7 +267,7 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
             descendants_signal(&run->descendants, SIGKILL);
             if (alone_ns != 0)
                 break;
-            // A stopped first guard would keep its connection open, and with it the lock.
+            // At a node of 0.3.0 or earlier, its open connection would keep the lock.
             kill(first, SIGCONT);
         }
         const struct timespec look = until_next_check(run);
@@ -357,7 +352,7 @@ static void end_rest(struct run *run)
 static void guard(struct run *run)
 {
     uint64_t age = lock_entry_proof_age_ns(run->entry);
-    bool lost = lock_entry_state(run->entry) != LOCK_ENTRY_HELD;
+    bool lost = run->entry->state != HOLDER_HELD;
 
     if (run->warned_ns != 0 || lost || age >= run->timeout_ns / 4 * 3)
         terminate_command(run, lost);

@@ -16,7 +16,7 @@ struct guarded {
     const struct call *call; // names the cluster
     char *const *command;    // NULL-terminated
     const char *lock;        // cluster id and path, passed to the command in CURLEW_LOCK
-    bool free; // the command gets neither token nor connection, so it may start daemons
+    bool free;               // the command gets no token, and its children may outlive the lock
 };
 
 // Sets `waited` to the signals that guarded_run waits for, including LOCK_ENTRY_SIGNAL but no

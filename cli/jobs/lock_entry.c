@@ -1,234 +1,552 @@
 // SPDX-License-Identifier: Apache-2.0
-// See lock_entry.h. This file starts and ends the threads of an entry, and takes kept locks.
-#include "cli/jobs/lock_entry_parts.h"
+// See the header. One thread gives the holder its time, and each open request has a thread. They
+// hold `lock` except while they wait or send.
+#include "cli/jobs/lock_entry.h"
 
 #include <inttypes.h>
-#include <stdio.h>
+#include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/condition.h"
+#include "base/fifo.h"
 #include "base/memory.h"
+#include "base/random.h"
+#include "cli/client/stream.h"
 #include "cli/client/target.h"
-#include "storage/state/lock_entries.h"
 
 enum {
-    LEAVE_NODE_MS = 900,      // for one node to remove a waiting entry, while others remain
+    PAUSE_MS = 100,
+    POLL_PAUSE_MS = 1000, // after a poll has failed
+    SLACK_MS = 1500,      // for a request that ends by itself after --wait
+    POLL_MS = 30000,
+    RETURN_MS = 2500,         // longest pause of an agent whose entry may still exist
+    LEAVE_NODE_MS = 900,      // for one node to remove a waiting entry: a signal leaves little time
     DURATION_MAX = 999999999, // the API accepts nine digits
-    NODE_PART = 6, // a node gets 1/6 of the timeout, to leave time for others if it hangs
+    RENEWAL_PART = 3,         // a renewal gets this part of the timeout,
+    NODE_PART = 6,            // one node this part,
+    SHORT_PART = 50,          // and with one address, the shortest attempts this part
+    ROUND_TRIPS = 4,          // a new connection with TLS needs as many for its first reply
+};
+#define MS_NS 1000000ull
+
+// Sends the holder's requests with one index.
+struct sender {
+    struct entry *entry; // NULL: it was never used
+    unsigned index;
+    pthread_t thread;
+    bool running; // the thread
+    atomic_bool stop;
+    struct client client;
+    char key[KEY_MAX];
+    struct reply reply;
+    struct buffer target;
+    struct buffer line; // the incomplete last line of a stream
+    uint64_t pause_ms;  // before the next request
+    bool lost;          // the stream has reported the end of the entry
 };
 
-// ---- Kept locks (--keep) ------------------------------------------------------------------------
+struct entry {
+    struct lock_entry shown;
+    struct call *call;
+    const struct lock_entry_spec *spec;
+    pthread_t owner, timer;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    struct holder holder;
+    struct sender senders[HOLDER_REQUESTS];
+    uint64_t key[2];
+    bool waits;           // the request for the entry may queue
+    bool passive;         // only renewals keep the entry; nodes of 0.3.0 and earlier refuse that
+    bool entered;         // a node has accepted an entry
+    bool in_doubt;        // a request without a reply may have created the entry
+    bool has_renewed;     // or has tried to
+    unsigned slack_ms;    // what the last renewal adds to the limit of a short attempt
+    uint64_t undenied_ms; // when a stream has last ended without 401 or 403
+    uint64_t since;       // for the next poll
+    uint64_t asking_ms;   // since when no request for the first entry has had a result
+};
 
-// Requests a kept lock; returns false if it is too late. The lock of a machine that started at the
-// same time expires after keep_ms. So this process sends requests only in the first half of that
-// time, and trusts only a reply that arrives within keep_ms.
-static bool ask_for_kept(struct lock_entry *entry, const struct request *request)
+static uint64_t now_ms(void)
 {
-    const uint64_t began_ns = entry->call->began_ns, keep_ms = (uint64_t)entry->spec->keep_ms;
-    unsigned *wait_ms = &entry->stream->options.wait_ms;
-
-    entry->ttl_ns = clock_monotonic_ns();
-    uint64_t used_ms = (entry->ttl_ns - began_ns) / MS_NS;
-    if (used_ms >= keep_ms / 2)
-        return false;
-    if (*wait_ms > keep_ms / 2 - used_ms)
-        *wait_ms = (unsigned)(keep_ms / 2 - used_ms);
-    atomic_store(&entry->asked, true);
-    bool good = client_send(entry->stream, request, &entry->reply);
-    atomic_store(&entry->asked,
-                 entry->reply.status / 100 == 2 ||
-                     problem_status(entry->stream, request, &entry->reply) == STATUS_UNKNOWN);
-    *wait_ms = entry->own.options.wait_ms;
-    entry->taken_ns = clock_monotonic_ns();
-    return !good || entry->taken_ns - began_ns < keep_ms * MS_NS;
+    return clock_monotonic_ns() / MS_NS;
 }
 
-static void *take_kept(void *context)
+static _Noreturn void die(const char *what)
 {
-    struct lock_entry *entry = context;
-    const struct request request = entry_make_request(entry);
-    const struct reply *reply = &entry->reply;
+    notify("cannot create %s", what);
+    _exit(STATUS_UNAVAILABLE);
+}
 
-    if (!ask_for_kept(entry, &request)) {
-        notify("too much of --keep has passed: another machine may have run the job");
-        entry_end(entry, LOCK_ENTRY_FAILED);
-    } else if (reply->status == 200 && reply->whole) {
-        entry_take_hold(entry,
-                        strtoull(reply->zxid, NULL, 10)); // a cut body would look like a token
-    } else if (reply->status / 100 == 2) {
-        entry_end(entry, LOCK_ENTRY_LOST);
-    } else if (entry_error_of(reply) == ERROR_LOCK_HELD) {
-        entry_end(entry, LOCK_ENTRY_TAKEN);
-    } else {
-        entry_handle_failure(entry, &request, reply);
+// ---- Steps --------------------------------------------------------------------------------------
+
+static void *run_sender(void *context);
+
+// Makes a sender follow the holder's request. The stream of a lock is not interrupted, because
+// the node ends the entry's session sooner if the removal finds it open.
+static void direct(struct entry *entry, unsigned index)
+{
+    const struct holder_request *request = &entry->holder.requests[index];
+    struct sender *sender = &entry->senders[index];
+
+    if (!sender->running) {
+        if (sender->entry != NULL)
+            pthread_join(sender->thread, NULL);
+        else
+            client_init(&sender->client, &entry->call->settings, &entry->call->client.options);
+        sender->entry = entry;
+        sender->index = index;
+        sender->running = true;
+        if (pthread_create(&sender->thread, NULL, run_sender, sender) != 0)
+            die("a thread");
     }
-    entry_poll(entry);
-    return NULL;
+    if (!atomic_exchange(&sender->stop, request->cancelled) && request->cancelled &&
+        (request->work != HOLDER_ENTER || entry->spec->member))
+        exchange_interrupt(sender->client.exchange);
 }
 
-// ---- Taking and leaving -------------------------------------------------------------------------
+static void step(struct entry *entry, struct holder_event event)
+{
+    struct holder *holder = &entry->holder;
+    struct lock_entry *shown = &entry->shown;
+    unsigned key = holder->key;
 
-static void add_duration(struct lock_entry *entry, const char *name, int64_t ms)
+    holder_step(holder, event, now_ms());
+    if (entry->spec->member && event.kind == HOLDER_ENDED && holder->key != key)
+        notify("the entry in %s has ended; joining again", entry->spec->path);
+    for (unsigned i = 0; i < HOLDER_REQUESTS; i++) {
+        if (holder->requests[i].work != HOLDER_IDLE)
+            direct(entry, i);
+    }
+    pthread_cond_broadcast(&entry->changed);
+    enum holder_state state =
+        shown->failure != STATUS_DONE && !entry->entered ? HOLDER_FAILED : holder->state;
+    shown->node = holder->node;
+    shown->token = holder->token;
+    *shown->proven_ns = holder->proven_ms * MS_NS;
+    shown->has_left = holder_is_done(holder);
+    if (atomic_exchange(&shown->state, state) != state || shown->has_left)
+        pthread_kill(entry->owner, LOCK_ENTRY_SIGNAL);
+}
+
+// The X-Zxid of a stream is the token, even after a reconnect.
+static void post(struct sender *sender, enum holder_event_kind kind)
+{
+    sender->entry->entered |= kind == HOLDER_HEARD;
+    step(sender->entry,
+         (struct holder_event){kind, sender->index, sender->client.at,
+                               strtoull(sender->reply.zxid, NULL, 10), sender->pause_ms});
+}
+
+// Sends the request to sender->target. Other threads run in the meantime.
+static bool send_request(struct sender *sender, struct request *request)
+{
+    request->target = target_text(&sender->target);
+    pthread_mutex_unlock(&sender->entry->lock);
+    bool done = client_send(&sender->client, request, &sender->reply);
+    pthread_mutex_lock(&sender->entry->lock);
+    return done;
+}
+
+// ---- Failures of the request for the entry ------------------------------------------------------
+
+// Returns the pause before the next request in milliseconds, or -1 to stop retrying.
+static int64_t pause_after(struct entry *entry, const struct reply *reply)
+{
+    const struct lock_entry_spec *spec = entry->spec;
+    uint64_t heard_ms = entry->holder.heard_ms, undenied_ms = entry->undenied_ms;
+    uint64_t denied_ms = now_ms() - (heard_ms > undenied_ms ? heard_ms : undenied_ms);
+    bool denied = problem_is_denial(reply);
+    bool trouble = problem_is_temporary(reply) || (!denied && problem_error(reply) == ERROR_COUNT);
+
+    if (spec->outage == NULL) {
+        // For a holder, only the proofs decide. A waiting client has the time of --wait to get a
+        // new access token.
+        bool insists =
+            entry->holder.state == HOLDER_HELD || denied_ms < entry->call->client.options.wait_ms;
+        return entry->entered && (trouble || (denied && insists)) ? PAUSE_MS : -1;
+    }
+    int64_t pause_ms = outage_pause_ms(spec->outage, entry->call, reply);
+    // If the entry may still exist, reconnect well within its timeout. That timeout restarts when
+    // the cluster is back.
+    int64_t most_ms = spec->timeout_ms / 4 < RETURN_MS ? spec->timeout_ms / 4 : RETURN_MS;
+    bool may_exist =
+        (entry->entered || entry->in_doubt) && (trouble || denied_ms < (uint64_t)spec->timeout_ms);
+    return may_exist && pause_ms > most_ms ? most_ms : pause_ms;
+}
+
+// Returns whether to retry after `*pause_ms`. If not, reports that, unless renewals keep the lock.
+static bool retries(struct entry *entry, const struct client *client, const struct reply *reply,
+                    uint64_t *pause_ms)
+{
+    const struct common *common = &entry->call->common;
+    int64_t pause = pause_after(entry, reply);
+
+    *pause_ms = pause >= 0 ? (uint64_t)pause : HOLDER_NEVER / 2;
+    entry->asking_ms = now_ms() + *pause_ms;
+    if (pause < 0 && !holder_has_lease(&entry->holder))
+        entry->shown.failure = problem_report(client, &(struct request){.method = "POST"}, reply,
+                                              common->json, common->verbose);
+    return pause >= 0;
+}
+
+// Streams have no limit for silence, so --wait must end the wait for the first reply here.
+static void check_first_reply(struct entry *entry)
+{
+    unsigned wait_ms = entry->call->client.options.wait_ms;
+    const struct client client = {.settings = &entry->call->settings, .in_doubt = true};
+    struct reply reply = {.node = client.settings->nodes[entry->holder.stream_node]};
+
+    if (entry->entered || entry->holder.leaving || entry->spec->keep_ms != 0 ||
+        now_ms() < entry->asking_ms + wait_ms + SLACK_MS)
+        return;
+    snprintf(reply.trouble, TROUBLE_MAX, "no answer within %.3g s", wait_ms / 1e3);
+    entry->in_doubt = true;
+    if (!retries(entry, &client, &reply, &(uint64_t){0}))
+        step(entry, (struct holder_event){.kind = HOLDER_GIVE_UP});
+}
+
+// ---- The request for the entry ------------------------------------------------------------------
+
+static void add_duration(struct buffer *target, const char *name, int64_t ms)
 {
     bool fits = ms <= DURATION_MAX;
 
-    buffer_printf(&entry->target, "%s=%" PRId64 "%s", name, fits ? ms : (ms + 999) / 1000,
+    buffer_printf(target, "%s=%" PRId64 "%s", name, fits ? ms : (ms + 999) / 1000,
                   fits ? "ms" : "s");
 }
 
 // A proof must be valid for the whole timeout even if a proxy has closed the connection, so a lock
 // has a grace period. A member has none, so that it disappears as soon as this process ends.
-static void make_target(struct lock_entry *entry)
+static bool send_entry(struct sender *sender, struct request *request)
 {
+    const struct entry *entry = sender->entry;
     const struct lock_entry_spec *spec = entry->spec;
+    struct buffer *target = &sender->target;
 
-    entry_name_target(entry, &entry->target);
     if (spec->keep_ms != 0) {
-        add_duration(entry, "?ttl", spec->keep_ms);
+        add_duration(target, "?ttl", spec->keep_ms);
     } else {
-        add_duration(entry, "?timeout", spec->timeout_ms);
-        add_duration(entry, "&grace", spec->member ? 0 : spec->timeout_ms);
-        if (spec->wait_ms >= 0)
-            add_duration(entry, "&wait", entry_asked_wait_ms(spec));
+        add_duration(target, "?timeout", spec->timeout_ms);
+        add_duration(target, "&grace", spec->member ? 0 : spec->timeout_ms);
+        buffer_printf(target, "%s%s", entry->waits ? "" : "&wait=0s",
+                      entry->passive ? "&passive" : "");
     }
     if (spec->slots != LOCK_ENTRY_ALONE)
-        buffer_printf(&entry->target, "&slots=%" PRId64, spec->slots);
+        buffer_printf(target, "&slots=%" PRId64, spec->slots);
     if (spec->shared)
-        buffer_text(&entry->target, "&shared");
+        buffer_text(target, "&shared");
+    snprintf(sender->key, KEY_MAX, "%016" PRIx64 "%016" PRIx64, entry->key[0],
+             entry->key[1] + entry->holder.key);
+    request->method = "POST";
+    request->body = spec->value;
+    request->length = strlen(spec->value);
+    request->key = sender->key;
+    return send_request(sender, request);
 }
 
-static _Noreturn void die(const char *what)
+static void before_attempt(void *context)
 {
-    fprintf(stderr, "curlew: cannot create %s\n", what);
-    _exit(STATUS_UNAVAILABLE);
+    struct sender *sender = context;
+
+    pthread_mutex_lock(&sender->entry->lock);
+    post(sender, HOLDER_ATTEMPT);
+    pthread_mutex_unlock(&sender->entry->lock);
 }
 
-// Makes a client whose requests keep an entry with this timeout alive.
-static void init_renewing(struct client *client, const struct client *model, int64_t timeout_ms)
+// Only this process knows the key, so a stream that has replaced this one is its own, and no loss.
+static bool take_event(void *context, struct json_object *event)
 {
-    struct client_options options = model->options;
+    struct sender *sender = context;
+    const char *kind = json_text(event, "event");
 
-    options.show_requests = false;
-    options.wait_ms = (unsigned)(timeout_ms / PROOFS);
-    options.node_ms = (unsigned)(timeout_ms / NODE_PART);
-    options.retry_connect = true;
-    client_init(client, model->settings, &options);
+    if (strcmp(kind, "held") == 0)
+        post(sender, HOLDER_GRANT);
+    if (strcmp(kind, "waiting") == 0)
+        post(sender, HOLDER_QUEUED);
+    sender->lost = strcmp(kind, "lost") == 0 && strcmp(json_text(event, "reason"), "replaced") != 0;
+    return strcmp(kind, "lost") != 0;
 }
+
+static bool take_bytes(void *context, const void *data, size_t length)
+{
+    struct sender *sender = context;
+    const struct stream stream = {.event = take_event, .context = sender};
+
+    pthread_mutex_lock(&sender->entry->lock);
+    if (sender->entry->spec->outage != NULL)
+        outage_end(sender->entry->spec->outage);
+    post(sender, HOLDER_HEARD);
+    bool continues = stream_split(&stream, &sender->line, data, length);
+    pthread_mutex_unlock(&sender->entry->lock);
+    return continues && !sender->stop;
+}
+
+// Only `lost` and 204 end the entry. A proxy such as Caddy 2.6 ends a broken stream normally.
+static enum holder_event_kind follow_stream(struct sender *sender, uint64_t began_ms)
+{
+    struct entry *entry = sender->entry;
+    const struct reply *reply = &sender->reply;
+    bool passive = entry->passive;
+
+    sender->lost = false;
+    buffer_clear(&sender->line);
+    send_entry(sender, &(struct request){.headers = {"Accept: application/x-ndjson"},
+                                         .sink = take_bytes,
+                                         .before_attempt = before_attempt,
+                                         .context = sender,
+                                         .silence_ms = SILENCE_FOREVER});
+    entry->in_doubt |= sender->client.in_doubt;
+    if (!problem_is_denial(reply))
+        entry->undenied_ms = now_ms();
+    if (problem_error(reply) == ERROR_BAD_QUERY)
+        entry->passive = false;
+    if (sender->lost || reply->status == 204)
+        return HOLDER_ENDED;
+    if (problem_error(reply) == ERROR_LOCK_HELD)
+        return HOLDER_BUSY;
+    bool harmless = sender->stop || reply->status == 200 || entry->holder.heard_ms > began_ms ||
+                    passive != entry->passive;
+    return harmless || retries(entry, &sender->client, reply, &sender->pause_ms) ? HOLDER_UNKNOWN
+                                                                                 : HOLDER_REFUSED;
+}
+
+// The kept lock of a machine that started at the same time expires after keep_ms. So this process
+// sends requests only in the first half of that time, and trusts only a reply within keep_ms.
+static enum holder_event_kind take_kept(struct sender *sender)
+{
+    struct entry *entry = sender->entry;
+    const uint64_t began_ms = entry->call->began_ns / MS_NS;
+    const uint64_t keep_ms = (uint64_t)entry->spec->keep_ms, used_ms = now_ms() - began_ms;
+    const struct reply *reply = &sender->reply;
+    struct request request = {0};
+    bool late = used_ms >= keep_ms / 2;
+
+    if (!late) {
+        client_hasten(&sender->client, &request);
+        if (sender->client.options.wait_ms > keep_ms / 2 - used_ms)
+            sender->client.options.wait_ms = (unsigned)(keep_ms / 2 - used_ms);
+        entry->shown.may_be_kept = true;
+        late = send_entry(sender, &request) && now_ms() - began_ms >= keep_ms;
+        entry->shown.may_be_kept =
+            reply->status / 100 == 2 ||
+            problem_status(&sender->client, &request, reply) == STATUS_UNKNOWN;
+    }
+    if (late)
+        notify("too much of --keep has passed: another machine may have run the job");
+    if (late || sender->stop)
+        return HOLDER_REFUSED;
+    if (problem_error(reply) == ERROR_LOCK_HELD)
+        return HOLDER_BUSY;
+    if (reply->status / 100 != 2 && !retries(entry, &sender->client, reply, &sender->pause_ms))
+        return HOLDER_REFUSED;
+    if (reply->status != 200)
+        return HOLDER_ENDED;
+    post(sender, HOLDER_HEARD);
+    post(sender, HOLDER_GRANT);
+    return HOLDER_DONE;
+}
+
+// ---- The other requests -------------------------------------------------------------------------
+
+// The proofs keep a lock without a stream, but a long poll notices its removal much sooner.
+static enum holder_event_kind poll_lock(struct sender *sender)
+{
+    struct entry *entry = sender->entry;
+
+    buffer_printf(&sender->target, "?raw&wait=%dms&since=%" PRIu64, POLL_MS,
+                  entry->since != 0 ? entry->since : entry->holder.token);
+    if (send_request(sender, &(struct request){.method = "GET", .silence_ms = POLL_MS * 3 / 2}))
+        entry->since = strtoull(sender->reply.zxid, NULL, 10);
+    else
+        sender->pause_ms = POLL_PAUSE_MS;
+    return sender->reply.status == 200 ? HOLDER_DONE : HOLDER_UNKNOWN;
+}
+
+// Checks the body, because only a node knows whether an entry exists.
+static enum holder_event_kind ask_about(struct sender *sender, struct request *request,
+                                        uint64_t token)
+{
+    const struct reply *reply = &sender->reply;
+
+    buffer_printf(&sender->target, "?token=%" PRIu64, token);
+    bool done = send_request(sender, request);
+    struct json_object *shown = json_read(reply->body.data, reply->body.length);
+    done &=
+        strcmp(request->method, "DELETE") == 0 || (uint64_t)json_number(shown, "token") == token;
+    json_object_put(shown);
+    enum error error = problem_error(reply);
+    if (error == ERROR_LOCK_LOST || error == ERROR_SESSION_EXPIRED || error == ERROR_NO_NODE)
+        return HOLDER_ENDED;
+    return done ? HOLDER_DONE : problem_is_denial(reply) ? HOLDER_REFUSED : HOLDER_UNKNOWN;
+}
+
+static enum holder_event_kind renew(struct sender *sender, const struct holder_request *work)
+{
+    struct entry *entry = sender->entry;
+    struct client_options *options = &sender->client.options;
+    unsigned timeout_ms = (unsigned)holder_timeout_ms(&entry->holder);
+    unsigned least_ms = timeout_ms / SHORT_PART > PAUSE_MS ? timeout_ms / SHORT_PART : PAUSE_MS;
+    struct request request = {.method = work->work == HOLDER_RENEW ? "PUT" : "GET",
+                              .body = work->work == HOLDER_RENEW ? "" : NULL,
+                              .haste_ms = timeout_ms / NODE_PART,
+                              .short_ms = entry->has_renewed ? least_ms + entry->slack_ms : 0};
+
+    options->show_requests = false;
+    options->retry_connect = true;
+    options->wait_ms = timeout_ms / RENEWAL_PART;
+    options->node_ms = timeout_ms / NODE_PART;
+    enum holder_event_kind result = ask_about(sender, &request, work->token);
+    entry->has_renewed = true;
+    if (result == HOLDER_DONE)
+        entry->slack_ms = ROUND_TRIPS * sender->reply.took_ms;
+    return result;
+}
+
+static enum holder_event_kind remove_entry(struct sender *sender, uint64_t token)
+{
+    struct request request = {.method = "DELETE"};
+
+    sender->client.in_outage = false;
+    if (sender->entry->holder.state < HOLDER_HELD) {
+        sender->client.options.node_ms = request.haste_ms = LEAVE_NODE_MS;
+        request.short_ms = LEAVE_NODE_MS / 4;
+    } else {
+        client_hasten(&sender->client, &request);
+    }
+    return ask_about(sender, &request, token);
+}
+
+// ---- Threads ------------------------------------------------------------------------------------
+
+static enum holder_event_kind carry_out(struct sender *sender, const struct holder_request work)
+{
+    const struct entry *entry = sender->entry;
+    const struct lock_entry_spec *spec = entry->spec;
+
+    sender->client.options = entry->call->client.options;
+    sender->client.options.stop = &sender->stop;
+    sender->client.in_outage = entry->call->client.in_outage;
+    sender->client.is_direct = entry->call->client.is_direct;
+    sender->client.at = entry->holder.node;
+    sender->pause_ms = PAUSE_MS;
+    target_path(&sender->target, spec->member ? "/v1/groups" : "/v1/locks", spec->path);
+    if (work.cancelled)
+        return HOLDER_UNKNOWN;
+    if (work.work == HOLDER_ENTER)
+        return spec->keep_ms != 0 ? take_kept(sender) : follow_stream(sender, work.began_ms);
+    if (work.work == HOLDER_POLL)
+        return poll_lock(sender);
+    return work.work == HOLDER_REMOVE ? remove_entry(sender, work.token) : renew(sender, &work);
+}
+
+// The thread stays between its requests, because the command may use up the limit on threads.
+static void *run_sender(void *context)
+{
+    struct sender *sender = context;
+    struct entry *entry = sender->entry;
+    const struct holder *holder = &entry->holder;
+    const struct holder_request *work = &holder->requests[sender->index];
+
+    pthread_mutex_lock(&entry->lock);
+    while (work->work != HOLDER_IDLE || (!holder->leaving && holder->state <= HOLDER_HELD)) {
+        if (work->work != HOLDER_IDLE)
+            post(sender, carry_out(sender, *work));
+        else
+            pthread_cond_wait(&entry->changed, &entry->lock);
+    }
+    sender->running = false;
+    pthread_mutex_unlock(&entry->lock);
+    return NULL;
+}
+
+// Waits for at most a second at a time, because the clock of the wait stops in a suspended machine.
+static void *run_timer(void *context)
+{
+    struct entry *entry = context;
+
+    pthread_mutex_lock(&entry->lock);
+    while (!holder_is_done(&entry->holder)) {
+        uint64_t now = now_ms(), wake_ms = entry->holder.wake_ms;
+        if (now >= wake_ms) {
+            step(entry, (struct holder_event){.kind = HOLDER_TIME});
+            continue;
+        }
+        struct timespec until =
+            condition_after((wake_ms < now + 1000 ? wake_ms - now : 1000) * MS_NS);
+        pthread_cond_timedwait(&entry->changed, &entry->lock, &until);
+        check_first_reply(entry);
+    }
+    pthread_mutex_unlock(&entry->lock);
+    return NULL;
+}
+
+// ---- The owner ----------------------------------------------------------------------------------
 
 struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_spec *spec)
 {
-    struct lock_entry *entry = memory_zalloc(sizeof *entry);
-    struct client_options quiet = call->client.options;
+    struct entry *entry = memory_zalloc(sizeof *entry);
 
-    entry->proven_ns = mmap(NULL, sizeof *entry->proven_ns, PROT_READ | PROT_WRITE,
-                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (entry->proven_ns == MAP_FAILED)
+    *entry = (struct entry){
+        .shown.proven_ns = mmap(NULL, sizeof *entry->shown.proven_ns, PROT_READ | PROT_WRITE,
+                                MAP_SHARED | MAP_ANONYMOUS, -1, 0),
+        .call = call,
+        .spec = spec,
+        .owner = pthread_self(),
+        .lock = PTHREAD_MUTEX_INITIALIZER,
+        .holder = {.rules = {.timeout_ms = (uint64_t)spec->timeout_ms,
+                             .until_ms = spec->until_ns / MS_NS,
+                             .keep_ms = (uint64_t)spec->keep_ms,
+                             .nodes = call->settings.node_count,
+                             .member = spec->member},
+                   .node = call->client.at},
+        .key = {random_u64(), random_u64()},
+        .waits = spec->until_ns > clock_monotonic_ns(),
+        .passive = !spec->member, // a member stays while its process is suspended
+        .asking_ms = now_ms()};
+    condition_init(&entry->changed);
+    if (entry->shown.proven_ns == MAP_FAILED)
         die("shared memory");
-    entry->call = call;
-    entry->spec = spec;
-    entry->owner = pthread_self();
-    entry->began_ns = clock_monotonic_ns();
-    sem_init(&entry->left, 0, 0);
-    entry_make_key(entry);
-    make_target(entry);
-    // The stream uses call->client, because call_fail reports the state of that client. The
-    // caller's client moves to `own`.
-    entry->own = call->client;
-    entry->stream = &call->client;
-    quiet.stop = &entry->leaving;
-    client_init(entry->stream, &call->settings, &quiet);
-    init_renewing(&entry->proofs, entry->stream, spec->timeout_ms);
-    init_renewing(&entry->renewals, entry->stream,
-                  spec->timeout_ms < LOCK_ENTRY_WAITING_MS ? spec->timeout_ms
-                                                           : LOCK_ENTRY_WAITING_MS);
-    entry->node = entry->stream->at = entry->proofs.at = entry->own.at;
-    if (pthread_create(&entry->line, NULL, spec->keep_ms != 0 ? take_kept : entry_run_stream,
-                       entry) != 0)
+    if (pthread_create(&entry->timer, NULL, run_timer, entry) != 0)
         die("a thread");
-    return entry;
+    return &entry->shown;
 }
 
-static bool stop_reading(void *context, const void *data, size_t length)
+// Reads the clock last. Otherwise a concurrent proof could be later than the time that was read.
+uint64_t lock_entry_proof_age_ns(const struct lock_entry *entry)
 {
-    (void)context, (void)data, (void)length;
-    return false;
+    uint64_t proven_ns = *entry->proven_ns;
+
+    return clock_monotonic_ns() - proven_ns;
 }
 
-// Returns the token of an entry whose first reply has not arrived, or 0. It repeats the request,
-// whose X-Zxid is the token.
-static uint64_t find_token(struct lock_entry *entry)
+void lock_entry_leave(struct lock_entry *shown, bool reached)
 {
-    struct request request = entry_make_request(entry);
-    struct reply reply = {0};
+    struct entry *entry = CONTAINER_OF(shown, struct entry, shown);
 
-    request.sink = stop_reading;
-    request.due_ns = NULL; // it belongs to the thread `line`
-    client_send(&entry->own, &request, &reply);
-    uint64_t token = reply.status == 200 ? strtoull(reply.zxid, NULL, 10) : 0;
-    reply_deinit(&reply);
-    return token;
+    pthread_mutex_lock(&entry->lock);
+    step(entry, (struct holder_event){.kind = reached ? HOLDER_LEAVE : HOLDER_ABANDON});
+    pthread_mutex_unlock(&entry->lock);
 }
 
-static void release_entry(struct lock_entry *entry)
+bool lock_entry_free(struct lock_entry *shown)
 {
-    if (lock_entry_token(entry) == 0)
-        return;
-    if (entry_ask(entry, lock_entry_client(entry), "DELETE", lock_entry_token(entry)) !=
-            ENTRY_ENDED &&
-        !entry->spec->member)
-        notify("could not release the lock; it expires after %s",
-               entry->spec->keep_ms != 0 ? "the time of --keep" : "its timeout");
-}
+    struct entry *entry = CONTAINER_OF(shown, struct entry, shown);
 
-// A renewal has extended the ttl, so wait until the entry would have expired, and delete it.
-static void end_kept(struct lock_entry *entry)
-{
-    const struct timespec look = {.tv_nsec = PAUSE_MS * (long)MS_NS};
-
-    while (clock_monotonic_ns() - entry->taken_ns < (uint64_t)entry->spec->keep_ms * MS_NS)
-        nanosleep(&look, NULL);
-    release_entry(entry);
-}
-
-void lock_entry_leave(struct lock_entry *entry, bool reached)
-{
-    enum lock_entry_state state = lock_entry_state(entry);
-    bool kept = entry->spec->keep_ms != 0, member = entry->spec->member;
-
-    atomic_store(&entry->leaving, true);
-    for (int thread = 0; thread < 3; thread++)
-        sem_post(&entry->left);
-    if (state == LOCK_ENTRY_WAITS && !member) // after a signal, there is little time
-        entry->own.options.node_ms = LEAVE_NODE_MS;
-    // This ends the poll of a kept lock, and removes a member even if the next request hangs.
-    if (kept || member)
-        shutdown(exchange_socket(entry->stream->exchange), SHUT_RDWR);
-    else if (reached && state == LOCK_ENTRY_WAITS && lock_entry_token(entry) == 0)
-        atomic_store(&entry->token, find_token(entry));
-    if (reached && !kept && (state == LOCK_ENTRY_WAITS || state == LOCK_ENTRY_HELD))
-        release_entry(entry);
-    pthread_join(entry->line, NULL); // first, because it may still start the others
-    if (entry->renewing)
-        pthread_join(entry->renewer, NULL);
-    if (entry->proving)
-        pthread_join(entry->prover, NULL);
-    if (kept && entry->renewed && lock_entry_state(entry) == LOCK_ENTRY_HELD)
-        end_kept(entry);
-    if (reached)
-        entry_remove_stray(entry, &entry->own);
-    reply_deinit(&entry->reply);
-    entry->own.options.node_ms = entry->stream->options.node_ms;
-    client_deinit(entry->stream);
-    entry->call->client = entry->own;
-    client_deinit(&entry->proofs);
-    client_deinit(&entry->renewals);
-    buffer_deinit(&entry->target);
-    buffer_deinit(&entry->piece);
-    sem_destroy(&entry->left);
-    munmap(entry->proven_ns, sizeof *entry->proven_ns);
+    pthread_join(entry->timer, NULL);
+    for (struct sender *at = entry->senders; at < entry->senders + HOLDER_REQUESTS; at++) {
+        if (at->entry != NULL)
+            pthread_join(at->thread, NULL);
+        client_deinit(&at->client);
+        reply_deinit(&at->reply);
+        buffer_deinit(&at->target);
+        buffer_deinit(&at->line);
+    }
+    bool removed = !entry->holder.left_behind;
+    munmap(shown->proven_ns, sizeof *shown->proven_ns);
     free(entry);
+    return removed;
 }

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "cli/jobs/guarded.h"
 #include "cli/jobs/health.h"
-#include "cli/jobs/membership.h"
 #include "cli/text/process.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
@@ -22,7 +21,8 @@
 enum {
     VALUE_MAX = 4096,
     START_MS = 2000, // how long the command waits for the membership, without --wait
-    LOOK_MS = 100,   // interval for what no signal announces
+    LEAVE_MS = 700,  // how long the end waits for the removal of the member
+    LOOK_MS = 10,    // interval for what no signal announces
     CHECK_EVERY_MS = 2000,
     CHECK_TIMEOUT_MS = 5000,
     CHECK_LEAST_MS = 100,
@@ -32,21 +32,52 @@ enum {
 #define MS_NS 1000000ull
 
 struct join {
+    struct call *call;
     struct lock_entry_spec spec;
     struct outage outage;
-    struct membership membership;
-    struct health health; // without --check, and after leaving for good, its command is NULL
-    bool has_passed;      // the check has passed at least once
+    struct lock_entry *entry; // NULL: none
+    bool leaving;             // `entry` is being removed
+    struct health health;     // without --check, and after leaving for good, its command is NULL
+    bool has_passed;          // the check has passed at least once
+    bool has_left;            // for good
     sigset_t waited, before;
 };
+
+// Starts to join or to leave, if that is a change. A new entry must wait until the previous one has
+// left, which LOCK_ENTRY_SIGNAL announces.
+static void set_membership(struct join *join, bool wanted)
+{
+    if (join->leaving && join->entry->has_left) {
+        lock_entry_free(join->entry);
+        join->entry = NULL;
+        join->leaving = false;
+    }
+    if (wanted && join->entry == NULL) {
+        join->entry = lock_entry_take(join->call, &join->spec);
+    } else if (!wanted && join->entry != NULL && !join->leaving) {
+        lock_entry_leave(join->entry, true);
+        join->leaving = true;
+    }
+}
+
+static enum holder_state state_of(const struct join *join)
+{
+    return join->entry != NULL && !join->leaving ? join->entry->state : HOLDER_ASKING;
+}
 
 // Leaves the group for good.
 static void leave(struct join *join)
 {
-    membership_set(&join->membership, false);
+    uint64_t until_ns = clock_monotonic_ns() + LEAVE_MS * MS_NS;
+
+    set_membership(join, false);
     health_stop(&join->health);
     join->health.command = NULL;
-    membership_leave(&join->membership);
+    while (join->entry != NULL && !join->has_left && clock_monotonic_ns() < until_ns) {
+        usleep(LOOK_MS * 1000);
+        set_membership(join, false);
+    }
+    join->has_left = true;
 }
 
 // Joins and leaves as the check says. Returns the time until the next call is due.
@@ -58,15 +89,15 @@ static uint64_t follow_check(struct join *join)
     bool passes = health->state == HEALTH_PASSES;
 
     if (passes && !join->has_passed)
-        join->membership.call->began_ns = clock_monotonic_ns(); // --wait counts from here
+        join->call->began_ns = clock_monotonic_ns(); // --wait counts from here
     join->has_passed |= passes;
     if (health->state != before && passes)
         notify("the check passes; joining %s", join->spec.path);
     else if (health->state != before)
         notify("the check fails (%s); %s %s until it passes", health->reason,
                before == HEALTH_PASSES ? "leaving" : "not joining", join->spec.path);
-    bool done = membership_set(&join->membership, passes);
-    return done || left_ns < LOOK_MS * MS_NS ? left_ns : LOOK_MS * MS_NS;
+    set_membership(join, passes);
+    return left_ns;
 }
 
 // Waits for a signal, but at most for `most_ns` or until the check needs attention. Returns whether
@@ -96,11 +127,11 @@ static void wait_alone(struct join *join, uint64_t most_ns)
 // Without a command: returns only if joining fails before it has ever succeeded.
 static void stay(struct join *join)
 {
-    enum lock_entry_state state;
+    enum holder_state state;
     bool was_member = false;
 
-    while ((state = membership_state(&join->membership)) != LOCK_ENTRY_FAILED || was_member) {
-        was_member |= state == LOCK_ENTRY_HELD;
+    while ((state = state_of(join)) != HOLDER_FAILED || was_member) {
+        was_member |= state == HOLDER_HELD;
         wait_alone(join, UINT64_MAX);
     }
 }
@@ -110,7 +141,7 @@ static void await_membership(struct join *join, int64_t most_ms)
 {
     uint64_t until_ns = clock_monotonic_ns() + (uint64_t)most_ms * MS_NS;
 
-    while (membership_state(&join->membership) == LOCK_ENTRY_WAITS) {
+    while (state_of(join) < HOLDER_HELD) {
         if (clock_monotonic_ns() >= until_ns) {
             notify("not a member of %s yet; starting the command anyway", join->spec.path);
             return;
@@ -191,18 +222,25 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     // With a check the command starts immediately, because the check needs it.
     bool checked = join->health.command != NULL;
-    membership_set(&join->membership, !checked);
+    set_membership(join, !checked);
     if (command[0] == NULL)
         stay(join);
     else if (!checked)
         await_membership(join, start_ms);
-    int status = membership_state(&join->membership) == LOCK_ENTRY_FAILED
-                     ? (int)lock_entry_failure(join->membership.entry)
-                     : run_command(join, command);
+    int status =
+        state_of(join) == HOLDER_FAILED ? (int)join->entry->failure : run_command(join, command);
     leave(join);
-    if (join->membership.leaving)
+    if (join->entry != NULL)
         _exit(status); // a thread still uses the call
     return (enum status)status;
+}
+
+// A shell's $(cat FILE) leaves the carriage return of a file from Windows.
+static const char *cut_line_end(char *value)
+{
+    for (size_t end = strlen(value); end > 0 && strchr("\r\n", value[end - 1]) != NULL; end--)
+        value[end - 1] = '\0';
+    return value;
 }
 
 // Returns what is wrong with the arguments, or NULL. The service checks them too, but the command
@@ -259,12 +297,12 @@ static const char *complete_check(struct health *health, const char *path)
 
 enum status subcommand_join(struct call *call)
 {
-    struct join join = {.spec = {.timeout_ms = LOCK_ENTRY_TIMEOUT_MS,
-                                 .wait_ms = -1,
+    struct join join = {.call = call,
+                        .spec = {.timeout_ms = LOCK_ENTRY_TIMEOUT_MS,
+                                 .until_ns = UINT64_MAX,
                                  .slots = LOCK_ENTRY_ALONE,
                                  .member = true,
                                  .outage = &join.outage},
-                        .membership = {.call = call, .spec = &join.spec},
                         .health = {.pause_ms = -1, .timeout_ms = -1, .mask = &join.before}};
     const struct argument rows[] = {
         {'t', "timeout", ARGUMENT_DURATION, &join.spec.timeout_ms, "TIME",
@@ -289,8 +327,8 @@ enum status subcommand_join(struct call *call)
         return complain(STATUS_USAGE, "usage: curlew join [OPTION]... %s",
                         call->subcommand->operands);
     join.spec.path = call->operands.at[0];
-    join.spec.value = call->operands.at[1];
-    join.spec.always_retry = call->after_dashes > 0;
+    join.spec.value = cut_line_end(call->operands.at[1]);
+    join.outage.insists = call->after_dashes > 0;
     const char *wrong = find_mistake(&join.spec);
     if (wrong == NULL)
         wrong = complete_check(&join.health, join.spec.path);

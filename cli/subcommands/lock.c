@@ -2,8 +2,6 @@
 // curlew lock and curlew elect: flock(1) for a cluster. The command runs while this client's entry
 // holds the lock.
 #include <inttypes.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +37,7 @@ struct lock {
     struct guarded guarded;
     int64_t taken_status; // exit status if other clients hold the lock
     bool nonblock;
-    uint64_t until_ns;    // deadline for getting the lock; UINT64_MAX: none
+    int64_t wait_ms;      // how long to wait for the lock; -1: no limit
     bool again;           // `elect`: queue again after losing the lock
     struct outage outage; // used only with `again`
     sigset_t waited;      // the signals that this program waits for
@@ -89,14 +87,14 @@ static bool reach_cluster(struct lock *lock)
 
     while (!(named = name_lock(lock, &lock->call->client, &reply))) {
         uint64_t now = clock_monotonic_ns();
-        int64_t pause_ms = lock->again && now < lock->until_ns
+        int64_t pause_ms = lock->again && now < lock->spec.until_ns
                                ? outage_pause_ms(&lock->outage, lock->call, &reply)
                                : -1;
         if (pause_ms < 0) {
             call_fail(lock->call, &(struct request){.method = "GET"}, &reply);
             break;
         }
-        uint64_t pause_ns = (uint64_t)pause_ms * MS_NS, left_ns = lock->until_ns - now;
+        uint64_t pause_ns = (uint64_t)pause_ms * MS_NS, left_ns = lock->spec.until_ns - now;
         usleep((useconds_t)((pause_ns < left_ns ? pause_ns : left_ns) / 1000));
     }
     reply_deinit(&reply);
@@ -109,15 +107,16 @@ static void rename_lock(struct lock *lock, struct lock_entry *entry)
 {
     struct reply reply = {0};
 
-    if (lock->again || (int64_t)lock_entry_token(entry) - lock->named_zxid > RESTORE_JUMP)
-        name_lock(lock, lock_entry_client(entry), &reply);
+    lock->call->client.at = entry->node; // the first node may hang by now
+    if (lock->again || (int64_t)entry->token - lock->named_zxid > RESTORE_JUMP)
+        name_lock(lock, &lock->call->client, &reply);
     reply_deinit(&reply);
 }
 
 // ---- Signals ------------------------------------------------------------------------------------
 
-// Handles Ctrl-Z while waiting: the job continues in the background. A stopped process would still
-// get the lock, and block all clients after it in the queue.
+// Handles Ctrl-Z while waiting: the job continues in the background. A stopped process would lose
+// its place in the queue.
 static void move_to_background(void)
 {
     struct foreground foreground;
@@ -154,80 +153,59 @@ static bool take_signal(struct lock *lock, uint64_t within_ns)
 // kept lock is never overdue: its request has its own deadline, and its reply must not be missed.
 static bool is_overdue(const struct lock *lock)
 {
-    if (lock->until_ns == UINT64_MAX || lock->spec.keep_ms != 0)
+    if (lock->spec.until_ns == UINT64_MAX || lock->spec.keep_ms != 0)
         return false;
-    return clock_monotonic_ns() >= lock->until_ns + lock->call->client.options.wait_ms * MS_NS;
+    return clock_monotonic_ns() >= lock->spec.until_ns + lock->call->client.options.wait_ms * MS_NS;
 }
 
 // Waits until the lock is held, the attempt has failed, the reply is overdue, or a signal ends the
 // wait. Nothing may block between the return and the start of the command.
-static enum lock_entry_state wait_for_lock(struct lock *lock, struct lock_entry *entry)
+static enum holder_state wait_for_lock(struct lock *lock, struct lock_entry *entry)
 {
-    while (lock_entry_state(entry) == LOCK_ENTRY_WAITS && lock->ending == 0 && !is_overdue(lock)) {
-        if (clock_monotonic_ns() >= lock->until_ns && lock_entry_waits_again(entry))
-            return LOCK_ENTRY_TAKEN;
+    bool silent = isatty(STDERR_FILENO) != 1; // cron would mail the notice
+
+    while (entry->state < HOLDER_HELD && lock->ending == 0 && !is_overdue(lock)) {
+        if (entry->state == HOLDER_WAITING && !silent) {
+            notify("waiting for %s; `curlew who %s` shows who holds it", lock->spec.path,
+                   lock->spec.path);
+            silent = true;
+        }
         take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
     }
-    if (lock_entry_state(entry) == LOCK_ENTRY_WAITS)
-        return LOCK_ENTRY_WAITS;
-    if (lock->ending == 0 && lock_entry_state(entry) == LOCK_ENTRY_HELD)
+    enum holder_state state = entry->state;
+    if (state < HOLDER_HELD)
+        return state;
+    if (lock->ending == 0 && state == HOLDER_HELD)
         rename_lock(lock, entry);
     while (take_signal(lock, 0))
         continue;
-    return lock_entry_state(entry);
+    return entry->state;
 }
 
 // ---- Releasing the lock -------------------------------------------------------------------------
 
-// The release of an entry. It runs in its own thread, because the cluster may not answer.
-struct release {
-    struct lock_entry *entry;
-    bool reached;
-    pthread_t waits;
-    atomic_bool done;
-};
-
-static void *leave(void *context)
+// Returns false if the entry's removal has failed.
+static bool leave_in_time(struct lock *lock, struct lock_entry *entry, bool reached)
 {
-    struct release *release = context;
-
-    lock_entry_leave(release->entry, release->reached);
-    atomic_store(&release->done, true);
-    pthread_kill(release->waits, LOCK_ENTRY_SIGNAL);
-    return NULL;
-}
-
-static void leave_in_time(struct lock *lock, struct lock_entry *entry, bool reached)
-{
-    struct release release = {.entry = entry, .reached = reached, .waits = pthread_self()};
-    pthread_t thread;
-
-    if (pthread_create(&thread, NULL, leave, &release) != 0) {
-        lock_entry_leave(entry, reached);
-        return;
-    }
-    while (!atomic_load(&release.done)) {
+    lock_entry_leave(entry, reached);
+    while (!entry->has_left) {
         if (lock->ending != 0 && clock_monotonic_ns() - lock->asked_ns >= RELEASE_TIMEOUT_NS)
             guarded_die(lock->ending);
         take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
     }
-    pthread_join(thread, NULL);
+    return lock_entry_free(entry);
 }
 
-// Updates the remaining wait, and returns whether there is time to queue again. A waiting entry can
-// end if the network is down for longer than its timeout, or if the service's longest wait is over.
-static bool update_wait(struct lock *lock)
+static void release(struct lock *lock, struct lock_entry *entry, bool reached)
 {
-    uint64_t now = clock_monotonic_ns();
-
-    if (lock->until_ns != UINT64_MAX)
-        lock->spec.wait_ms = now < lock->until_ns ? (int64_t)((lock->until_ns - now) / MS_NS) : 0;
-    return now < lock->until_ns;
+    if (!leave_in_time(lock, entry, reached))
+        notify("could not release the lock; it expires after %s",
+               lock->spec.keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
 
 static void warn_if_kept(const struct lock *lock, const struct lock_entry *entry)
 {
-    if (lock_entry_may_be_kept(entry))
+    if (entry->may_be_kept)
         notify(
             "the job did not run, but %s may be taken, so other machines may skip it too; `curlew "
             "unlock` frees the lock",
@@ -247,64 +225,50 @@ static void explain_skip(struct lock *lock)
 static int run_once(struct lock *lock)
 {
     struct lock_entry *entry = lock_entry_take(lock->call, &lock->spec);
-    int status = GUARDED_FAILED;
+    enum holder_state state = wait_for_lock(lock, entry);
 
-    enum lock_entry_state state = wait_for_lock(lock, entry);
-    if (lock->ending != 0) {
+    if (lock->ending != 0 || state != HOLDER_HELD)
         warn_if_kept(lock, entry);
-        leave_in_time(lock, entry, true);
+    if (lock->ending != 0) {
+        release(lock, entry, true);
         guarded_die(lock->ending);
     }
-    switch (state) {
-    case LOCK_ENTRY_HELD:
-        status =
+    if (state == HOLDER_HELD) {
+        int status =
             guarded_run(&lock->guarded, entry, lock->spec.timeout_ms, &lock->waited, &lock->before);
-        break;
-    case LOCK_ENTRY_TAKEN:
-        status = NOT_HELD;
-        break;
-    case LOCK_ENTRY_LOST:
-        fputs("curlew: the lock was lost before the command could start\n", stderr);
-        status = GUARDED_LOST;
-        break;
-    case LOCK_ENTRY_WAITS:
-        fputs("curlew: the cluster did not report in time whether the lock is free\n", stderr);
-        break;
-    case LOCK_ENTRY_FAILED:
-        break;
+        release(lock, entry, status != GUARDED_LOST && status != GUARDED_DISMISSED);
+        return status;
     }
-    if (state != LOCK_ENTRY_HELD)
-        warn_if_kept(lock, entry);
-    leave_in_time(lock, entry,
-                  state != LOCK_ENTRY_WAITS && status != GUARDED_LOST &&
-                      status != GUARDED_DISMISSED);
-    return status;
+    // If no node removes a waiting entry, its node may also have failed to report the grant.
+    if (leave_in_time(lock, entry, state == HOLDER_TAKEN) && state == HOLDER_TAKEN)
+        return NOT_HELD;
+    if (state == HOLDER_LOST)
+        notify("the lock was lost before the command could start");
+    else if (state != HOLDER_FAILED)
+        notify("the cluster did not report in time whether the lock is free");
+    return state == HOLDER_LOST ? GUARDED_LOST : GUARDED_FAILED;
 }
 
 // Starts the time limit for waiting. When `elect` loses the lock, perhaps after days, it gets the
 // full limit again.
-static void begin_wait(struct lock *lock, int64_t wait_ms, uint64_t from_ns)
+static void begin_wait(struct lock *lock, uint64_t from_ns)
 {
-    lock->spec.wait_ms = wait_ms;
-    if (wait_ms >= 0 && wait_ms < 100 * YEAR_MS) // more would overflow
-        lock->until_ns = from_ns + (uint64_t)wait_ms * MS_NS;
+    if (lock->wait_ms >= 0 && lock->wait_ms < 100 * YEAR_MS) // more would overflow
+        lock->spec.until_ns = from_ns + (uint64_t)lock->wait_ms * MS_NS;
 }
 
 static enum status run(struct lock *lock)
 {
-    const int64_t wait_ms = lock->spec.wait_ms;
     int status;
 
     if (!call_permits(lock->call, false, "run %s under the lock %s", lock->guarded.command[0],
                       lock->spec.path))
         return call_declined(lock->call);
-    begin_wait(lock, wait_ms, lock->call->began_ns);
+    begin_wait(lock, lock->call->began_ns);
     if (!reach_cluster(lock))
         return (enum status)GUARDED_FAILED;
-    if (lock->again)
-        update_wait(lock); // the start has used up a part of -w
-    else
-        begin_wait(lock, wait_ms, clock_monotonic_ns());
+    if (!lock->again) // for `elect`, the start counts towards -w
+        begin_wait(lock, clock_monotonic_ns());
     struct json_object *value = describe(lock->guarded.command);
     if (lock->spec.keep_ms != 0) {
         overdue_remove(&lock->call->client, lock->spec.path);
@@ -314,12 +278,8 @@ static enum status run(struct lock *lock)
     lock->guarded.call = lock->call;
     lock->guarded.lock = lock->name;
     guarded_block(&lock->waited, &lock->before);
-    do {
-        status = run_once(lock);
-        if (status == GUARDED_LOST)
-            begin_wait(lock, wait_ms, clock_monotonic_ns());
-    } while (lock->ending == 0 &&
-             (status == NOT_HELD ? update_wait(lock) : lock->again && status == GUARDED_LOST));
+    while ((status = run_once(lock)) == GUARDED_LOST && lock->again && lock->ending == 0)
+        begin_wait(lock, clock_monotonic_ns());
     json_object_put(value);
     if (lock->ending != 0 && status == NOT_HELD)
         guarded_die(lock->ending);
@@ -342,7 +302,7 @@ static const char *check_keep(const struct lock *lock)
 
     if (spec->keep_ms < 2 * LOCK_ENTRY_TIMEOUT_LEAST_MS || spec->keep_ms > YEAR_MS)
         return "--keep must be from 1s to 365d";
-    if (spec->wait_ms > 0 || spec->shared)
+    if (lock->wait_ms > 0 || spec->shared)
         return "--keep excludes -w and -s, because other machines would run the job too";
     if (spec->timeout_ms > spec->keep_ms / 2 || lock->call->common.wait_ms > spec->keep_ms / 2)
         return "-t and --wait must be at most half of --keep";
@@ -368,7 +328,7 @@ static void set_defaults(struct lock *lock)
     if (!kept)
         spec->keep_ms = 0;
     if (lock->nonblock || kept)
-        spec->wait_ms = 0;
+        lock->wait_ms = 0;
     if (lock->again)
         spec->outage = &lock->outage;
 }
@@ -399,7 +359,7 @@ static enum status take_arguments(struct lock *lock)
          "keep the lock for this long, even if CMD ends sooner; implies -n"},
         {'n', "nonblock", ARGUMENT_FLAG, &lock->nonblock, NULL,
          "exit immediately if the lock is taken"},
-        {'w', "max-wait", ARGUMENT_DURATION, &spec->wait_ms, "TIME",
+        {'w', "max-wait", ARGUMENT_DURATION, &lock->wait_ms, "TIME",
          "wait at most this long for the lock"},
         {'E', "conflict-exit-code", ARGUMENT_NUMBER, &lock->taken_status, "N",
          "exit status if the lock is taken; default: 1"},
@@ -410,7 +370,8 @@ static enum status take_arguments(struct lock *lock)
         {'t', "timeout", ARGUMENT_DURATION, &spec->timeout_ms, "TIME",
          "how long the lock is kept if this machine or its network fails; default: 10s"},
         {'o', "close", ARGUMENT_FLAG, &lock->guarded.free, NULL,
-         "do not pass the fencing token and connection on to CMD, for commands that start daemons"},
+         "do not give CMD the fencing token or wait for its children, for commands that start "
+         "daemons"},
         {0},
     };
     enum status status;
@@ -419,8 +380,8 @@ static enum status take_arguments(struct lock *lock)
     if (!call_parse(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
         return status;
     spec->path = lock->call->operands.at[0];
-    if (lock->nonblock || spec->wait_ms >= 0)
-        lock->call->start_most_ms = lock->nonblock ? 0 : spec->wait_ms;
+    if (lock->nonblock || lock->wait_ms >= 0)
+        lock->call->start_most_ms = lock->nonblock ? 0 : lock->wait_ms;
     if (!options_are_valid(lock) || !call_prepare(lock->call))
         return STATUS_USAGE;
     lock->guarded.command = lock->call->operands.at + 1;
@@ -430,12 +391,14 @@ static enum status take_arguments(struct lock *lock)
 
 static enum status lock_or_elect(struct call *call, bool again)
 {
-    struct lock lock = {
-        .call = call,
-        .spec = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = LOCK_ENTRY_ALONE},
-        .taken_status = STATUS_NO,
-        .until_ns = UINT64_MAX,
-        .again = again};
+    struct lock lock = {.call = call,
+                        .spec = {.timeout_ms = -1,
+                                 .until_ns = UINT64_MAX,
+                                 .keep_ms = -1,
+                                 .slots = LOCK_ENTRY_ALONE},
+                        .taken_status = STATUS_NO,
+                        .wait_ms = -1,
+                        .again = again};
 
     return take_arguments(&lock);
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew join: membership in a group for as long as a command runs."""
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -139,6 +140,40 @@ def test_a_member_keeps_its_entry_when_its_node_hangs(cluster, top, tmp_path):
         cluster[0].process.send_signal(signal.SIGCONT)
     assert members(others, top) == before
     assert process.communicate(b'\n') == (b'', b'') and process.returncode == 7
+
+
+def test_a_suspended_join_stays_a_member(curlew, top):
+    timeout_s = leisure(1)
+    process = curlew.start('join', *PATIENT, '-t', f'{timeout_s * 1000:.0f}ms', top, 'a', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    token, = members(curlew, top)
+    process.send_signal(signal.SIGSTOP)
+    changed = curlew('api', f'/v1/groups{top}?wait={timeout_s * 2000:.0f}ms&since={token}')
+    process.send_signal(signal.SIGCONT)
+    assert (changed, process.communicate(b'\n')) == ('', (b'', b''))
+
+
+def test_a_member_whose_key_is_unknown_is_listed_once(site, top):
+    """Keys belong to a user, so this reconnect makes a second entry, as one after --key-retention does."""
+    process = site.curlew.start('join', *PATIENT, '-t', '1h', top, 'a', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    first, = members(site.root, top)
+    site.replace_user()
+    wait_until(lambda: first not in members(site.root, top), what='the removal of the first entry')
+    assert list(members(site.root, top).values()) == ['a']
+    process.kill()
+    assert process.communicate() == (b'', b'')
+    wait_until(lambda: not members(site.root, top))
+
+
+def test_a_line_end_is_no_part_of_the_value(curlew, top):
+    assert curlew('join', *PATIENT, top, 'a:1\r\n', '--', curlew.program, 'api', f'/v1/groups{top}?raw') == 'a:1\n'
+
+
+def test_wait_ends_a_join_whose_node_never_answers(tmp_path):
+    with socket.create_server(('127.0.0.1', 0)) as server:
+        ended = Curlew(f'127.0.0.1:{server.getsockname()[1]}', home=tmp_path).run('join', '--wait', '100ms', '/web', 'a')
+    assert ended.returncode == 75 and 'no answer within' in ended.stderr
 
 
 def test_a_hanging_node_delays_neither_the_start_nor_sigterm(start, tmp_path):

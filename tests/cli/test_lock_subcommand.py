@@ -177,8 +177,7 @@ def test_command_of_a_suspended_curlew_is_killed_in_time(curlew, top, runner):
 
 
 def test_suspended_curlew_loses_its_lock(curlew, top):
-    """The kernel keeps the TCP connection of a stopped curlew alive, so the service cannot free the lock. The second
-    guard (cli/jobs/guarded.c) therefore resumes curlew after it has killed the command."""
+    """The second guard (cli/jobs/guarded.c) resumes curlew after it has killed the command."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
     assert process.stdout.readline() == b'in\n'
     process.send_signal(signal.SIGSTOP)
@@ -321,7 +320,7 @@ def test_with_o_curlew_does_not_wait_for_background_processes(curlew, top):
 
 
 def test_a_detached_process_does_not_keep_the_lock(curlew, relay, top, tmp_path):
-    """The process inherits the connection of a lock entry that curlew could not delete."""
+    """The process outlives a lock entry that curlew could not delete."""
     relay.refuses, relay.refusal = b'DELETE /v1/locks', 403
     process = Curlew(relay.url, home=tmp_path).start(
         'lock', '-t', '4s', top, '--', 'sh', '-c', 'setsid sleep 600 >/dev/null 2>&1 & echo $!; read line')

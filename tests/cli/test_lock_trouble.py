@@ -121,7 +121,7 @@ def test_an_entry_is_kept_if_a_proxy_ends_its_stream_normally(daemon, curlew, to
 
 
 def test_a_reconnect_does_not_restart_the_longest_wait(daemon, curlew, top, tmp_path):
-    """A node counts the wait from each request. The proxy makes that count much longer."""
+    """A node would count the wait from each request."""
     def break_the_first_stream(request):
         request.path = re.sub(r'&wait=\w+', '&wait=1h', request.path)
         reply = request.ask()
@@ -194,6 +194,19 @@ def test_a_waiting_client_leaves_by_another_way_if_the_first_hangs(daemon, curle
         process.terminate()
         process.communicate()
         assert len(holder(curlew, top)) == 1
+
+
+def test_a_suspended_waiter_blocks_nobody_and_queues_again(curlew, top):
+    first = curlew('api', 'POST', f'/v1/locks{top}?ttl=10m', 'holder').strip()
+    process = curlew.start('lock', '-t', f'{leisure(1500):.0f}ms', top, 'echo', 'ran')
+    wait_until(lambda: len(holder(curlew, top)) == 2)
+    process.send_signal(signal.SIGSTOP)
+    try:
+        curlew('api', 'DELETE', f'/v1/locks{top}?token={first}')
+        curlew('lock', top, 'true')
+    finally:
+        process.send_signal(signal.SIGCONT)
+    assert process.communicate() == (b'ran\n', b'')
 
 
 def test_an_election_waits_for_the_service_and_survives_a_restore(node, tmp_path):

@@ -196,6 +196,7 @@ def test_a_lock_changes_its_node_while_all_lookups_hang(client, names, walls, to
     wait_until(lambda: set(names.lookups()) == set(NAMES))
     names.hold(*NAMES)
     before = len(names.lookups())
+    await_proofs(process, walls[:1], 2)  # a failure repeats only a lookup that is some time ago
     walls[0].close()
     await_proofs(process, walls[1:], 2)
     assert names.lookups()[before:].count('a.test') <= 1
