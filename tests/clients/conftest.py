@@ -49,7 +49,7 @@ def network(trio):
 @pytest.fixture(params=LANGUAGES)
 def program(request, tmp_path):
     """Returns a function that starts a driver."""
-    if 'node' in LANGUAGES[request.param][0]:
+    if request.param == 'js':
         need('node')
     with contextlib.ExitStack() as stack:
         yield lambda **more: stack.enter_context(Driver(request.param, tmp_path / f'driver-{next(numbers)}', **more))

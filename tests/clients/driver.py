@@ -30,6 +30,7 @@ import collections
 import functools
 import itertools
 import json
+import os
 import pathlib
 import signal
 import subprocess
@@ -37,6 +38,7 @@ import sys
 import threading
 
 from harness.client import TIMEOUT_S
+from harness.command import command as program
 from harness.node import SOURCE, environment
 from harness.pace import patience
 from harness.processes import is_suspended
@@ -50,6 +52,8 @@ LANGUAGES = {
     'python': ([*PYTHON, HERE / 'python_driver.py'], 'CURLEW_AUTHORITY'),
     'asyncio': ([*PYTHON, HERE / 'asyncio_driver.py'], 'CURLEW_AUTHORITY'),
 }
+# `curlew lock` and `curlew join` run the tests that have a mark of entries.py.
+COMMAND = (['env', f'PYTHONPATH={SOURCE}/clients/python:{HERE.parent}', sys.executable, '-B', HERE / 'command_driver.py'], 'CURLEW_AUTHORITY')
 MAKERS = ('Client', 'lock', 'session', 'join', 'watch')
 
 
@@ -71,17 +75,20 @@ def decode(value):
 
 
 class Driver:
-    """One process. It can have several clients."""
+    """One process, with the children that are in its group. It can have several clients."""
 
     def __init__(self, language, directory, authority=None, **variables):
-        command, trusted = LANGUAGES[language]
+        self.is_library = language in LANGUAGES
+        command, trusted = LANGUAGES.get(language, COMMAND)
+        if not self.is_library:
+            variables |= {'CURLEW_COMMAND': program(), 'HOME': str(directory), 'XDG_CONFIG_HOME': ''}
         self.numbers = itertools.count(1)
         self.replies, self.events = {}, collections.defaultdict(list)
         directory.mkdir()
         self.errors = directory / 'stderr'
         with self.errors.open('w') as errors:
             self.process = subprocess.Popen(command, env=environment(**variables, **({trusted: str(authority)} if authority else {})),
-                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, encoding='utf-8')
+                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, encoding='utf-8', start_new_session=True)
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
 
@@ -116,11 +123,11 @@ class Driver:
         return [line for line in self.errors.read_text().splitlines() if text in line]
 
     def suspend(self):
-        self.process.send_signal(signal.SIGSTOP)
+        os.killpg(self.process.pid, signal.SIGSTOP)
         wait_until(lambda: is_suspended(self.process.pid), what='the suspension')
 
     def resume(self):
-        self.process.send_signal(signal.SIGCONT)
+        os.killpg(self.process.pid, signal.SIGCONT)
 
     def finish(self):
         """Ends the input, and returns the exit status."""
@@ -128,7 +135,8 @@ class Driver:
         return self.process.wait(patience(TIMEOUT_S))
 
     def kill(self):
-        self.process.kill()
+        if self.process.returncode is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
 
     def __enter__(self):

@@ -6,11 +6,11 @@ import signal
 import pytest
 
 from harness.certificates import make_authority, make_certificate
-from harness.client import expect
+from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.pace import leisure
 from harness.wait import wait_until
-from .entries import NEVER_S, Holder, entries, outlast, queue_up
+from .entries import LEASE_S, NEVER_S, Holder, entries, in_all_ways, outlast, queue_up, with_command
 from .network import holding, watching
 
 ELECTION_LEASE_S = leisure(6)  # a timeout that leaves time for the election of a leader
@@ -54,19 +54,21 @@ def hanging(node):
 
 
 class Scene:
-    """A holder, and in another process a waiter and a copy. All begin at the first node."""
+    """A holder, and in another process a waiter and, with a library, a copy. All begin at the first node."""
 
     def __init__(self, connect, api, top, **options):
         self.api, self.top = api, top
         self.holder, other = Holder(connect(**options), api, top), connect(**options)
         self.waiter = queue_up(other, api, top + '/lock')
         self.queue = entries(api, top + '/lock')
-        self.watch = other.watch(top + '/value')
-        self.watch.until('live', {})
+        self.watch = other.driver.is_library and other.watch(top + '/value')
+        if self.watch:
+            self.watch.until('live', {})
 
     def assert_copy_follows(self, value):
         self.holder.client.put(self.top + '/value', value)
-        self.watch.until('live', {self.top + '/value': value})
+        if self.watch:
+            self.watch.until('live', {self.top + '/value': value})
 
     def assert_kept(self):
         self.holder.assert_kept()
@@ -78,9 +80,9 @@ class Scene:
         self.holder.wait_gone()
 
 
-@pytest.mark.parametrize('linger', [True, False])
-def test_f5_the_entries_stay_if_their_node_is_killed(trio, connect, api, top, linger):
-    scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
+@in_all_ways
+def test_f5_the_entries_stay_if_their_node_is_killed(trio, connect, api, top, options):
+    scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, **options)
     kill(trio[1])
     scene.assert_copy_follows('new')
     outlast(ELECTION_LEASE_S)
@@ -111,9 +113,9 @@ def test_f5_with_tls_and_one_address(trio, authority, connect, api, top):
     scene.assert_handover()
 
 
-@pytest.mark.parametrize('linger', [True, False])
-def test_f6_the_entries_stay_if_their_node_hangs_and_wakes(trio, connect, api, top, linger):
-    scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, linger=linger)
+@in_all_ways
+def test_f6_the_entries_stay_if_their_node_hangs_and_wakes(trio, connect, api, top, options):
+    scene = Scene(connect, api, top, timeout=ELECTION_LEASE_S, **options)
     with hanging(trio[1]):
         outlast(ELECTION_LEASE_S)
         scene.assert_copy_follows('hanging')
@@ -123,6 +125,21 @@ def test_f6_the_entries_stay_if_their_node_hangs_and_wakes(trio, connect, api, t
     scene.assert_copy_follows('awake')
     scene.assert_kept()
     scene.assert_handover()
+
+
+@with_command
+def test_f6_members_stay_if_their_only_node_hangs_and_wakes(start, program, top):
+    """The node takes a stream that was closed in the meantime for the death of its member."""
+    node, driver = start(), program()
+    client = driver.client([f'http://127.0.0.1:{node.port}'], timeout=2 * LEASE_S, **({'linger': False} if driver.is_library else {}))
+    for number in range(3):
+        client.join(top, f'host:{number}')
+    with contextlib.closing(Client(node.port)) as api:
+        before = api.stat(top)
+        with hanging(node):
+            outlast(LEASE_S * 1.2)
+        outlast(LEASE_S / 3)
+        assert api.stat(top) == before
 
 
 def test_f14_the_same_client_recovers_from_the_loss_of_all_nodes(trio, connect, network, api, top):
@@ -136,7 +153,7 @@ def test_f14_the_same_client_recovers_from_the_loss_of_all_nodes(trio, connect, 
         watch.until('live', old)
     for node in (trio[1], trio[2]):
         kill(node)
-    assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
+    holder.assert_lost()
     for watch in watches:
         watch.until('stale', old)
     streams, changes = len(network.seen(watching)), [len(watch.events) for watch in watches]

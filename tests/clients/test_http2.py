@@ -7,7 +7,7 @@ import pytest
 from harness.certificates import make_node_options
 from harness.client import Client, expect
 from harness.loopback import loopback_address
-from .entries import LEASE_S, NEVER_S, Holder, outlast, queue_up
+from .entries import LEASE_S, NEVER_S, Holder, outlast, queue_up, with_command
 
 
 @pytest.fixture
@@ -28,6 +28,7 @@ def connect(node, program, tmp_path):
     return lambda **options: program(authority=tmp_path / 'tls/authority.pem').client([f'https://{node.host}:{node.port}'], **options)
 
 
+@with_command
 def test_entries_stay_beyond_their_timeout_and_through_a_restart(connect, node, api, top):
     holder = Holder(connect(timeout=2 * LEASE_S), api, top)  # the restart must fit between a renewal and the deadline
     assert node.terminate() == 0

@@ -3,17 +3,14 @@
 import math
 import time
 
-import pytest
-
 from harness.client import expect
 from harness.pace import leisure
 from harness.wait import wait_until
-from .entries import LEASE_S, NEVER_S, Holder, entries, last_renewal, outlast, queue_up
+from .entries import LEASE_S, NEVER_S, Holder, deadline, entries, in_all_ways, last_renewal, outlast, queue_up, with_command
 from .network import holding, locking, page, problem, renewal, write
 
-both_ways = pytest.mark.parametrize('linger', [True, False])
 
-
+@with_command
 def test_f4_a_killed_holder_blocks_for_its_timeout(connect, rival, network, api, top):
     holder = Holder(connect(timeout=LEASE_S), api, top)
     waiter = queue_up(rival, api, top + '/lock')
@@ -34,10 +31,10 @@ def test_f4_without_linger_a_killed_holder_blocks_nobody(connect, rival, api, to
     holder.wait_gone()
 
 
-@both_ways
-def test_f7_the_lock_stays_if_the_first_request_arrives_after_the_second(connect, network, api, top, linger):
+@in_all_ways
+def test_f7_the_lock_stays_if_the_first_request_arrives_after_the_second(connect, network, api, top, options):
     late = network.inject(locking, delay=True)
-    lock = connect(timeout=LEASE_S, linger=linger).lock(top)
+    lock = connect(timeout=LEASE_S, **options).lock(top)
     first = late.wait_hit()
     assert first.open
     late.release()
@@ -47,6 +44,7 @@ def test_f7_the_lock_stays_if_the_first_request_arrives_after_the_second(connect
     assert {request.key for request in network.seen(locking)} == {first.key}
 
 
+@with_command
 def test_f7_a_late_request_leaves_no_entry_after_close(connect, network, api, top):
     late = network.inject(locking, delay=True)
     connect(timeout=LEASE_S).lock(top).close()
@@ -56,6 +54,7 @@ def test_f7_a_late_request_leaves_no_entry_after_close(connect, network, api, to
     assert entries(api, top) == []
 
 
+@with_command
 def test_f7_at_most_three_unanswered_requests_stay_open(connect, network, api, top):
     late = network.inject(locking, times=math.inf, delay=True)
     waiter = connect(network.urls[:1], timeout=LEASE_S).start('lock', top)
@@ -66,36 +65,39 @@ def test_f7_at_most_three_unanswered_requests_stay_open(connect, network, api, t
     assert waiter.result().fence() == entries(api, top)[0]
 
 
-@both_ways
-def test_f8_a_suspended_holder_knows_of_its_loss_when_it_wakes(connect, rival, network, api, top, linger):
-    holder = Holder(connect(timeout=LEASE_S, linger=linger), api, top)
+@in_all_ways
+def test_f8_a_suspended_holder_knows_of_its_loss_when_it_wakes(connect, rival, network, api, top, options):
+    holder = Holder(connect(timeout=LEASE_S, **options), api, top)
     waiter = queue_up(rival, api, top + '/lock')
     holder.client.driver.suspend()
     with network.silent():  # so that only its clock can tell the holder
         successor = waiter.result()
         assert successor.began >= last_renewal(network) + LEASE_S
-        holder.wait_gone()
-        held = [lease.start('held') for lease in (holder.lock, holder.session)]
+        holder.wait_gone(*holder.leases, *['group'] * holder.client.driver.is_library)  # a suspended `curlew join` stays
+        held = [lease.start('held') for lease in holder.leases.values()]
         holder.client.driver.resume()
-        assert [call.result() for call in held] == [False, False]
+        assert not any([call.result() for call in held])
         assert holder.lock.loss()['held_until'] < successor.began
-        assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
+        holder.assert_lost()
     assert holder.lock.fails('put', top + '/result', 'late').type == 'lock-lost'
-    assert holder.session.fails('put', top + '/result', 'late').type == 'session-expired'
-    wait_until(lambda: entries(api, top + '/group') > holder.tokens['group'], what='the return of the member')
+    if holder.session:
+        assert holder.session.fails('put', top + '/result', 'late').type == 'session-expired'
+        wait_until(lambda: entries(api, top + '/group') > holder.tokens['group'], what='the return of the member')
     assert api.data(top + '/result') is None and entries(api, top + '/lock') == [successor.fence()]
 
 
-@both_ways
-def test_f9_a_holder_in_a_silent_network_knows_before_its_successor_begins(connect, rival, network, api, top, linger):
-    lock = connect(timeout=LEASE_S, linger=linger).lock(top + '/lock')
+@in_all_ways
+def test_f9_a_holder_in_a_silent_network_knows_before_its_successor_begins(connect, rival, network, api, top, options):
+    lock = connect(timeout=LEASE_S, **options).lock(top + '/lock')
     waiter = queue_up(rival, api, top + '/lock')
     late = network.inject(write, times=math.inf, delay=True)
     with network.silent():
         call = lock.start('put', top + '/result', 'late')
         successor = waiter.result()
-        assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S < successor.began
+        assert lock.loss()['held_until'] < deadline(lock, network) < successor.began
         successor.put(top + '/result', 'successor')
+        if not lock.driver.is_library:
+            return  # the write of a job is another program, which ends with the job
         assert call.failure().outcome == 'unknown'
     late.release()
     wait_until(lambda: all(attempt.status for attempt in late.hit), what='the late replies')
@@ -141,15 +143,17 @@ def test_f9_the_deadline_counts_from_the_sending_of_a_renewal(connect, network, 
     slow.wait_hit()
     time.sleep(LEASE_S / 10)
     slow.release()
-    assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S
+    assert lock.loss()['held_until'] < deadline(lock, network)
 
 
+@with_command
 def test_f9_a_foreign_page_renews_nothing(connect, network, top):
     lock = connect(timeout=LEASE_S).lock(top)
     network.inject(renewal, times=math.inf, answer=page(200))
-    assert lock.loss()['held_until'] < last_renewal(network) + 0.9 * LEASE_S
+    assert lock.loss()['held_until'] < deadline(lock, network)
 
 
+@with_command
 def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
     """The event `held` can be old when it arrives."""
     client = connect(timeout=NEVER_S)
@@ -162,6 +166,7 @@ def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
     assert waiter.result().fence() > old
 
 
+@with_command
 def test_the_first_renewal_passes_a_node_that_hangs_behind_the_only_address(connect, network, top):
     """A proxy sends each attempt to any node."""
     held = network.inject(renewal, times=5, delay=True)
@@ -169,6 +174,7 @@ def test_the_first_renewal_passes_a_node_that_hangs_behind_the_only_address(conn
     assert [request.query['token'] for request in held.hit] == [str(lock.fence())] * 5
 
 
+@with_command
 def test_a_lock_stays_if_the_only_address_holds_several_renewals(connect, network, top):
     def quick_lock():
         """After a slow renewal, a client rightly makes no short attempts."""
@@ -182,6 +188,7 @@ def test_a_lock_stays_if_the_only_address_holds_several_renewals(connect, networ
     assert lock.held()
 
 
+@with_command
 def test_a_renewal_after_a_slow_one_has_no_short_attempts(connect, network, top):
     timeout_s = leisure(10)
     slow = network.inject(renewal, pause=0)
@@ -193,6 +200,7 @@ def test_a_renewal_after_a_slow_one_has_no_short_attempts(connect, network, top)
     assert held.wait_hit(2).arrived - held.hit[0].arrived > timeout_s / 12
 
 
+@with_command
 def test_a_holder_that_was_held_up_makes_no_more_short_attempts(connect, network, top):
     timeout_s = leisure(10)
     lock = connect(network.urls[:1], timeout=timeout_s).lock(top)
@@ -206,6 +214,7 @@ def test_a_holder_that_was_held_up_makes_no_more_short_attempts(connect, network
     assert len(held.hit) <= before + 2  # one may have been under way
 
 
+@with_command
 def test_f10_the_entries_stay_while_a_proxy_restarts(connect, network, api, top):
     timeout_s = leisure(5)
     holder = Holder(connect(network.urls[:1], timeout=timeout_s), api, top)
@@ -213,6 +222,8 @@ def test_f10_the_entries_stay_while_a_proxy_restarts(connect, network, api, top)
         errors = network.inject(holding, times=3, answer=page(502))
     errors.wait_hit(3)
     outlast(timeout_s)
+    if not holder.client.driver.is_library:  # `curlew join` does not linger, so it has joined again
+        holder.tokens['group'] = wait_until(lambda: entries(api, top + '/group'), what='the return of the member')
     holder.assert_kept()
     assert len({request.key for request in network.seen(locking)}) == 1
 
@@ -221,14 +232,14 @@ def test_f10_without_linger_the_holder_is_told_of_the_loss(connect, network, api
     holder = Holder(connect(network.urls[:1], timeout=NEVER_S, linger=False), api, top)
     with network.down():
         holder.wait_gone()
-    assert [lease.loss()['lost']['type'] for lease in (holder.lock, holder.session)] == ['lock-lost', 'session-expired']
+    holder.assert_lost()
     wait_until(lambda: entries(api, top + '/group'), what='the return of the member')
     assert entries(api, top + '/lock') == []
 
 
-@both_ways
-def test_f11_a_wait_that_ends_leaves_no_entry(connect, api, top, linger):
-    client = connect(timeout=NEVER_S, linger=linger)
+@in_all_ways
+def test_f11_a_wait_that_ends_leaves_no_entry(connect, api, top, options):
+    client = connect(timeout=NEVER_S, **options)
     lock = client.lock(top)
     for wait_s in (0, leisure(1)):
         began = time.monotonic()
@@ -240,6 +251,7 @@ def test_f11_a_wait_that_ends_leaves_no_entry(connect, api, top, linger):
     assert client.lock(top, wait=0).held()
 
 
+@with_command
 def test_f11_an_operator_deletes_the_entries(connect, rival, api, top):
     holder = Holder(connect(timeout=NEVER_S), api, top)
     waiter = queue_up(rival, api, top + '/lock')
@@ -249,8 +261,9 @@ def test_f11_an_operator_deletes_the_entries(connect, rival, api, top):
     assert again > waiting and not waiter.done()
     expect(api.request('DELETE', f'/v1/locks{top}/lock?token={held}'), 204)
     assert holder.lock.loss()['lost']['type'] == 'lock-lost' and waiter.result().fence() == again
-    expect(api.request('DELETE', f'/v1/sessions/{api.stat(top + "/session/a")["ephemeralOwner"]}'), 204)
-    assert holder.session.loss()['lost']['type'] == 'session-expired'
+    if holder.session:
+        expect(api.request('DELETE', f'/v1/sessions/{api.stat(top + "/session/a")["ephemeralOwner"]}'), 204)
+    holder.assert_lost()
     expect(api.request('DELETE', f'/v1/groups{top}/group?token={holder.tokens["group"][0]}'), 204)
     wait_until(lambda: entries(api, top + '/group'), what='the return of the member')
     holder.member.close()
@@ -266,6 +279,7 @@ def test_f11_a_refused_write_ends_the_lease(connect, network, api, top):
     assert api.data(top + '/result') is None
 
 
+@with_command
 def test_a_waiter_keeps_its_place_for_longer_than_its_timeout(connect, rival, api, top):
     lock = rival.lock(top)
     waiter = queue_up(connect(timeout=LEASE_S), api, top)
@@ -275,6 +289,7 @@ def test_a_waiter_keeps_its_place_for_longer_than_its_timeout(connect, rival, ap
     assert waiter.result().fence() == before[1]
 
 
+@with_command
 def test_a_waiter_with_a_long_timeout_keeps_its_place(connect, rival, network, api, top):
     """A node gives an entry at most 10 s while it waits."""
     lock = rival.lock(top)
@@ -308,6 +323,7 @@ def test_a_lock_waits_through_an_outage(connect, network, top):
     assert waiter.result().held()
 
 
+@with_command
 def test_a_client_goes_on_without_passive_if_a_node_refuses_it(connect, network, api, top):
     """The relays reply like a node of an earlier release."""
     refusal = problem(400, 'bad-query', 'there is no query parameter "passive" here; the valid ones are: grace')
@@ -315,4 +331,4 @@ def test_a_client_goes_on_without_passive_if_a_node_refuses_it(connect, network,
     holder = Holder(connect(timeout=LEASE_S), api, top)
     outlast(LEASE_S)
     holder.assert_kept()
-    assert old.hit and {request.path.split('/')[2] for request in network.seen(holding) if request.status == 200} == {'locks', 'groups', 'sessions'}
+    assert old.hit and {request.path.split('/')[2] for request in network.seen(holding) if request.status == 200} == {f'{name}s' for name in holder.tokens}
