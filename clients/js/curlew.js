@@ -308,6 +308,7 @@ const FIRST_PATIENCE_MS = 10000 / 6; // a long timeout must not keep a call at a
 const IN_A_BROWSER = 'isSecureContext' in globalThis; // also in its workers
 const CALLS_AT_ONCE = IN_A_BROWSER ? 4 : 32; // a browser has six connections to a host
 const TOKEN_FILE_MAX = 65536;
+const FILE_NAME = /^(.{1,15}|(\/[a-z]{3,}|[.~]+)\/.*|.*\.[a-z]{2,6})$/; // short, a path, or with an extension
 const JSON_LINES = 'application/x-ndjson';
 const CUT = 'the reply is cut short';
 // With these statuses a proxy refuses a request itself. After any other foreign reply it may have passed it on.
@@ -345,17 +346,17 @@ const unwrap = text => text.trim().replace(/^(["'])(.*)\1$/, '$2').trim();
  * Returns the lines that are neither empty nor a comment.
  * @param {string} text
  */
-const linesOf = text => text.split(/[\r\n]/).map(unwrap).filter(line => line && !/^[#;](\s|$)/.test(line));
+const linesOf = text => text.split(/[\r\n]/).map(unwrap).filter(line => line && !/^#|^;(\s|$)/.test(line));
 
 /**
- * No message quotes the file or its name, because either may be a token.
+ * No message quotes the file, or a name that may be a token.
  * @returns {Promise<Secret>}
  */
 async function readTokenFile() {
 	const path = unwrap(environment.CURLEW_TOKEN_FILE ?? ''), library = 'node:fs';
 	if (!path) return null;
-	const refuse = (/** @type {string} */ reason) =>
-		makeError('unauthenticated', `cannot read CURLEW_TOKEN_FILE: ${reason}`);
+	const name = FILE_NAME.test(path) ? `CURLEW_TOKEN_FILE=${path}` : 'CURLEW_TOKEN_FILE';
+	const refuse = (/** @type {string} */ reason) => makeError('unauthenticated', `cannot read ${name}: ${reason}`);
 	const {createReadStream} = await import(/* webpackIgnore: true */ /* @vite-ignore */ library);
 	const file = createReadStream(path, {encoding: 'utf8', end: TOKEN_FILE_MAX});
 	let text = '';

@@ -340,8 +340,13 @@ def test_tls_with_a_context_or_the_variables(tmp_path, monkeypatch):
         with curlew.Client(f'https://localhost:{node.port}', timeout=leisure(1)) as client:  # the certificate has another name
             assert failure(client.put, '/a', 'c').outcome == 'not_applied'
         monkeypatch.setenv('CURLEW_CERTIFICATE', 'missing')
-        with pytest.raises(ValueError, match='CURLEW_CERTIFICATE'):
+        with pytest.raises(ValueError, match='CURLEW_CERTIFICATE=missing: '):
             curlew.Client('https://127.0.0.1')
+        monkeypatch.setenv('CURLEW_CERTIFICATE', str(tmp_path / 'ours/node.pem'))
+        for key, shown in ('gone.key', '=gone.key'), ((tmp_path / 'ours/node.key').read_text(), ''):
+            monkeypatch.setenv('CURLEW_KEY', key)
+            with pytest.raises(ValueError, match=f'^cannot use CURLEW_KEY{shown}: '):
+                curlew.Client('https://127.0.0.1')
     finally:
         node.stop()
 

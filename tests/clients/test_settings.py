@@ -6,7 +6,8 @@ from harness.cluster import ROOT_TOKEN
 from harness.node import Daemon
 from .entries import NEVER_S
 
-GOOD = ['{}', '{}\r\n', '\ufeff{}\n', '\n  {}\t\n\n', '"{}"\r\n', "'{}'", '\ufeff# Ansible managed\r\n#\r\n{}\r\n', '# a long header\n' * 1000 + '{}']
+GOOD = ['{}', '{}\r\n', '\ufeff{}\n', '\n  {}\t\n\n', '"{}"\r\n', "'{}'", '\ufeff# Ansible managed\r\n#\r\n{}\r\n', '# a long header\n' * 1000 + '{}',
+        '#comment\n{}']
 BAD = [('{}\n', 'utf-16', 'UTF-16'), ('{}', 'utf-16-le', 'UTF-16'), ('{}', 'utf-16-be', 'UTF-16'), ('# {}\n', 'utf-8', 'only comments'),
        ('', 'utf-8', 'empty'), ('Bearer {}', 'utf-8', 'one word'), ('#\n' * 32760 + '{}', 'utf-8', 'larger than 64 KiB')]
 
@@ -31,6 +32,11 @@ def test_each_form_of_a_token_file_works_or_names_its_fault(program, url, tmp_pa
         file.write_bytes(form.format(ROOT_TOKEN).encode(encoding))
         failure = client.fails('get', '/')
         assert failure.type == 'unauthenticated' and words in str(failure) and ROOT_TOKEN[:8] not in str(failure)
+
+
+def test_a_missing_token_file_is_named(program, url, tmp_path):
+    file = tmp_path / 'gone.txt'
+    assert f'CURLEW_TOKEN_FILE={file}: ' in str(program(CURLEW_TOKEN_FILE=str(file)).client(url).fails('get', '/'))
 
 
 def test_a_token_in_the_wrong_place_is_not_printed(program, url):

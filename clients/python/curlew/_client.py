@@ -31,7 +31,7 @@ def _token_source(token: str | TokenSource | None) -> TokenSource:
     if callable(token):
         return token
     if token is None and (path := variable("CURLEW_TOKEN_FILE")):
-        return functools.partial(read_token_file, os.path.abspath(path))
+        return functools.partial(read_token_file, os.path.abspath(path), path)
     if token is not None and not isinstance(token, str):
         raise TypeError("token must be str, or a function that returns one")
     text = token

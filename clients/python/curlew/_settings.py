@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Variables and the token file, as editors, shells and Docker leave them. No message quotes them: it may be a token."""
+"""Variables and the token file, as editors, shells and Docker leave them. No message quotes a possible token."""
 from __future__ import annotations
 
 import os
@@ -8,6 +8,7 @@ import re
 from ._errors import Error, make_error
 
 TOKEN_FILE_MAX = 65536
+FILE_NAME = r".{1,15}|(/[a-z]{3,}|[.~]+)/.*|.*\.[a-z]{2,6}"  # short, a path, or with an extension
 
 
 def unwrap(text: str) -> str:
@@ -18,16 +19,21 @@ def unwrap(text: str) -> str:
 
 def lines_of(text: str) -> list[str]:
     """Returns the lines that are neither empty nor a comment."""
-    return [line for line in map(unwrap, re.split("[\r\n]", text)) if line and not re.match(r"[#;](\s|\Z)", line)]
+    return [line for line in map(unwrap, re.split("[\r\n]", text)) if line and not re.match(r"#|;(\s|\Z)", line)]
 
 
 def variable(name: str) -> str:
     return unwrap(os.environ.get(name, ""))
 
 
-def read_token_file(path: str) -> str:
+def file_variable(name: str, path: str) -> str:
+    """Returns NAME=PATH for a message. Omits a value that may be a token or key instead of a file's name."""
+    return f"{name}={path}" if re.fullmatch(FILE_NAME, path) else name
+
+
+def read_token_file(path: str, given: str) -> str:
     def refuse(reason: str) -> Error:
-        return make_error("unauthenticated", f"cannot read CURLEW_TOKEN_FILE: {reason}")
+        return make_error("unauthenticated", f"cannot read {file_variable('CURLEW_TOKEN_FILE', given)}: {reason}")
 
     try:
         with open(path, "rb") as file:

@@ -8,6 +8,7 @@ import http.client
 import io
 import ipaddress
 import math
+import os
 import re
 import socket
 import ssl
@@ -16,7 +17,7 @@ import urllib.parse
 from typing import Any, cast
 
 from ._process import ForkAware, no_fork, now, spawn_brief, track
-from ._settings import variable
+from ._settings import file_variable, variable
 from ._stop import is_stopped
 
 IDLE_MAX = 8  # connections that are kept for an address
@@ -45,12 +46,15 @@ def default_context() -> ssl.SSLContext:
     try:
         context = ssl.create_default_context(cafile=authority)
     except OSError as error:
-        raise ValueError(f"cannot use CURLEW_AUTHORITY={authority}: {error}") from None
+        raise ValueError(f"cannot use {file_variable('CURLEW_AUTHORITY', authority or '')}: {error}") from None
     try:
         if certificate:
             context.load_cert_chain(certificate, key, password="")
     except OSError as error:
-        raise ValueError(f"cannot use CURLEW_CERTIFICATE={certificate} with CURLEW_KEY={key or ''}: {error}") from None
+        pair = ("CURLEW_CERTIFICATE", certificate), ("CURLEW_KEY", key)
+        files = {file_variable(name, path): path for name, path in pair if path}
+        unreadable = [text for text, path in files.items() if not os.access(path, os.R_OK)]
+        raise ValueError(f"cannot use {' with '.join(unreadable or files)}: {error}") from None
     return context
 
 
