@@ -68,11 +68,14 @@ static bool open_result(struct request *request, struct result *result, enum err
 
 // ---- Adding an entry ----------------------------------------------------------------------------
 
-// The value of an entry is shown as one line of text.
-static enum error check_value(const struct request *request, struct problem *problem)
+// The value of an entry is shown as one line of text. Drops the line end that echo or a file adds.
+static enum error take_value(struct request *request, struct problem *problem)
 {
-    const struct buffer *body = &request->body;
+    struct buffer *body = &request->body;
 
+    while (body->length > 0 &&
+           (body->data[body->length - 1] == '\n' || body->data[body->length - 1] == '\r'))
+        body->length--;
     if (body->length > LOCK_ENTRY_VALUE_MAX)
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
                            "the value of an entry can have at most %d bytes; this one has %zu",
@@ -337,17 +340,17 @@ void lock_post(struct request *request)
     struct op op = {.type = OP_ENTER,
                     .path = request_path(request),
                     .path_length = request->path_length,
-                    .data = request->body.length > 0 ? request->body.data : NULL,
-                    .data_length = request->body.length,
                     .session = {.proof = proof, .address = address}};
 
     if (queue_check_path(request, &problem) != ERROR_OK ||
         precondition_refuse(&request->headers, &problem) != ERROR_OK ||
         check_query(&request->query, &problem) != ERROR_OK ||
-        check_value(request, &problem) != ERROR_OK) {
+        take_value(request, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
+    op.data = request->body.length > 0 ? request->body.data : NULL;
+    op.data_length = request->body.length;
     fill_entry(request, &op);
     client_address_write(request->client, address);
     op.session.address_length = strlen(address);
@@ -473,7 +476,7 @@ void lock_put(struct request *request)
                     "\"token\" is missing: send the token that the POST returned");
     else if (queue_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK &&
-             check_value(request, &problem) == ERROR_OK)
+             take_value(request, &problem) == ERROR_OK)
         problem.error = find_locally(request, token, &session, &problem);
     if (problem.error == ERROR_OK)
         read_after_renewal(request, may_miss_its_turn(request, token) ? 0 : token, put_entry);
