@@ -22,6 +22,7 @@ api_libapi_a_SOURCES = \
 	api/submit.c api/submit.h \
 	api/timing.c api/timing.h \
 	api/turns.c api/turns.h \
+	api/denied.c api/denied.h \
 	api/visible.c api/visible.h \
 	api/http/api.c api/http/api.h \
 	api/http/canned.c api/http/canned.h \

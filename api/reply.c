@@ -198,7 +198,7 @@ void reply_discard(struct request *request)
     reply->error = ERROR_OK;
     reply->content_type = NULL;
     reply->retry_after_s = 0;
-    reply->raw = reply->hang_up = false;
+    reply->raw = reply->denied = reply->hang_up = false;
     reply->etag[0] = reply->curlew_stat[0] = '\0';
 }
 
@@ -221,7 +221,7 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     buffer_clear(&reply->body);
     buffer_clear(&reply->location);
     reply->fixed = NULL;
-    reply->raw = reply->gzip = false;
+    reply->raw = reply->denied = reply->gzip = false;
     reply->etag[0] = reply->curlew_stat[0] = '\0';
     reply->status = entry->status;
     reply->error = problem->error;

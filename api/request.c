@@ -68,7 +68,7 @@ static void reset_reply(struct reply *reply)
     reply->stream = NULL;
     download_unref(reply->download);
     reply->download = NULL;
-    reply->raw = reply->replayed = reply->local = reply->hang_up = reply->endless =
+    reply->raw = reply->replayed = reply->local = reply->hang_up = reply->endless = reply->denied =
         reply->no_store = reply->gzip = reply->for_all_origins = false;
 }
 

@@ -111,6 +111,7 @@ struct reply {
     unsigned retry_after_s;            // 0: no such header
     bool raw;                  // the body is client data: browsers must not render it as a page
     bool replayed;             // Idempotency-Replayed
+    bool denied;               // Curlew-Denied
     const char *not_kept;      // Curlew-Not-Kept; static text; usually NULL
     struct stream *stream;     // replaces `body`; owned; usually NULL
     struct download *download; // a file to send instead of `body`; holds one reference

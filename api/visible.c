@@ -48,13 +48,30 @@ bool visible_name(const struct principal *principal, struct view *view, size_t t
     return visible_change(principal, top_length, path, length, hidden_length);
 }
 
-bool visible_anywhere(const struct principal *principal, struct view *view, const char *path,
-                      size_t length)
+size_t visible_hiding_length(const struct principal *principal, struct view *view,
+                             size_t top_length, const char *path, size_t length)
+{
+    struct grant hiding;
+    size_t topmost = 0, hidden_length;
+
+    if (find_hiding(principal, top_length, path, length, &hiding))
+        length = topmost = hiding.path_length;
+    while (topmost != top_length &&
+           view_hidden_length(view, path, length, &hidden_length) == ERROR_OK &&
+           hidden_length >= top_length) {
+        topmost = hidden_length;
+        length = topmost > 1 ? path_parent_length(path, topmost) : 1;
+    }
+    return topmost;
+}
+
+size_t visible_top_length(const struct principal *principal, const char *path, size_t length)
 {
     struct grant grant;
 
-    return principal_level(principal, path, length, &grant) >= LEVEL_READ &&
-           visible_name(principal, view, grant.path != NULL ? grant.path_length : 1, path, length);
+    if (principal_level(principal, path, length, &grant) < LEVEL_READ)
+        return 0;
+    return grant.path != NULL ? grant.path_length : 1;
 }
 
 struct listing {

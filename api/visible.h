@@ -3,6 +3,7 @@
 // access list lacks `r`, the user sees that znode's name and nothing below it. This holds even if
 // the user may read znodes further down: it must request those separately. So a listing and the
 // changes that follow it always cover the same znodes. For the past, see storage/view/lists.h.
+// A reply says what the rule hides from it: see denied.h.
 #pragma once
 
 #include "storage/state/access.h"
@@ -15,10 +16,13 @@ bool visible_change(const struct principal *principal, size_t top_length, const 
 // Returns whether a listing of the top can show the name of `path`, and no grant hides the znode.
 bool visible_name(const struct principal *principal, struct view *view, size_t top_length,
                   const char *path, size_t length);
-// Like visible_name, for a list that has no top, such as that of all locks. The top is then the
-// path of the grant that lets the user read `path`.
-bool visible_anywhere(const struct principal *principal, struct view *view, const char *path,
-                      size_t length);
+// Returns the length of the topmost path from the top down to `path` that the user may not read,
+// or 0.
+size_t visible_hiding_length(const struct principal *principal, struct view *view,
+                             size_t top_length, const char *path, size_t length);
+// A list such as that of all locks has no top. For each item, the top is then the path of the grant
+// that lets the user read it. Returns its length, or 0 if there is no such grant.
+size_t visible_top_length(const struct principal *principal, const char *path, size_t length);
 
 // Like znode_visit. If `denied` is set, the znode is hidden and only its path may be shown.
 typedef bool (*visible_visit)(void *context, const struct znode *node, bool denied);

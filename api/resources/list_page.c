@@ -32,6 +32,7 @@ void list_page_deinit(void *kept)
 
     buffer_deinit(&page->after);
     buffer_deinit(&page->last);
+    denied_deinit(&page->denied);
 }
 
 void list_page_read(struct request *request, read_answer answer)
@@ -75,6 +76,7 @@ void list_page_write_next(const struct list_page *page, struct json_writer *json
 {
     struct buffer next = {0};
 
+    denied_write(&page->denied, json);
     if (!page->more)
         return;
     cursor_encode(&next, page->last.data, page->last.length);

@@ -3,6 +3,7 @@
 // begins.
 #pragma once
 
+#include "api/denied.h"
 #include "api/reply.h"
 
 struct list_page {
@@ -10,6 +11,7 @@ struct list_page {
     struct json_writer json; // positioned inside the array of items
     struct buffer after;     // the page starts after this name; empty: the first page
     struct buffer last;      // the name of the last item added
+    struct denied denied;
     uint32_t count;
     uint32_t most;
     bool more;
@@ -21,7 +23,7 @@ void list_page_read(struct request *request, read_answer answer);
 struct list_page *list_page_open(struct request *request, const char *name);
 // Counts the next item, or returns false if the page is full. The caller must then stop.
 bool list_page_takes(struct list_page *page, const char *name, size_t length);
-// Finishes the reply, with "next" if there are more items. If `error` is set, replies with a
+// Finishes the reply, with the members of list_page_write_next. If `error` is set, replies with a
 // problem instead.
 void list_page_close(struct list_page *page, enum error error);
 
@@ -31,5 +33,5 @@ void list_page_close(struct list_page *page, enum error error);
 enum error list_page_parse(const struct request *request, struct list_page *page,
                            struct problem *problem);
 void list_page_deinit(void *page);
-// Writes the member "next" if there are more items.
+// Writes the member "denied", and "next" if there are more items.
 void list_page_write_next(const struct list_page *page, struct json_writer *json);

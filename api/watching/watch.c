@@ -43,6 +43,7 @@ static void watch_unref(struct watch *watch)
     filter_deinit(&watch->filter);
     buffer_deinit(&watch->names);
     buffer_deinit(&watch->cursor);
+    denied_deinit(&watch->denied);
     pthread_mutex_destroy(&watch->lock);
     free(watch->wait.keys);
     free(watch);
@@ -145,6 +146,7 @@ static enum stream_step begin_at_time(struct watch *watch, struct view *view)
     watch->phase = WATCH_FOLLOW;
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_boolean(&watch->writer, "complete", complete);
+    denied_write(&watch->denied, &watch->writer.json);
     event_close(&watch->writer, true);
     watch->keep_alive_due = true; // send a bookmark once the past changes are written
     return STREAM_MORE;
@@ -161,6 +163,10 @@ static enum stream_step begin_fresh(struct watch *watch, struct view *view)
 
 static enum stream_step begin_in(struct watch *watch, struct view *view)
 {
+    enum error error = watch_search_denied(watch, view);
+
+    if (error != ERROR_OK)
+        return watch_fail(watch, error);
     if (watch->since_ms != 0)
         return begin_at_time(watch, view);
     return watch->has_since ? begin_resumed(watch, view) : begin_fresh(watch, view);

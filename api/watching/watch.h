@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "api/denied.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"
 #include "api/request.h"
@@ -70,6 +71,7 @@ struct watch {
     bool behind;            // the last read stopped early, so there may be more changes
     size_t root;            // snapshot: index of the filter path being listed
     struct buffer cursor;   // snapshot: the last znode listed; empty if none
+    struct denied denied;   // every bookmark repeats it
     uint32_t passed;        // znodes skipped in this piece because the user may not read them
     uint64_t last_write_ns; // when something was last written
     bool keep_alive_due;    // a bookmark or heartbeat is due
@@ -106,6 +108,8 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
 // Sets *changed if a list has hidden or revealed a watched znode since the stream's position, or
 // may have done so. Errors: CORRUPT.
 enum error watch_check_lists(struct watch *watch, struct view *view, bool *changed);
+// Fills in watch->denied anew. A snapshot and later changes add to it. Errors: CORRUPT.
+enum error watch_search_denied(struct watch *watch, struct view *view);
 // Copies the next range from the worker's shared reading (shared_reading.h), if that is possible.
 // Otherwise call watch_mark before reading the range, and watch_share in the view that has read it.
 bool watch_copy_shared(struct watch *watch);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds out whether a changed access list has made the copy of a stream's client wrong.
+// Finds out whether a changed access list has made the copy of a stream's client wrong, and what
+// the stream cannot show.
 #include "api/watching/watch.h"
 
 #include "api/visible.h"
@@ -72,6 +73,18 @@ enum error watch_check_lists(struct watch *watch, struct view *view, bool *chang
     }
     watch->checked = zxid;
     *changed = search.found;
+    return error;
+}
+
+enum error watch_search_denied(struct watch *watch, struct view *view)
+{
+    const struct filter *filter = &watch->filter;
+    enum error error = ERROR_OK;
+
+    denied_deinit(&watch->denied);
+    for (size_t i = 0; i < filter->count && error == ERROR_OK; i++)
+        error = denied_search(&watch->denied, &watch->request->auth.principal, view,
+                              filter->paths[i].path, filter->paths[i].length, filter->recursive);
     return error;
 }
 

@@ -134,6 +134,7 @@ void watch_bookmark(struct watch *watch)
 {
     report_skipped(watch, watch->position);
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
+    denied_write(&watch->denied, &watch->writer.json);
     event_close(&watch->writer, true);
 }
 
@@ -157,6 +158,15 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
     watch->root = 0;
     buffer_clear(&watch->cursor);
     return STREAM_MORE;
+}
+
+// Resets a stream that has started.
+static enum stream_step start_over(struct watch *watch, struct view *view, const char *reason)
+{
+    enum error error = watch_search_denied(watch, view);
+
+    return error != ERROR_OK ? watch_fail(watch, error)
+                             : watch_reset(watch, reason, view_position(view)->zxid);
 }
 
 // Ends a stream whose user has lost access. If the node's state may be old, the user may have
@@ -188,7 +198,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step)
     if (error != ERROR_OK)
         step = refuse(watch, error, &problem);
     else if (watch->phase != WATCH_START && changed)
-        step = watch_reset(watch, "access", view_position(view)->zxid);
+        step = start_over(watch, view, "access");
     else if (read_step != NULL)
         step = read_step(watch, view);
     live_release(service_live(watch->service), &live);
@@ -301,6 +311,28 @@ static bool is_missed(const struct watch *watch, const struct change *change)
     return watch_misses(watch, change, watch->filter.paths[root].length);
 }
 
+// Keeps watch->denied current. Of a denied znode, only the creation and the deletion count, because
+// its parent shows them too.
+static void note_hidden(const struct reading *reading, const struct change *change)
+{
+    struct watch *watch = reading->watch;
+    const struct principal *principal = &watch->request->auth.principal;
+    const char *path = change->path;
+    size_t length = change->path_length;
+    long root = filter_find(&watch->filter, path, length);
+
+    if (root == FILTER_NONE || visible_change(principal, watch->filter.paths[root].length, path,
+                                              length, change->hidden_length))
+        return;
+    bool readable = !change->hidden && access_level(watch->request, path, length) >= LEVEL_READ;
+    if (readable || change->kind == CHANGE_CREATED)
+        denied_note(&watch->denied, principal, reading->view, watch->filter.paths[root].length,
+                    path, length);
+    else if (change->kind == CHANGE_DELETED)
+        denied_remove(&watch->denied, path, length);
+    watch->mark.is_simple = false; // a stream that copies this reading would miss the change
+}
+
 // The last event of a zxid gets an ID, so an event stays open until the last change of its zxid is
 // seen. Events during a snapshot get no ID. If the piece fills up within a zxid, the open event is
 // not the last, because the change that did not fit has an event.
@@ -319,6 +351,8 @@ static bool visit(void *context, const struct change *change)
     reading->missed = is_missed(watch, change);
     if (reading->missed)
         return false;
+    if (change->hidden_length > 0 || change->kind != CHANGE_CHANGED)
+        note_hidden(reading, change);
     if (!write_change(reading, change)) {
         event_close(&watch->writer, false);
         watch->position = change->zxid - 1;
@@ -371,10 +405,12 @@ static bool visit_node(void *context, const struct znode *node, bool denied)
 
     if (is_full(watch) || watch->passed >= PASSED_MAX)
         return false;
-    if (denied)
+    if (denied) {
         watch->passed++;
-    else
+        denied_add(&watch->denied, node->name, node->name_length);
+    } else {
         write_snapshot(watch, node);
+    }
     buffer_clear(&watch->cursor);
     buffer_append(&watch->cursor, node->name, node->name_length);
     return true;
@@ -419,10 +455,10 @@ static enum stream_step read_on(struct watch *watch, struct view *view)
     bool full = false;
 
     if (view_history_start(view) > watch->position)
-        return watch_reset(watch, "history", view_position(view)->zxid);
+        return start_over(watch, view, "history");
     enum error error = read_changes(watch, view, &full);
     if (error == ERROR_NO_AUTH)
-        return watch_reset(watch, "access", view_position(view)->zxid);
+        return start_over(watch, view, "access");
     if (error == ERROR_OK && !full && listing)
         error = list_page(watch, view, &full);
     if (error != ERROR_OK)

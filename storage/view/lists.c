@@ -116,8 +116,7 @@ static enum error follow(struct view *view, const char *path, size_t length)
 
 // ---- Hiding ------------------------------------------------------------------------------------
 
-// Sets *any to whether a list can hide anything from the reader.
-static enum error find_any(struct view *view, bool *any)
+enum error view_may_hide(struct view *view, bool *any)
 {
     enum error error = ERROR_OK;
 
@@ -161,7 +160,7 @@ enum error view_hide(struct view *view, const char *path, size_t length, struct 
         *hiding = (struct hiding){length, length};
         return ERROR_OK;
     }
-    enum error error = find_any(view, &any);
+    enum error error = view_may_hide(view, &any);
     if (error == ERROR_OK && any)
         error = follow(view, path, length);
     if (error != ERROR_OK || !any)

@@ -7,6 +7,8 @@
 
 #include "storage/view/view.h"
 
+// Sets *any to whether a list can hide anything from the reader. Errors: CORRUPT.
+enum error view_may_hide(struct view *view, bool *any);
 // Sets *hidden_length to the length of the longest prefix of `path` that is a znode which the
 // reader may not read, or to 0. Errors: CORRUPT.
 enum error view_hidden_length(struct view *view, const char *path, size_t length,

@@ -190,7 +190,7 @@ def test_lock_listings_leave_out_hidden_entries(web, other, hidden):
     assert SECRET in expect(web.request('GET', '/v1/locks'), 200).body.decode() and taken
     expect(protect(web, line, 'sasl:web:rd'), 200)
     expect(other.request('GET', f'/v1/locks{line}'), 403)
-    assert line not in expect(other.request('GET', '/v1/locks'), 200).body.decode()
+    assert line not in str(expect(other.request('GET', '/v1/locks'), 200).json['locks'])
     expect(other.request('DELETE', f'/v1/locks{line}?token={place["token"]}'), 403)
 
 

@@ -9,7 +9,6 @@
 #include "api/resources/list_page.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "api/visible.h"
 #include "storage/command/path.h"
 #include "storage/view/quota.h"
 
@@ -107,7 +106,8 @@ static bool write_item(void *context, const struct quota *quota)
 
     if (principal_operates(principal)
             ? access_level(page->request, quota->path, quota->path_length) < LEVEL_READ
-            : !visible_anywhere(principal, listing->view, quota->path, quota->path_length))
+            : !denied_admits(&page->denied, principal, listing->view, quota->path,
+                             quota->path_length))
         return true;
     if (!list_page_takes(page, quota->path, quota->path_length))
         return false;

@@ -53,6 +53,18 @@ bool history_is_shown(const struct request *request, const struct history_change
                           change->path_length, change->hidden_length);
 }
 
+bool history_admits(struct denied *denied, const struct request *request, struct view *view,
+                    const struct history_change *change)
+{
+    if (history_is_shown(request, change))
+        return true;
+    if (!change->hidden && path_is_within(change->path, change->path_length, request_path(request),
+                                          request->path_length))
+        denied_note(denied, &request->auth.principal, view, request->path_length, change->path,
+                    change->path_length);
+    return false;
+}
+
 static bool is_full(const struct history_page *page)
 {
     const struct request *request = page->request;
@@ -77,7 +89,8 @@ void history_open_item(struct json_writer *json, const struct history_change *ch
 // A page is assembled from windows of zxids. Each window is read twice, oldest first: once to count
 // its changes, and once to write those that fit.
 struct window {
-    const struct history_page *page;
+    struct history_page *page;
+    struct view *view;
     uint32_t scanned;
     uint32_t matches;
     uint32_t skipped;               // second pass: the oldest matches, which do not fit
@@ -103,7 +116,7 @@ static bool visit(void *context, const struct history_change *change)
     if (!is_before(&window->page->before, change->zxid, change->index))
         return false;
     window->scanned++;
-    if (!history_is_shown(window->page->request, change))
+    if (!history_admits(&window->page->list.denied, window->page->request, window->view, change))
         return true;
     if (window->items == NULL)
         buffer_u32(&window->lengths, (uint32_t)change->path_length);
@@ -149,7 +162,7 @@ static uint32_t count_fitting(const struct history_page *page, const struct wind
 // Adds the changes after zxid `start` to the page, and moves page->before back past them.
 static enum error take_window(struct history_page *page, struct view *view, uint64_t start)
 {
-    struct window window = {.page = page};
+    struct window window = {.page = page, .view = view};
     struct buffer items = {0};
 
     enum error error = history_read(view, WATCHED_ID, start, visit, &window);
@@ -158,7 +171,7 @@ static enum error take_window(struct history_page *page, struct view *view, uint
     buffer_deinit(&window.lengths);
     if (error == ERROR_OK && window.matches > 0) {
         page->list.more = skipped > 0;
-        window = (struct window){.page = page, .items = &items, .skipped = skipped};
+        window = (struct window){.page = page, .view = view, .items = &items, .skipped = skipped};
         error = history_read(view, WATCHED_ID, start, visit, &window);
         append_newest_first(page, &window);
     }
@@ -218,7 +231,7 @@ static enum error take_kept(struct history_page *page, struct view *view, uint64
 
     while ((error = history_previous(view, page->first, &change)) == ERROR_OK &&
            change.time_ms >= page->since_ms) {
-        if (!history_is_shown(page->request, &change))
+        if (!history_admits(&page->list.denied, page->request, view, &change))
             continue;
         page->list.more = is_full(page);
         if (page->list.more)
@@ -363,6 +376,9 @@ static void write_page(struct history_page *page, struct view *view)
     if (query_has(&request->query, QUERY_AT) && at < end)
         end = at;
     enum error error = choose(page, view, end, &history);
+    if (error == ERROR_OK)
+        error = denied_search(&page->list.denied, &request->auth.principal, view,
+                              request_path(request), request->path_length, true);
     const struct history_position newest = {.zxid = end + 1};
     if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
         page->before = newest; // a client can forge a cursor with any zxid
@@ -391,6 +407,7 @@ static void work(struct request *request, struct view *view)
 
     write_page(&page, view);
     buffer_deinit(&page.list.last);
+    denied_deinit(&page.list.denied);
 }
 
 static void answer(struct request *request, struct view *view)

@@ -15,6 +15,9 @@ enum error history_explain_gone(const char *path, size_t length, struct problem 
 
 // Returns whether the change is in the requested subtree, and no grant or access list hides it.
 bool history_is_shown(const struct request *request, const struct history_change *change);
+// Like history_is_shown, for a list of changes. Notes a hidden one as denied.h describes.
+bool history_admits(struct denied *denied, const struct request *request, struct view *view,
+                    const struct history_change *change);
 // Opens a JSON object and writes the members that every listed change has.
 void history_open_item(struct json_writer *json, const struct history_change *change);
 

@@ -149,7 +149,7 @@ static bool take(void *context, const struct history_change *found)
     struct history_change change = *found;
     bool created = change.kind == CHANGE_CREATED;
 
-    if (!history_is_shown(fold->request, &change))
+    if (!history_admits(&fold->denied, fold->request, fold->view, &change))
         return true;
     if (!has_room(scan, change.path, change.path_length))
         return false;
@@ -342,6 +342,9 @@ static enum error read_back_from(struct fold *fold, const struct request *reques
         &fold->timeline, view, request_path(request), request->path_length,
         TIMELINE_ORDER(HISTORY_DEFAULT, HISTORY_CHOSEN, HISTORY_BELOW, HISTORY_WATCHED));
     if (error == ERROR_OK)
+        error = denied_search(&fold->denied, &request->auth.principal, view, request_path(request),
+                              request->path_length, true);
+    if (error == ERROR_OK)
         error = timeline_since(&fold->timeline, start_ms, &fold->floor);
     if (error == ERROR_OK)
         error = take_all(fold, newest, after);
@@ -385,6 +388,7 @@ void fold_deinit(struct fold *fold)
         }
     }
     timeline_deinit(&fold->timeline);
+    denied_deinit(&fold->denied);
     map_deinit(&fold->znodes);
     buffer_deinit(&fold->storage);
     buffer_deinit(&fold->bytes);

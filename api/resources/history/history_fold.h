@@ -7,6 +7,7 @@
 // limit: one of those below, or the memory of a long read.
 #pragma once
 
+#include "api/denied.h"
 #include "api/request.h"
 #include "base/map.h"
 #include "storage/view/timeline.h"
@@ -62,6 +63,7 @@ struct fold {
     size_t count;
     uint64_t from_time_ms; // the list is complete from this time on; 0: nothing is missing
     uint64_t seed;         // hash seed, so that clients cannot provoke collisions
+    struct denied denied;
 
     // The rest is private.
     struct timeline timeline;

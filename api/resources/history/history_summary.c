@@ -206,6 +206,7 @@ static void write_summary(struct selection *selection)
     write_items(selection, &request->reply.body);
     json_close(&json, ']');
     json_member_number(&json, "left_out", selection->left_out);
+    denied_write(&fold->denied, &json);
     json_close(&json, '}');
     json_end(&json);
 }

@@ -18,6 +18,7 @@ struct group {
     struct view *view;
     struct json_writer *json; // NULL: write only the values
     struct buffer path;       // scratch
+    struct denied denied;
     bool prometheus;
     uint32_t others;  // children skipped so far
     enum error error; // from reading a member
@@ -155,10 +156,13 @@ static bool write_member(void *context, const struct znode *child)
     struct reply *reply = &group->request->reply;
     struct znode node;
 
-    if ((child->kind != ZNODE_EPHEMERAL && !child->lock_entry) ||
-        !access_reads_child(group->request, request_path(group->request),
-                            group->request->path_length, child, &group->path))
+    if (child->kind != ZNODE_EPHEMERAL && !child->lock_entry)
         return skip_child(group);
+    if (!access_reads_child(group->request, request_path(group->request),
+                            group->request->path_length, child, &group->path)) {
+        denied_add(&group->denied, (const char *)group->path.data, group->path.length);
+        return skip_child(group);
+    }
     if (reply->body.length >= group->request->service->limits.page_bytes)
         return false;
     const char *path = (const char *)group->path.data;
@@ -204,8 +208,10 @@ static enum error write_json(struct group *group)
     json_open(&json, '[');
     enum error error = write_members(group);
     json_close(&json, ']');
-    if (!group->prometheus)
+    if (!group->prometheus) {
+        denied_write(&group->denied, &json);
         json_close(&json, '}');
+    }
     json_end(&json);
     return error;
 }
@@ -225,6 +231,8 @@ static void answer(struct request *request, struct view *view)
         request->reply.raw = true;
         problem.error = write_members(&group);
     }
+    request->reply.denied = group.denied.count > 0;
+    denied_deinit(&group.denied);
     buffer_deinit(&group.path);
     if (problem.error == ERROR_TOO_MANY_NODES)
         problem_set(&problem, problem.error,

@@ -8,7 +8,6 @@
 #include "api/handlers.h"
 #include "api/resources/locks/queue.h"
 #include "api/resources/locks/session.h"
-#include "api/visible.h"
 
 enum { SCANNED_MAX = 10000, PATH_BYTES_PER_STEP = 16 };
 
@@ -93,7 +92,7 @@ static bool write_group(void *context, const struct lock_entry_info *entry)
     size_t length = path_parent_length(entry->path, entry->path_length);
 
     if (!is_member_entry(entry->path + length + 1, entry->path_length - length - 1) ||
-        !visible_anywhere(&listing->request->auth.principal, listing->view, entry->path, length))
+        !queue_is_listed(page, listing->view, entry))
         return true;
     if (listing->steps >= QUEUE_ENTRIES_MAX)
         return false;
@@ -117,6 +116,8 @@ static void list(struct request *request, struct view *view)
     struct listing listing = {
         .request = request, .view = view, .page = list_page_open(request, "groups")};
 
+    if (!queue_search_denied(listing.page, view))
+        return;
     enum error error =
         view_lock_entries(view, &page->last, SCANNED_MAX, write_group, &listing, &page->list.more);
     id_page_close(page, listing.error != ERROR_OK ? listing.error : error);

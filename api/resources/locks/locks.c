@@ -8,7 +8,6 @@
 #include "api/handlers.h"
 #include "api/resources/locks/queue.h"
 #include "api/resources/locks/session.h"
-#include "api/visible.h"
 #include "base/hash.h"
 
 enum { SCANNED_MAX = 10000, QUEUES_REMEMBERED = 64 };
@@ -96,8 +95,7 @@ static bool write_held(void *context, const struct lock_entry_info *entry)
     if (!lock_entry_name_read(entry->path + length + 1, entry->path_length - length - 1, &own) ||
         own.sort == LOCK_ENTRY_MEMBER)
         return true;
-    if (entry->node.denied ||
-        !visible_anywhere(&listing->request->auth.principal, listing->view, entry->path, length) ||
+    if (!queue_is_listed(listing->page, listing->view, entry) ||
         access_level(listing->request, entry->path, entry->path_length) < LEVEL_READ)
         return true;
     if (listing->scanned >= QUEUE_ENTRIES_MAX)
@@ -119,6 +117,8 @@ static void list(struct request *request, struct view *view)
     struct listing listing = {
         .request = request, .view = view, .page = list_page_open(request, "locks")};
 
+    if (!queue_search_denied(listing.page, view))
+        return;
     enum error error =
         view_lock_entries(view, &page->last, SCANNED_MAX, write_held, &listing, &page->list.more);
     id_page_close(page, listing.error != ERROR_OK ? listing.error : error);

@@ -137,6 +137,7 @@ struct walk {
     const struct queue *queue;
     struct json_writer *json; // NULL: write only the values
     struct buffer path;       // scratch
+    struct denied denied;
 };
 
 // A ZooKeeper library may store a large value in its znode. A value above LOCK_ENTRY_VALUE_MAX is
@@ -162,11 +163,13 @@ static enum error write_one(struct walk *walk, const struct queue_item *queue_it
     buffer_append(path, request_path(request), request->path_length);
     buffer_u8(path, '/');
     buffer_append(path, walk->queue->names.data + queue_item->name, queue_item->name_length);
-    if (access_level(request, (const char *)path->data, path->length) < LEVEL_READ)
-        return ERROR_OK;
-    enum error error = read_value(walk->view, path, &node);
+    enum error error = access_level(request, (const char *)path->data, path->length) < LEVEL_READ
+                           ? ERROR_NO_AUTH
+                           : read_value(walk->view, path, &node);
+    if (error == ERROR_NO_AUTH)
+        denied_add(&walk->denied, (const char *)path->data, path->length);
     if (error != ERROR_OK)
-        return error == ERROR_NO_AUTH ? ERROR_OK : error; // NO_AUTH: its access list hides it
+        return error == ERROR_NO_AUTH ? ERROR_OK : error;
     if (walk->json == NULL) {
         buffer_append(&walk->request->reply.body, node.data, node.stat.data_length);
         buffer_u8(&walk->request->reply.body, '\n');
@@ -208,6 +211,7 @@ static enum error write_line(struct walk *walk)
     if (error == ERROR_OK)
         error = write_entries(walk, false);
     json_close(&json, ']');
+    denied_write(&walk->denied, &json);
     json_close(&json, '}');
     json_end(&json);
     return error;
@@ -232,10 +236,36 @@ static void list_queue(struct request *request, struct view *view)
     if (problem.error == ERROR_OK)
         problem.error =
             request->query.value[QUERY_RAW] != 0 ? write_values(&walk) : write_line(&walk);
+    request->reply.denied = walk.denied.count > 0;
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     queue_deinit(&queue);
     buffer_deinit(&walk.path);
+    denied_deinit(&walk.denied);
+}
+
+// ---- The lists of all locks and all groups ------------------------------------------------------
+
+bool queue_search_denied(struct list_page *page, struct view *view)
+{
+    struct problem problem = {0};
+
+    problem.error = denied_search_anywhere(&page->denied, &page->request->auth.principal, view);
+    if (problem.error == ERROR_NO_AUTH && page->denied.count > 0)
+        problem_set(&problem, ERROR_NO_AUTH,
+                    "the access list of %.300s hides all locks and groups from you; ask for one by "
+                    "its path, or get the permission r in that list",
+                    (const char *)page->denied.paths.data);
+    if (problem.error != ERROR_OK)
+        reply_problem(page->request, &problem);
+    return problem.error == ERROR_OK;
+}
+
+bool queue_is_listed(struct list_page *page, struct view *view, const struct lock_entry_info *entry)
+{
+    return !entry->node.denied &&
+           denied_admits(&page->denied, &page->request->auth.principal, view, entry->path,
+                         path_parent_length(entry->path, entry->path_length));
 }
 
 // ---- Requests -----------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/request.h"
+#include "api/resources/list_page.h"
 #include "storage/view/lock_entries.h"
 
 enum { QUEUE_ENTRIES_MAX = 100000 }; // the most entries read of one queue; more: TOO_MANY_NODES
@@ -39,3 +40,12 @@ enum error queue_count(struct view *view, const char *path, size_t length,
 // Writes an entry as an object: ahead (unless it is 0), token (if it has one), value, ctime, path.
 void queue_write_entry(struct json_writer *json, const struct znode *entry, const char *path,
                        size_t length, uint32_t ahead);
+
+// ---- The lists of all locks and all groups ------------------------------------------------------
+
+// Fills in page->denied. If the user can see nothing at all, replies with a problem and returns
+// false, because an empty list would say that no lock is held.
+bool queue_search_denied(struct list_page *page, struct view *view);
+// Returns whether no access list hides the entry, and the user may see its lock or group.
+bool queue_is_listed(struct list_page *page, struct view *view,
+                     const struct lock_entry_info *entry);

@@ -15,7 +15,6 @@
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "api/visible.h"
 #include "base/utf8.h"
 #include "storage/view/sessions.h"
 
@@ -305,7 +304,8 @@ static bool write_owned(void *context, uint64_t node, const char *path, size_t l
     page->last = node;
     if (list->request->session.id != 0 || principal_operates(&list->request->auth.principal)
             ? access_level(list->request, path, length) < LEVEL_READ
-            : !visible_anywhere(&list->request->auth.principal, listing->view, path, length))
+            : !denied_admits(&list->denied, &list->request->auth.principal, listing->view, path,
+                             length))
         return true;
     json_text(&list->json, path, length);
     list->count++;

@@ -171,6 +171,15 @@ static bool take(struct page *page, const struct znode *node, bool denied)
     return true;
 }
 
+// Skips a znode that does not match. In a tree, a denied one may hide some that do.
+static bool pass_over(struct page *page, const struct znode *node, bool denied)
+{
+    if (denied && !page->children)
+        denied_add(&page->list.denied, node->name, node->name_length);
+    note_last(page, node);
+    return true;
+}
+
 static bool visit(void *context, const struct znode *node, bool denied)
 {
     struct page *page = context;
@@ -181,8 +190,7 @@ static bool visit(void *context, const struct znode *node, bool denied)
     if (page->glob.length > 0 && !matches(page, node)) {
         if (page->past || effort_spent(page))
             return end_before(page, node);
-        note_last(page, node);
-        return true;
+        return pass_over(page, node, denied);
     }
     if (!page->children && page->with_data &&
         !znode_is_exported(request_path(request), request->path_length, node))
@@ -204,8 +212,7 @@ static bool visit_searching(void *context, const struct znode *node, bool denied
     if (!denied && (page->glob.length == 0 || matches(page, node)) &&
         search_matches(page->search, node))
         return take(page, node, false);
-    note_last(page, node);
-    return true;
+    return pass_over(page, node, denied);
 }
 
 static bool visit_child(void *context, const struct znode *node)
