@@ -29,6 +29,7 @@ curlew_SOURCES = \
 	cli/copy/copy_lines.h cli/copy/copy_lines.c cli/copy/copy_foreign.c cli/copy/copy_foreign.h \
 	cli/copy/ensemble.c cli/copy/ensemble.h \
 	cli/copy/ensemble_copy.c \
+	cli/copy/hidden.c cli/copy/hidden.h \
 	cli/copy/members.c cli/copy/members.h \
 	cli/copy/merge.c cli/copy/merge.h cli/copy/merge_cluster.c cli/copy/merge_ensemble.c \
 	cli/copy/openings.c cli/copy/openings.h \

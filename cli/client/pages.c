@@ -5,7 +5,41 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "cli/client/target.h"
+
+enum { WARNINGS_MAX = 20 };
+
+// ---- What is left out ---------------------------------------------------------------------------
+
+void pages_warn_denied(const char *path)
+{
+    static uint64_t warned[WARNINGS_MAX + 1];
+    static size_t count;
+    uint64_t hash = hash64(path, strlen(path), 0);
+
+    for (size_t i = 0; i < count; i++) {
+        if (warned[i] == hash)
+            return;
+    }
+    if (count > WARNINGS_MAX)
+        return;
+    warned[count++] = hash;
+    if (count > WARNINGS_MAX)
+        notify("left out more znodes: access to them was denied");
+    else
+        notify("left out %s and everything below it: access to it was denied", brief(path).text);
+}
+
+void pages_report_denied(struct json_object *reply)
+{
+    struct json_object *paths = json_member(reply, "denied");
+
+    for (size_t i = 0; i < json_length(paths); i++)
+        pages_warn_denied(json_object_get_string(json_object_array_get_idx(paths, i)));
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
 
 // Calls the callbacks for one page. Returns its number of items.
 static int64_t take_page(const struct pages *pages, struct json_object *page)
@@ -15,6 +49,8 @@ static int64_t take_page(const struct pages *pages, struct json_object *page)
 
     for (size_t i = 0; i < count; i++)
         pages->item(pages->context, json_object_array_get_idx(items, i));
+    if (!pages->warns_itself)
+        pages_report_denied(page);
     if (pages->page != NULL)
         pages->page(pages->context, page);
     return (int64_t)count;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "cli/client/pages.h"
 #include "storage/command/path.h"
 
 // ---- Paths --------------------------------------------------------------------------------------
@@ -238,16 +239,22 @@ size_t copy_count_lists(const struct copy *copy)
 
 void copy_report_left_out(const struct copy *copy, const char *top)
 {
+    struct buffer path = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < copy->count; i++) {
         const struct item *item = &copy->items[i];
-        if (copy_is_denied(item) && count++ < COPY_SHOWN_MAX)
+        if (!copy_is_denied(item))
+            continue;
+        if (item->file == NULL && strcmp(item->left_out, COPY_DENIED) == 0)
+            pages_warn_denied(copy_path(&path, strcmp(top, "/") != 0 ? top : "", item->path));
+        else if (count++ < COPY_SHOWN_MAX)
             notify("left out %s%s: %s", brief(item->file != NULL ? item->file : top).text,
                    brief(item->file != NULL ? "" : item->path).text, item->left_out);
     }
     if (count > COPY_SHOWN_MAX)
         notify("left out %zu more", count - COPY_SHOWN_MAX);
+    buffer_deinit(&path);
 }
 
 void copy_report_strays(const struct copy *copy)

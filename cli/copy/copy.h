@@ -8,6 +8,8 @@
 
 enum { COPY_SHOWN_MAX = 20 }; // the most znodes or files that messages list individually
 
+#define COPY_DENIED "access to it was denied" // a value of item.left_out
+
 struct item {
     char *path;           // "" or "/a/b"
     char *file;           // the file that it was read from; NULL: none

@@ -61,7 +61,7 @@ static enum status sweep(void *context, const struct entry *entry)
     surplus->count += !kept;
     mode_t kind = lstat(entry->file, &file) == 0 ? file.st_mode & S_IFMT : 0;
     surplus->foreign += !kept && kind != S_IFLNK && !was_written(surplus, entry);
-    if ((kept ? item->left_out == NULL : surplus->whole) && kind == S_IFDIR)
+    if ((kept ? !item->live : surplus->whole) && kind == S_IFDIR)
         status = name_each(entry->file, entry->path, true, sweep, surplus);
     if (status == STATUS_DONE && !kept && surplus->removes && remove(entry->file) != 0 &&
         errno != ENOTEMPTY)
@@ -139,17 +139,24 @@ struct side_file {
     struct buffer lines;
 };
 
+// See copy_refresh_hidden.
+static bool is_only_a_file(const struct item *item)
+{
+    return item->implied && copy_is_denied(item);
+}
+
+// Returns whether the nearest item above the path is denied.
 static bool is_below_denied(const struct copy *copy, const char *path)
 {
     char *above = memory_string(path);
-    bool denied = false;
+    const struct item *item = NULL;
 
-    for (char *slash; !denied && (slash = strrchr(above, '/')) != NULL;) {
+    for (char *slash; item == NULL && (slash = strrchr(above, '/')) != NULL;) {
         *slash = '\0';
-        denied = copy_is_denied(copy_find(copy, above));
+        item = copy_find(copy, above);
     }
     free(above);
-    return denied;
+    return copy_is_denied(item);
 }
 
 // Keeps the lines for files that remain from an earlier copy. Otherwise an import would create
@@ -164,7 +171,8 @@ static const char *keep_earlier(void *context, struct json_object *line, struct 
     bool remains = name_fits(path) ? access(file, F_OK) == 0 : is_below_denied(side->copy, path);
 
     (void)place;
-    if ((item == NULL || (!item->valued && !json_is_null(line, "acl"))) && remains)
+    if ((item == NULL || is_only_a_file(item) || (!item->valued && !json_is_null(line, "acl"))) &&
+        remains)
         json_append(&side->lines, json_object_get(line), "\n");
     free(file);
     free(name);
@@ -201,6 +209,8 @@ static bool write_record(const struct copy *copy, const char *directory, bool co
                        &record);
     for (size_t i = 0; i < copy->count && (complete || mixed); i++) {
         struct item rest = copy->items[i];
+        if (is_only_a_file(&rest))
+            continue;
         rest.valued &= !name_fits(rest.path);
         rest.sequence = 0;
         rest.acl = NULL;

@@ -6,21 +6,19 @@
 #include <string.h>
 
 #include "cli/copy/copy_lines.h"
+#include "cli/copy/hidden.h"
 #include "cli/copy/merge.h"
 #include "cli/client/target.h"
 
-// An export shows nothing below a denied znode, but its children may exist and be readable. Those
-// that the source names are read one by one, or the plan would try to create them.
+// Also reads the hidden znodes that the source names, or the plan would try to create them.
 static enum status load(struct merge *merge, struct copy *copy)
 {
     enum status status = copy_load(merge->call, merge->top, copy);
 
-    for (size_t i = 0; i < merge->wanted.count && status == STATUS_DONE; i++) {
-        const char *path = merge->wanted.items[i].path;
-        if (copy_is_denied(copy_parent(copy, path)) && copy_find(copy, path) == NULL)
-            status = copy_load_below(merge->call, merge->top, path, copy);
-    }
-    return status;
+    if (status == STATUS_DONE && merge->deletes)
+        copy_report_left_out(copy, merge->top);
+    return status != STATUS_DONE ? status
+                                 : copy_load_named(merge->call, merge->top, &merge->wanted, copy);
 }
 
 static void encode(struct merge *merge, const struct step *step)

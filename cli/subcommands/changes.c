@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/client/pages.h"
 #include "cli/client/stream.h"
 #include "cli/client/target.h"
 
@@ -142,6 +143,7 @@ static bool take_event(void *context, struct json_object *event)
     const char *kind = json_text(event, "event");
 
     changes_print(context, event, false);
+    pages_report_denied(event);
     if (strcmp(kind, "skipped") == 0 || strcmp(kind, "reset") == 0)
         notify("changes are missing here: %s", why_missing(json_text(event, "reason")));
     return output_flush();

@@ -10,6 +10,7 @@
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
 #include "cli/copy/ensemble.h"
+#include "cli/copy/hidden.h"
 #include "cli/text/process.h"
 #include "cli/text/progress.h"
 #include "cli/subcommands/subcommands.h"
@@ -153,6 +154,12 @@ enum status subcommand_diff(struct call *call)
         sides[i].has_lists |= sides[i].count == 0;
         copy_report_left_out(&sides[i], source);
         copy_report_strays(&sides[i]);
+    }
+    for (int i = 0; i < 2 && status == STATUS_DONE; i++) {
+        char *top = copy_top(call->operands.at[i]);
+        if (call->operands.at[i][0] == '/')
+            status = copy_load_named(call, top, &sides[1 - i], &sides[i]);
+        free(top);
     }
     if (status == STATUS_DONE && missing < 2) {
         report_uncompared(call, sides);

@@ -8,6 +8,7 @@
 #include "cli/copy/copy_facts.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
+#include "cli/copy/hidden.h"
 #include "cli/copy/merge.h"
 #include "cli/subcommands/subcommands.h"
 #include "cli/text/progress.h"
@@ -98,11 +99,13 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
     struct copy copy = {0};
     enum status status = load(merge, &copy);
 
+    copy_report_left_out(&copy, merge->source_top);
+    if (status == STATUS_DONE && strcmp(where, "-") != 0)
+        status = copy_refresh_hidden(merge->call, merge->source_top, where, &copy);
     if (!all)
         copy_keep_only(&copy, is_lasting);
     if (merge->drops_lists)
         copy_drop_lists(&copy);
-    copy_report_left_out(&copy, merge->source_top);
     if (status == STATUS_DONE && copy.count == 0)
         status = complain(STATUS_NO, "%s is ephemeral; use --all to export it",
                           brief(merge->source).text);

@@ -17,7 +17,8 @@ struct search {
     const char *name, *text; // NULL: any
     struct needle needle;    // built from `text`
     int64_t after_ms;        // since 1970
-    bool of_grants;          // searching the paths of the user's grants, which may not exist
+    // The grants whose paths are searched, which may not exist; NULL: the user has named a path.
+    struct json_object *grants;
     bool found;
     bool node_is_old;
 };
@@ -27,6 +28,8 @@ static void take(void *context, struct json_object *node)
     struct search *search = context;
     const char *path = json_text(node, "path");
 
+    if (json_flag(node, "denied"))
+        pages_warn_denied(path);
     if (json_number(json_member(node, "stat"), "mtime") < search->after_ms)
         return;
     search->found = true;
@@ -40,11 +43,23 @@ static void take(void *context, struct json_object *node)
     }
 }
 
+static bool allows_reading(struct json_object *grants, const char *path)
+{
+    return strcmp(json_text(grants, path), "none") != 0;
+}
+
+// A search of all that the user's grants allow is complete without the subtrees that they forbid.
 // A search can take long, so the reader of a pipe gets each page as it arrives.
 static void end_page(void *context, struct json_object *page)
 {
-    (void)context;
-    (void)page;
+    const struct search *search = context;
+    struct json_object *denied = json_member(page, "denied");
+
+    for (size_t i = 0; i < json_length(denied); i++) {
+        const char *path = json_object_get_string(json_object_array_get_idx(denied, i));
+        if (allows_reading(search->grants, path))
+            pages_warn_denied(path);
+    }
     output_flush();
 }
 
@@ -59,7 +74,7 @@ static bool explains(void *context, const struct reply *reply)
     if (search->node_is_old)
         notify("%s runs release 0.2.0, which cannot search; upgrade it to use --text", reply->node);
     return search->node_is_old ||
-           (search->of_grants && strcmp(problem_slug(reply).text, "no-node") == 0);
+           (search->grants != NULL && strcmp(problem_slug(reply).text, "no-node") == 0);
 }
 
 static void add_parameter(struct buffer *target, const char *start, const char *value)
@@ -82,6 +97,7 @@ static enum status search_subtree(struct search *search, const char *path)
                                 .member = "nodes",
                                 .item = take,
                                 .page = end_page,
+                                .warns_itself = true,
                                 .explains = explains,
                                 .context = search};
     enum status status = pages_read(search->call, &pages);
@@ -90,11 +106,6 @@ static enum status search_subtree(struct search *search, const char *path)
 }
 
 // ---- Everything that the user may read ----------------------------------------------------------
-
-static bool allows_reading(struct json_object *grants, const char *path)
-{
-    return strcmp(json_text(grants, path), "none") != 0;
-}
 
 // Returns whether the grant needs its own search. A listing includes the grants below its top, but
 // nothing below a grant of `none`. So the nearest grant above decides.
@@ -122,7 +133,7 @@ static enum status search_grants(struct search *search, struct json_object *gran
         (void)level;
         if (!begins_subtree(grants, path))
             continue;
-        search->of_grants = true;
+        search->grants = grants;
         enum status status = search_subtree(search, path);
         if (status == STATUS_DENIED)
             result = status;
@@ -140,7 +151,7 @@ static enum status search_readable(struct search *search)
     struct json_object *grants = json_member(identity, "grants");
     if (status == STATUS_DONE && json_object_is_type(grants, json_type_object))
         status = search_grants(search, grants);
-    if (status == STATUS_DONE && !search->of_grants) // no grant: let the node report the error
+    if (status == STATUS_DONE && search->grants == NULL) // no grant: let the node report the error
         status = search_subtree(search, "/");
     json_object_put(identity);
     return status;

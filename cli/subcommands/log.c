@@ -3,6 +3,7 @@
 // history.
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/client/pages.h"
 #include "cli/client/target.h"
@@ -19,6 +20,7 @@ struct listing {
     int64_t from;   // all changes after this zxid are printed
     int64_t oldest; // zxid of the last printed line
     bool complete;
+    bool denied; // an access list hides the requested znode itself
 };
 
 static void print_change(void *context, struct json_object *change)
@@ -37,6 +39,11 @@ static void end_page(void *context, struct json_object *page)
     if (listing->from >= listing->oldest) // the history was trimmed past the printed lines
         listing->from = listing->oldest - 1;
     listing->complete = json_flag(page, "complete");
+    struct json_object *denied = json_member(page, "denied");
+    for (size_t i = 0; i < json_length(denied); i++) {
+        const char *path = json_object_get_string(json_object_array_get_idx(denied, i));
+        listing->denied |= strcmp(path, json_text(page, "path")) == 0;
+    }
 }
 
 // Extends the target to request the changes up to `from`. Returns whether the node supports that;
@@ -75,6 +82,8 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
         end = listing.from;
         pages.target = target_text(&listing.target);
         status = pages_read(call, &pages);
+        if (status == STATUS_DONE && listing.denied)
+            status = STATUS_DENIED;
         listing.target.length = length;
     } while (status == STATUS_DONE && !listing.complete && listing.from < end &&
              continues(&listing));

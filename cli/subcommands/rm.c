@@ -20,6 +20,7 @@ struct extent {
     int64_t count;
     int64_t children; // includes those that were not listed
     int64_t bytes;    // that a history needs for their deletion
+    bool hidden;      // a znode is denied, so its children are unknown
     bool too_long;    // the path does not fit into a URL
 };
 
@@ -30,6 +31,7 @@ static void count_item(void *context, struct json_object *item)
     int64_t length = json_number(stat, "dataLength");
 
     extent->count++;
+    extent->hidden |= json_flag(item, "denied");
     extent->children += json_number(stat, "numChildren");
     if (json_member(stat, "ephemeralOwner") == NULL)
         extent->bytes += CHANGE_BYTES + (int64_t)strlen(json_text(item, "path")) + length;
@@ -112,7 +114,7 @@ static enum status permit(struct call *call, const char *path)
     if (status != STATUS_DONE)
         return status;
     warn_if_too_large(call, path, &extent);
-    bool has_more = extent.children >= extent.count || extent.count > COUNTED_MAX;
+    bool has_more = extent.hidden || extent.children >= extent.count || extent.count > COUNTED_MAX;
     int64_t count = extent.children >= extent.count ? extent.children + 1 : extent.count;
     if (count == 1)
         permitted = call_permits(call, false, "delete %s", path);

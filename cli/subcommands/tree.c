@@ -116,9 +116,11 @@ enum status subcommand_tree(struct call *call)
         .target = target_text(&target), .member = "nodes", .item = draw, .context = &drawing};
     status = pages_read(call, &pages);
     if (drawing.denied == 1)
-        notify("you may not read %s, so only its name is shown", drawing.first_denied.text);
+        notify("you may not read %s, so only its name is shown, and nothing below it",
+               drawing.first_denied.text);
     else if (drawing.denied > 1)
-        notify("you may not read %s and %" PRId64 " more, so only their names are shown",
+        notify("you may not read %s and %" PRId64
+               " more, so only their names are shown, and nothing below them",
                drawing.first_denied.text, drawing.denied - 1);
     buffer_deinit(&target);
     return status;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/jobs/agent.h"
+#include "cli/client/pages.h"
 #include "cli/client/stream.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
@@ -17,7 +18,7 @@ enum { DELAY_MAX_MS = 86400000 };
 struct members {
     struct call *call;
     bool past_top; // a snapshot begins with the group's own znode, which is not a member
-    bool begun;    // a change or the "no members" message was printed
+    bool begun;    // a change, a warning or the "no members" message was printed
 };
 
 // Prints existing members as if they had just joined.
@@ -27,6 +28,8 @@ static bool take_event(void *context, struct json_object *event)
     const struct call *call = members->call;
     const char *kind = json_text(event, "event");
 
+    pages_report_denied(event);
+    members->begun |= json_member(event, "denied") != NULL;
     if (strcmp(kind, "reset") == 0) {
         notify("changes are missing here; the current members follow");
         members->past_top = false;

@@ -106,6 +106,7 @@ enum status who_read(struct call *call, const char *resource, const char *path,
 
     target_path(&target, resource, path);
     enum status status = call_fetch(call, "GET", target_text(&target), list);
+    pages_report_denied(*list);
     buffer_deinit(&target);
     return status;
 }
@@ -149,9 +150,12 @@ static enum status print_entries(struct call *call, const char *path)
     if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0')
         status = who_read(call, "/v1/groups", path, &group);
     bool is_group = has_members(group);
-    if (status == STATUS_DONE && (used || is_group || call->common.json)) {
+    if (status == STATUS_DONE && (used || is_group || call->common.json))
         who_print(call, is_group ? group : lock);
-    } else if (status == STATUS_DONE) {
+    if (status == STATUS_DONE && !used && !is_group &&
+        (json_member(lock, "denied") != NULL || json_member(group, "denied") != NULL)) {
+        status = STATUS_DENIED;
+    } else if (status == STATUS_DONE && !used && !is_group && !call->common.json) {
         status = STATUS_NO;
         if (isatty(STDERR_FILENO) == 1)
             fprintf(stderr, "curlew: no client holds %s\n", path);
