@@ -1289,6 +1289,9 @@ const BREAK_MS = 2000; // how long it lasts without a stream
 const QUERY_MAX = 7000; // nodes and proxies take URLs of 8 KiB
 const ENTRY_NAME = /(__r?lock__|^member-)\d{10}$/; // entries with a ttl are not ephemeral
 
+/** @param {string} path @param {string} top */
+const isWithin = (path, top) => top === '/' || `${path}/`.startsWith(`${top}/`);
+
 /** The copy of one subtree. It is complete at its position (rule 9). */
 class Copy {
 	/** @type {Map<string, Znode>} */
@@ -1305,6 +1308,10 @@ class Copy {
 	phase = 'new';
 	/** The last state that a warning has shown. */
 	reported = 'live';
+	/** @type {string[]} the paths of this subtree in `denied` of the last bookmark */
+	#denied = [];
+	/** A denied znode above the path, or ''. A stream that also watches a path above that znode hides this copy. */
+	hiddenBy = '';
 	/** @type {Set<(snapshot: Snapshot) => void>} */
 	listeners = new Set();
 	/** @type {Snapshot} */
@@ -1381,6 +1388,15 @@ class Copy {
 		const isChild = (path.slice(0, slash) || '/') === this.path;
 		if (isChild && (stat.ephemeralOwner || ENTRY_NAME.test(path.slice(slash + 1))))
 			this.#ages.set(path, stat.czxid);
+	}
+
+	/** @param {string[]} paths of all copies of a stream */
+	reportDenied(paths) {
+		const own = paths.filter(path => isWithin(path, this.path));
+		const added = own.filter(path => !this.#denied.includes(path));
+		if (added.length > 0)
+			warn(`${this.path}: the watch leaves out what you may not read, at and below ${added.join(', ')}`);
+		this.#denied = own;
 	}
 
 	/** @param {CurlewError} error */
@@ -1500,13 +1516,30 @@ class Feed {
 			throw new Error('the copies must be loaded again');
 		}
 		if (['snapshot', 'created', 'changed', 'deleted'].includes(event.event)) this.#pending.push(event);
+		if (isBookmark && event.denied) this.#separate(event.denied);
 		if (!event.id || (this.#phase === 'snapshot' && !isBookmark)) return false;
 		this.#commit(event.id);
 		if (!isBookmark) return false;
+		for (const copy of this.copies.values()) copy.reportDenied(event.denied ?? []);
 		const confirms = this.#phase !== 'resumed';
 		this.#phase = '';
 		if (confirms) this.watches.confirm([...this.copies.values()]);
 		return confirms;
+	}
+
+	/**
+	 * Closes the feed if it hides a whole copy, which then gets another stream.
+	 * @param {string[]} denied
+	 */
+	#separate(denied) {
+		const hidden = [...this.copies.values()].filter(copy => {
+			const hiddenBy = denied.find(path => copy.path !== path && isWithin(copy.path, path));
+			return hiddenBy && Object.assign(copy, {hiddenBy, position: null, liveUntil: 0, phase: 'new'});
+		});
+		if (hidden.length === 0) return;
+		this.close();
+		this.watches.regroupSoon();
+		throw new Error('the copies need separate streams');
 	}
 
 	/**
@@ -1613,7 +1646,7 @@ class Watches {
 		if (!copy) {
 			copy = new Copy(path, changed => {
 				if (changed.query !== null) this.#active.add(changed);
-				this.#regroupSoon();
+				this.regroupSoon();
 			});
 			this.#known.set(path, new WeakRef(copy));
 			this.#forget.register(copy, path);
@@ -1634,10 +1667,10 @@ class Watches {
 		for (const copy of copies) copy.refuse(error);
 		report(copies, 'refused', error.message);
 		this.#retryAt = Math.min(this.#retryAt, now() + REFUSED_MS);
-		this.#regroupSoon();
+		this.regroupSoon();
 	}
 
-	#regroupSoon = () => {
+	regroupSoon = () => {
 		this.#regroups = true;
 		this.changed();
 	};
@@ -1677,8 +1710,9 @@ class Watches {
 			Object.assign(copy, {liveUntil: 0, phase: 'new'});
 			this.#active.delete(copy);
 		}
-		const groups = hidden ? [] :
-			['settled', 'new'].flatMap(phase => pack([...this.#active].filter(copy => copy.phase === phase)));
+		const active = hidden ? [] : [...this.#active];
+		const groups = [...new Set(active.map(copy => copy.hiddenBy))].flatMap(above => ['settled', 'new']
+			.flatMap(phase => pack(active.filter(copy => copy.phase === phase && copy.hiddenBy === above))));
 		const old = new Set(this.#feeds);
 		this.#feeds = groups.map(copies => {
 			const feed = [...old].find(candidate => candidate.narrow(copies)) ?? new Feed(this, copies);
@@ -1686,14 +1720,14 @@ class Watches {
 			return feed;
 		});
 		for (const feed of old) feed.close();
-		if (this.#active.size > 0) document?.addEventListener('visibilitychange', this.#regroupSoon);
-		else document?.removeEventListener('visibilitychange', this.#regroupSoon);
+		if (this.#active.size > 0) document?.addEventListener('visibilitychange', this.regroupSoon);
+		else document?.removeEventListener('visibilitychange', this.regroupSoon);
 		this.#regroups = false;
 	}
 
 	close() {
 		this.#closed = true;
-		this.#regroupSoon();
+		this.regroupSoon();
 	}
 }
 

@@ -111,6 +111,7 @@ class Follower(Monitor):
         self._loaded = self.closed = False
         self._error: Error | None = None
         self._trouble = "no node answers"
+        self._denied: list[str] = []  # as in the last bookmark
         self._snapshot = Snapshot("loading", types.MappingProxyType({}), (), None)
         self._shown: dict[str, Znode] = {}  # behind the snapshot's znodes
         self._forked()
@@ -242,6 +243,11 @@ class Follower(Monitor):
             reason = " again" if state == "live" else f": {self._error or self._trouble}"
             log.warning("%s: the watch is %s%s", self._path, state, reason)
 
+    def _log_denied(self, paths: list[str]) -> None:
+        if new := [path for path in paths if path not in self._denied]:
+            log.warning("%s: the watch leaves out what you may not read, at and below %s", self._path, ", ".join(new))
+        self._denied = paths
+
     def _refuse(self, error: Error) -> None:
         if str(self._error) != str(error):
             self._error = error.with_traceback(None)
@@ -272,6 +278,7 @@ class Follower(Monitor):
             if name in ("snapshot", "created", "changed", "deleted"):
                 (loading.apply if loading else pending.append)(event)
             if name == "bookmark":
+                self._log_denied(event.get("denied", []))
                 self._commit(event["id"], loading, pending, confirms)
                 if confirms:
                     tour.succeeded()
