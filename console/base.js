@@ -252,12 +252,20 @@ export async function change(method, target, {headers, body} = {}, waits = () =>
 // Concatenates the array `name` of all pages, starting at `cursor`.
 export async function readAll(target, name, cursor) {
 	let all = [];
+	const denied = [];
 	do {
 		const page = await read(target + (cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''));
 		all = all.concat(page[name]);
+		denied.push(...page.denied ?? []);
 		cursor = page.next;
 	} while (cursor);
-	return all;
+	return Object.assign(all, {denied});
+}
+
+// Returns a sentence for the member `denied` of one or more replies, or ''.
+export function leftOut(denied = []) {
+	const [first, ...others] = new Set(denied);
+	return first ? ` You may not read ${first}${others.length ? ` and ${count(others.length)} more` : ''}, so nothing there is listed.` : '';
 }
 
 // Returns a session's name if it is cached. Otherwise fetches the names and calls `later`.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The groups screen: each group with its members and their addresses.
-import {count, encodePath, linkTo, make, pathText, plural, read, readAll, since} from './base.js';
+import {count, encodePath, leftOut, linkTo, make, pathText, plural, read, readAll, since} from './base.js';
 import {openList} from './list.js';
 
 const READ = 50; // groups whose addresses are read for the list
@@ -26,7 +26,7 @@ async function load() {
 		const reply = await read(targetOf(idOf(group))).catch(() => null);
 		if (reply) Object.assign(group, {members: reply.members.length, addresses: reply.members.map(addressOf)});
 	}));
-	return groups;
+	return Object.assign(groups, {denied: listed.denied});
 }
 
 function cells({path, members, addresses}) {
@@ -42,13 +42,14 @@ function drawMember(member) {
 }
 
 async function details(id) {
-	const {members} = await read(targetOf(id));
-	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), make('p', members.length ? `${plural(members.length, 'member')}, and for how long:` : 'It has no members.'),
+	const {members, denied} = await read(targetOf(id));
+	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), denied && make('p', leftOut(denied)),
+		make('p', members.length ? `${plural(members.length, 'member')}, and for how long:` : !denied && 'It has no members.'),
 		make('ol.members', members.slice(0, IN_DETAILS).map(drawMember)), members.length > IN_DETAILS && make('p.soft', `and ${count(members.length - IN_DETAILS)} more`))];
 }
 
 const sentence = (groups) => groups.length ? `Groups: ${count(groups.length)}. Members: ${count(groups.reduce((sum, {members}) => sum + members, 0))}.` :
-	'No group has members. A server becomes one with curlew join.';
+	groups.denied?.length ? 'No group is listed.' : 'No group has members. A server becomes one with curlew join.';
 
 export const open = (place, shell) => openList(place, shell, {
 	name: 'groups', title: 'Groups', alive: true, filter: 'Filter by path or address', target: targetOf, load, cells, details, idOf, sentence,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The home page: the cluster's health, locks with waiters, and a day's changes with undo.
 import {healthOf, holdersOf, locksOf, signs, turnsOf} from './around.js';
-import {authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
+import {authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, leftOut, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
 import {describe, undo} from './history.js';
 
 const DAY_MS = 86400000;
@@ -121,7 +121,7 @@ export function openHome(shell) {
 		const groups = fold(changes).map((group) => ({...group, changes: group.changes.filter(({path, user = ''}) => `${path} ${user}`.toLowerCase().includes(wanted))})).filter((group) => group.changes.length);
 		const earlier = cut || (!from && (time || Date.now()) - DAY_MS);
 		redraw(rows, groups.map(groupLines));
-		redraw(rest, make('p.soft', !groups.length && (changes.length ? 'No listed change matches. ' : 'No changes. '), 'Locks and ephemeral znodes are not listed. ',
+		redraw(rest, make('p.soft', !groups.length && (changes.length ? 'No listed change matches. ' : 'No changes. '), `Locks and ephemeral znodes are not listed.${leftOut(found.denied)} `,
 			from && `Changes before ${lately(from)} may be missing: the history begins there${me.user && me.grants['/'] !== 'admin' ? ', or your grants were set then' : ''}. `, earlier && make('a.go-on', {href: linkToTime(earlier)}, 'Earlier changes')),
 		!time && changes.length < 3 && mayWrite('/') && make('p', 'Try this in a terminal, and watch it appear here:', make('pre.plain', authorised(curl(znode('/hello'), '-X PUT -d world')))));
 	}
@@ -137,7 +137,7 @@ export function openHome(shell) {
 		const pages = await Promise.all(roots.map((root) => read(summaryOf(root, time))));
 		took = Date.now() - began;
 		const latest = (timeOfPage) => Math.max(...pages.map((page) => timeOfPage(page) || 0)) || null;
-		return {changes: pages.flatMap((page) => page.changes).sort((one, other) => other.zxid - one.zxid),
+		return {changes: pages.flatMap((page) => page.changes).sort((one, other) => other.zxid - one.zxid), denied: pages.flatMap((page) => page.denied ?? []),
 			from: latest((page) => !page.complete && page.from_time), cut: latest((page) => page.left_out && page.changes.at(-1)?.time)};
 	}
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A screen with a list that reloads every few seconds, and the selected item's details on the right.
-import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, table, withHeads} from './base.js';
+import {count, curl, encodePath, find, hint, input, leftOut, make, pathTitle, redraw, table, withHeads} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
@@ -33,7 +33,7 @@ export async function openList(place, shell, kind) {
 	function draw() {
 		const all = shown();
 		redraw(body, all.slice(0, SHOWN).map(row));
-		note.textContent = kind.sentence(items);
+		note.textContent = kind.sentence(items) + leftOut(items['denied']);
 		rest.textContent = all.length > SHOWN ? `${count(all.length - SHOWN)} more: type a part of its name` : '';
 	}
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The locks screen: holders, waiters, and freeing a stuck lock.
 import {holderOf, holdersOf, keptBy, locksOf, turnsOf} from './around.js';
-import {button, change, count, encodePath, facts, make, pathText, read, readAll, since, span, timeOf} from './base.js';
+import {button, change, count, encodePath, facts, leftOut, make, pathText, read, readAll, since, span, timeOf} from './base.js';
 import {openList} from './list.js';
 
 const LINES = 50; // locks whose waiters are read
@@ -10,9 +10,10 @@ const targetOf = (id) => `v1/locks${id && `/${encodePath(id)}`}`;
 const idOf = (lock) => lock.path.slice(1);
 
 async function load() {
-	const locks = locksOf(await readAll('v1/locks?limit=1000', 'locks'));
+	const listed = await readAll('v1/locks?limit=1000', 'locks');
+	const locks = locksOf(listed);
 	await Promise.all(locks.filter((lock) => lock.waits).slice(0, LINES).map(async (lock) => { lock.waiting = (await read(targetOf(idOf(lock)))).waiting; }));
-	return locks;
+	return Object.assign(locks, {denied: listed.denied});
 }
 
 function cells({path, held, waits, waiting = []}) {
@@ -33,7 +34,8 @@ function drawTurns(turns) {
 		make('ol.turns', turns.map(({begin, length}) => make('li', {style: {'--part': `${100 * length / longest}%`}}, timeOf(begin), make('i'), span(length)))));
 }
 
-const sentence = (locks) => locks.length ? `Held: ${count(locks.length)}. Waited for: ${locks.filter((lock) => lock.waits).length || 'none'}.` : 'No lock is held.';
+const sentence = (locks) => locks.length ? `Held: ${count(locks.length)}. Waited for: ${locks.filter((lock) => lock.waits).length || 'none'}.` :
+	locks.denied?.length ? 'No lock is listed.' : 'No lock is held.';
 
 export function open(place, shell) {
 	const free = (id, {token}, name, reload) => shell.attempt(async () => {
@@ -50,9 +52,9 @@ export function open(place, shell) {
 	}
 
 	async function details(id, reload) {
-		const {held: [held, ...others], waiting} = await read(targetOf(id));
+		const {held: [held, ...others], waiting, denied} = await read(targetOf(id));
 		const head = make('h2', make('b.mono', pathText(`/${id}`)));
-		if (!held) return [make('section', head, make('p', 'No client holds it.'))];
+		if (!held) return [make('section', head, make('p', leftOut(denied) || 'No client holds it.'))];
 		const {name, where, command} = holderOf(held);
 		const past = await turnsOf({path: `/${id}`, held: [held, ...others], waits: waiting.length});
 		return [make('section', head, facts([['Held by', make('span', make('b.own', name), `, for ${since(held.ctime)}`)], past.usual && ['Usually', `for ${span(past.usual)}`],

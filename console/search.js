@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The search field. It finds paths, values, screens, locks and sessions as the user types.
-import {encodePath, find, identity, isWithin, linkTo, make, nameOf, now, pathText, plural, read, rootsOf, znode} from './base.js';
+import {encodePath, find, identity, isWithin, leftOut, linkTo, make, nameOf, now, pathText, plural, read, rootsOf, znode} from './base.js';
 
 const PAUSE_MS = 60; // between a key and the request
 const HITS_MAX = 300;
@@ -64,7 +64,7 @@ function resultOf({path, in_path: inPath, line, excerpt}, {phrase, words}, sough
 
 // The node searches for one text at a time. So search for the phrase first, then for each word; the other words must be
 // in the same path or line.
-async function* searchTree(wish, roots) {
+async function* searchTree(wish, roots, denied) {
 	const phrase = wish.phrase.replace(/^(\/.+)\/$/, '$1');
 	const tops = [...new Set(roots.map((root) => isWithin(root, wish.top) ? root : isWithin(wish.top, root) && wish.top))].filter(Boolean);
 	for (const sought of wish.words.length > 1 ? [phrase, ...wish.words] : [phrase]) {
@@ -74,6 +74,7 @@ async function* searchTree(wish, roots) {
 				const page = await read(`${znode(top)}?view=tree&contains=${encodeURIComponent(sought)}&limit=${HITS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`)
 					.catch((problem) => problem.status === 404 ? {nodes: []} : Promise.reject(problem));
 				cursor = page.next ?? undefined;
+				denied.push(...page.denied ?? []);
 				yield page.nodes.filter(fits).map((node) => [node.path, resultOf(node, wish, sought)]);
 			}
 		}
@@ -149,11 +150,12 @@ export function openSearch(actions, locks) {
 		if (search !== own || (text[0] === '/' && !add([await openPath(text)]))) return;
 		if (!add(others(text, {actions, locks: [], sessions: await sessions}))) return;
 		let pages = 0;
-		for await (const hits of searchTree(wish, rootsOf(await identity()))) {
+		const denied = [];
+		for await (const hits of searchTree(wish, rootsOf(await identity()), denied)) {
 			if (!add(hits) || own.results.size >= HITS_MAX || ++pages === PAGES_MAX) return 'The search stopped early. Add a word, or below:/path, to find the rest.';
 		}
 		const {size} = own.results;
-		return size > SHOWN ? `The first ${SHOWN} of ${size} results. Add a word to narrow them.` : size ? `${plural(size, 'result')}.` : 'Nothing found.';
+		return (size > SHOWN ? `The first ${SHOWN} of ${size} results. Add a word to narrow them.` : size ? `${plural(size, 'result')}.` : 'Nothing found.') + leftOut(denied);
 	}
 
 	async function start() {
