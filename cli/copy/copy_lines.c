@@ -14,7 +14,6 @@
 #include "cli/copy/members.h"
 #include "cli/text/progress.h"
 
-#define DENIED     "access to it was denied"
 #define UNREADABLE "has a value that cannot be read"
 #define NO_ZNODE                                                                                   \
     "is not a znode. Expected a line like {\"path\":\"/app/name\",\"data\":\"text\"}, or an "      \
@@ -54,7 +53,7 @@ const char *copy_take_line(struct item *item, struct json_object *line)
 
     item->live = json_flag(line, "ephemeral") || !json_is_null(stat, "ephemeralOwner");
     if (item->live || json_flag(line, "denied"))
-        item->left_out = item->live ? "it is ephemeral" : DENIED;
+        item->left_out = item->live ? "it is ephemeral" : COPY_DENIED;
     if (acl != NULL) {
         json_object_put(item->acl);
         item->acl = json_object_get(acl);
@@ -169,7 +168,7 @@ static const char *take_znode(struct reading *reading, struct json_object *line,
     struct item *item = copy_gather(reading->copy, path + strlen(reading->top));
     reading->copy->last = reading->counted ? NULL : item->path;
     if (item->path[0] == '\0' && json_flag(line, "denied"))
-        return UNREADABLE ": " DENIED;
+        return UNREADABLE ": " COPY_DENIED;
     return item->valued && json_object_object_get_ex(line, "data", NULL)
                ? take_again(item, line, place)
                : copy_take_line(item, line);
@@ -289,7 +288,7 @@ static enum status load(struct call *call, const char *top, bool may_be_denied, 
     if (done)
         status = take_export(&text, top, copy);
     else if (may_be_denied && reply.status == 403 && reply.foreign == 0)
-        copy_put(copy, "")->left_out = DENIED;
+        copy_put(copy, "")->left_out = COPY_DENIED;
     else if (strcmp(problem_slug(&reply).text, "no-node") != 0)
         status = call_fail(call, &request, &reply);
     reply_deinit(&reply);

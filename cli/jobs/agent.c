@@ -50,6 +50,7 @@ struct agent {
     bool had_value;
     bool had_text;       // the last usable value was not empty
     bool is_parent;      // the znode of the last reply was created only to hold children
+    bool lacks_denied;   // the group has members that the user may not read
     int64_t parent_zxid; // the creation of the last such znode
     bool usable;         // the value exists and has enough lines
     bool troubled;       // a request has failed since the last good reply
@@ -331,6 +332,9 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
     bool exists = reply->status == 200, few = exists && count_lines(&reply->body) < options->least;
     bool empty_group = options->group && reply->body.length == 0;
 
+    if (reply->denied[0] != '\0' && !agent->lacks_denied)
+        notify("left out members of %s: access to them was denied", brief(options->path).text);
+    agent->lacks_denied = reply->denied[0] != '\0';
     if (agent->is_parent)
         report_lack(agent, LACKS_OWN_VALUE);
     else if (!exists || few)

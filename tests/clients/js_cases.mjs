@@ -234,6 +234,18 @@ const cases = {
 		assert.equal(first.getSnapshot().state, 'stale');
 	},
 
+	async a_watch_below_a_private_znode_stays_current_beside_one_above_it() {
+		const warnings = [], inner = `${root}/svc/db`;
+		console.warn = (_, text) => warnings.push(text);
+		await client.put(inner, 'old');
+		await realFetch(`${url}/v1/acl${root}/svc`, {method: 'PUT', body: '{"acl":["world:anyone:a"]}'});
+		const [above, below] = await Promise.all([root, inner].map(live));
+		assert.deepEqual([above, below].map(watch => values(watch.getSnapshot())), [{[root]: ''}, {[inner]: 'old'}]);
+		await client.put(inner, 'new');
+		await until(() => values(below.getSnapshot())[inner] === 'new');
+		assert.deepEqual(warnings.map(text => text.endsWith(`at and below ${root}/svc`)), [true]);
+	},
+
 	async paths_beyond_one_url_get_more_streams() {
 		const paths = Array.from({length: 100}, (_, index) => `${root}/${'é'.repeat(20)}${index}`);
 		await client.transaction(paths.map(path => ({op: 'put', path, data: path})));

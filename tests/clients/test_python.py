@@ -383,3 +383,11 @@ def test_request_reaches_the_rest_of_the_api(client, top):
     assert client.request('PATCH', f'/v1/znodes{top}/hits?add=2&raw').strip() == '2'
     assert client.transaction([{'op': 'get', 'path': top + '/hits'}]) == [client.get(top + '/hits')]
     assert client.request('DELETE', f'/v1/znodes{top}/hits') is None
+
+
+def test_a_watch_warns_of_a_znode_that_it_may_not_read(url, caplog):
+    with curlew.Client(url) as client:
+        client.put('/partly/private/db', 'value')
+        client.request('PUT', '/v1/acl/partly/private', '{"acl":["world:anyone:a"]}')
+        assert list(client.watch('/partly').snapshot.znodes) == ['/partly']
+    assert [text.endswith('at and below /partly/private') for text in caplog.messages] == [True]
