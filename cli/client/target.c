@@ -3,6 +3,7 @@
 #include "cli/client/target.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <string.h>
 
 static void add_encoded(struct buffer *target, const char *text, size_t length, const char *allowed)
@@ -32,6 +33,14 @@ void target_path(struct buffer *target, const char *resource, const char *path)
 void target_value(struct buffer *target, const char *text)
 {
     add_encoded(target, text, strlen(text), "-._~/:");
+}
+
+void target_duration(struct buffer *target, const char *name, int64_t ms)
+{
+    if (ms <= 999999999)
+        buffer_printf(target, "%s=%" PRId64 "ms", name, ms);
+    else
+        buffer_printf(target, "%s=%" PRId64 "s", name, (ms + 999) / 1000);
 }
 
 const char *target_text(struct buffer *target)

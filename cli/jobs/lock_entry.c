@@ -23,13 +23,12 @@ enum {
     POLL_PAUSE_MS = 1000, // after a poll has failed
     SLACK_MS = 1500,      // for a request that ends by itself after --wait
     POLL_MS = 30000,
-    RETURN_MS = 2500,         // longest pause of an agent whose entry may still exist
-    LEAVE_NODE_MS = 900,      // for one node to remove a waiting entry: a signal leaves little time
-    DURATION_MAX = 999999999, // the API accepts nine digits
-    RENEWAL_PART = 3,         // a renewal gets this part of the timeout,
-    NODE_PART = 6,            // one node this part,
-    SHORT_PART = 50,          // and with one address, the shortest attempts this part
-    ROUND_TRIPS = 4,          // a new connection with TLS needs as many for its first reply
+    RETURN_MS = 2500,    // longest pause of an agent whose entry may still exist
+    LEAVE_NODE_MS = 900, // for one node to remove a waiting entry: a signal leaves little time
+    RENEWAL_PART = 3,    // a renewal gets this part of the timeout,
+    NODE_PART = 6,       // one node this part,
+    SHORT_PART = 50,     // and with one address, the shortest attempts this part
+    ROUND_TRIPS = 4,     // a new connection with TLS needs as many for its first reply
 };
 #define MS_NS 1000000ull
 
@@ -211,14 +210,6 @@ static void check_first_reply(struct entry *entry)
 
 // ---- The request for the entry ------------------------------------------------------------------
 
-static void add_duration(struct buffer *target, const char *name, int64_t ms)
-{
-    bool fits = ms <= DURATION_MAX;
-
-    buffer_printf(target, "%s=%" PRId64 "%s", name, fits ? ms : (ms + 999) / 1000,
-                  fits ? "ms" : "s");
-}
-
 // A proof must be valid for the whole timeout even if a proxy has closed the connection, so a lock
 // has a grace period. A member has none, so that it disappears as soon as this process ends.
 static bool send_entry(struct sender *sender, struct request *request)
@@ -228,10 +219,10 @@ static bool send_entry(struct sender *sender, struct request *request)
     struct buffer *target = &sender->target;
 
     if (spec->keep_ms != 0) {
-        add_duration(target, "?ttl", spec->keep_ms);
+        target_duration(target, "?ttl", spec->keep_ms);
     } else {
-        add_duration(target, "?timeout", spec->timeout_ms);
-        add_duration(target, "&grace", spec->member ? 0 : spec->timeout_ms);
+        target_duration(target, "?timeout", spec->timeout_ms);
+        target_duration(target, "&grace", spec->member ? 0 : spec->timeout_ms);
         buffer_printf(target, "%s%s", entry->waits ? "" : "&wait=0s",
                       entry->passive ? "&passive" : "");
     }

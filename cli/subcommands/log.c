@@ -73,10 +73,7 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
     int64_t end;
 
     target_path(&listing.target, "/v1/history", path);
-    if (since_ms > 999999999) // nodes of 0.3.0 accept at most nine digits
-        buffer_printf(&listing.target, "?since=%" PRId64 "s", (since_ms - 1) / 1000 + 1);
-    else
-        buffer_printf(&listing.target, "?since=%" PRId64 "ms", since_ms > 0 ? since_ms : 1);
+    target_duration(&listing.target, "?since", since_ms > 0 ? since_ms : 1);
     size_t length = listing.target.length;
     do {
         end = listing.from;
