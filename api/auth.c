@@ -10,6 +10,8 @@
 
 #include "edge/access/root_token.h"
 #include "edge/access/token.h"
+#include "storage/command/acl.h"
+#include "storage/command/format.h"
 #include "storage/view/access.h"
 
 enum { CREDENTIAL_BYTES_MAX = USER_NAME_MAX + 1 + TOKEN_TEXT_MAX };
@@ -273,6 +275,23 @@ enum error auth_find(struct auth *auth, const struct access_mode *access_mode,
 }
 
 // ---- Revalidating the user ----------------------------------------------------------------------
+
+// A command carries a credential only together with proven names, which replace those of the user
+// in access lists. So these must be the same two names.
+struct requester auth_requester(const struct auth *auth, uint32_t format)
+{
+    struct requester requester = auth->principal.requester;
+
+    if (!auth->silent || auth->anonymous || format < FORMAT_20 ||
+        !acl_is_id(SCHEME_X509, auth->subject, strlen(auth->subject)))
+        return requester;
+    requester.sasl = auth->principal.name;
+    requester.sasl_length = strlen(requester.sasl);
+    requester.subject = auth->subject;
+    requester.subject_length = strlen(requester.subject);
+    requester.credential = requester_credential(requester.subject, requester.subject_length);
+    return requester;
+}
 
 static enum error ended(struct auth *auth, struct problem *problem)
 {

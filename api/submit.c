@@ -91,7 +91,7 @@ enum error submit_prepare(struct request *request, struct command *command, stru
     const struct api_limits *limits = &request->service->limits;
 
     command->work_max = limits->transaction_nodes;
-    command->requester = request->auth.principal.requester;
+    command->requester = auth_requester(&request->auth, request_format(request));
     if (request->session.id != 0) {
         command->actor = request->session.id;
         command->proof = request->session.proof;

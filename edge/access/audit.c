@@ -298,6 +298,8 @@ void audit_note(struct audit *audit, const struct audit_entry *entry)
     if (entry->command != NULL &&
         command_decode(entry->command->data, entry->command->length, &command) != ERROR_OK)
         command = (struct command){0};
+    if (!requester_has_proven(&entry->principal->requester)) // over HTTP, they repeat the user
+        command.requester.sasl_length = command.requester.subject_length = 0;
     struct command rest = command;
     if (rest.op_count > 0)
         command_next_op(&rest, &op);

@@ -1,0 +1,287 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A withdrawn credential stops at the next request on a kept connection, in every protocol."""
+import itertools
+import json
+import ssl
+
+import pytest
+
+from harness import http2
+from harness.client import Client, Response, connection_to, expect
+from harness.closed import root_token
+from harness.cluster import Cluster
+from harness.node import IN_FORMAT, Daemon
+from harness.pace import patience
+from harness.wait import wait_until
+from harness.zookeeper.raw import AUTH, GET, SET, Raw, integer, put, text, watch
+from harness.zookeeper.secured import DIGEST, Site
+
+from .logins import NO_AUTH, Login
+
+GRANTS = {'/t': 'write'}
+HTTP = 'HTTP/1.1', 'HTTP/2'
+numbers = itertools.count(1)
+
+
+@pytest.fixture(scope='module')
+def site(module_path):
+    with Site(module_path / 'site') as made:
+        made.web = made.certificate('CN=web')
+        made.root_file = module_path / 'root-token'
+        made.root_file.touch(0o600)
+        made.root_file.write_text(new_token())
+        made.closed = [*made.options(DIGEST, client_auth='want'), '--access', 'closed', '--http2', 'prefer']
+        yield made
+
+
+@pytest.fixture(scope='module')
+def daemon(module_path, site):
+    server = Daemon(module_path / 'data', *site.closed, '--root-token-file', site.root_file, '--audit', module_path / 'audit').start()
+    server.root = Client(server.port, token=root_token(server))
+    expect(server.root.put('/t'), 201)
+    yield server
+    server.stop()
+
+
+def new_token():
+    return f'abcdefghijklmnopqrstuvwxyz-{next(numbers):08}'
+
+
+def put_user(root, name, **fields):
+    reply = root.request('PUT', f'/v1/users/{name}', json.dumps(fields).encode())
+    assert reply.status in (200, 201), reply
+    return reply
+
+
+def context(site, certified, protocol='HTTP/1.1'):
+    made = ssl.create_default_context(cafile=site.web.authority)
+    if certified:
+        made.load_cert_chain(site.web.key_store)
+    if protocol in HTTP:
+        made.set_alpn_protocols(['h2' if protocol == 'HTTP/2' else 'http/1.1'])
+    return made
+
+
+class Http:
+    """One connection, which is never opened again."""
+
+    def __init__(self, port, tls, protocol='HTTP/1.1', headers=None):
+        self.headers = headers or {}
+        self.connection = (http2.LibraryConnection if protocol == 'HTTP/2' else connection_to)('127.0.0.1', port, patience(20), tls, '')
+        self.url = '/v1/znodes/t'
+
+    def close(self):
+        self.connection.close()
+
+    def begin(self, method, url, body=None, **headers):
+        self.connection.request(method, url, body, {**self.headers, **headers})
+        self.connection.auto_open = 0
+        return self.connection.getresponse()
+
+    def ask(self, method, url, body=None, **headers):
+        reply = self.begin(method, url, body, **headers)
+        return Response(reply.status, reply.getheaders(), reply.read())
+
+    def prepare(self, action):
+        if action == 'renewal':
+            self.url = f'/v1/locks/t/lock{next(numbers)}'
+            self.url += f'?token={int(expect(self.ask("POST", self.url + "?ttl=60s", b""), 200).body)}'
+
+    def may(self, action):
+        if action == 'stream':
+            status = self.begin('GET', '/v1/watch/t').status
+        else:
+            status = (self.ask('GET', self.url) if action == 'read' else self.ask('PUT', self.url, b'')).status
+        assert status in (200, 401, 403)
+        return status == 200
+
+
+class ZooKeeper:
+    """One connection. Its stream is a watch that the client has set earlier."""
+
+    def __init__(self, raw, root):
+        self.raw, self.root, self.close = raw, root, raw.close
+
+    def prepare(self, action):
+        if action == 'stream':
+            assert self.raw.ask(GET, watch('/t')).error == 0
+
+    def may(self, action):
+        if action == 'stream':
+            expect(self.root.put('/t'), 200)
+        try:  # an event would come before the reply
+            error = (self.raw.ask(SET, put('/t', b'')) if action == 'write' else self.raw.ask(GET, watch('/t', False))).error
+        except (ConnectionError, ssl.SSLError):
+            return False
+        assert error in (0, NO_AUTH)
+        return error == 0
+
+
+class Holder:
+    """A new user, and a client that has one kind of credential."""
+
+    def __init__(self, daemon, site, kind, ttl_s=600):
+        self.daemon, self.site, self.root, self.kind = daemon, site, daemon.root, kind
+        self.name, self.token = 'holder', new_token()
+        self.fields = {'certificate': 'CN=web', 'logins': ['sasl:ann']}
+        for name in 'holder', 'other', 'anonymous':
+            self.root.request('DELETE', f'/v1/users/{name}')
+        put_user(self.root, self.name, grants=GRANTS, token=self.token, **self.fields)
+        self.first_id = self.id = self.root.request('GET', '/v1/tokens?user=holder').json['tokens'][0]['id']
+        if kind == 'root token':
+            self.name, self.token = 'root', site.root_file.read_text()
+        elif kind.startswith('token of'):
+            self.make_token(kind == 'token of a certificate', round(ttl_s * 1000))
+
+    def make_token(self, certified, ttl_ms):
+        maker = Client(self.daemon.port, tls=context(self.site, certified), token=None if certified else self.token)
+        made = expect(maker.request('POST', '/v1/tokens', json.dumps({'ttl_ms': ttl_ms}).encode()), 201).json
+        self.token, self.id = made['token'], made['id']
+        maker.close()
+
+    def connect(self, protocol):
+        port, tls = self.daemon.port, context(self.site, self.kind == 'certificate', protocol)
+        if protocol == 'ZooKeeper':
+            return ZooKeeper(self.connect_zookeeper(port, tls), self.root)
+        client = Http(port, tls, protocol, {} if self.kind == 'certificate' else {'Authorization': f'Bearer {self.token}'})
+        if self.kind == 'cookie':
+            cookie = expect(client.ask('POST', '/v1/login'), 204).headers['Set-Cookie'].partition(';')[0]
+            client.headers = {'Cookie': cookie, 'Origin': f'https://127.0.0.1:{port}', 'Sec-Fetch-Site': 'same-origin'}
+        return client
+
+    def connect_zookeeper(self, port, tls):
+        if self.kind == 'login':
+            return Login(port, Site.password('ann')).finish()
+        raw = Raw(port)
+        raw.socket = tls.wrap_socket(raw.socket, server_hostname='127.0.0.1')
+        assert raw.hello()
+        if self.kind != 'certificate':
+            assert raw.ask(AUTH, integer(0) + text('digest') + text(f'{self.name}:{self.token}')).error == 0
+        return raw
+
+    # ---- Ways to withdraw ----
+
+    def delete_user(self):
+        expect(self.root.request('DELETE', '/v1/users/holder'), 204)
+
+    def empty_grants(self):
+        put_user(self.root, 'holder', grants={'/': 'none'}, **self.fields)
+
+    def delete_token(self):
+        expect(self.root.request('DELETE', f'/v1/tokens/{self.id}?user=holder'), 204)
+
+    def delete_maker(self):
+        expect(self.root.request('DELETE', f'/v1/tokens/{self.first_id}?user=holder'), 204)
+
+    def remove(self):
+        put_user(self.root, 'holder', grants=GRANTS)
+
+    def move(self):
+        self.remove()
+        put_user(self.root, 'other', grants={'/other': 'write'}, **self.fields)
+
+    def expire(self):
+        wait_until(lambda: len(self.root.request('GET', '/v1/tokens?user=holder').json['tokens']) == 1, 30, 'the token expires')
+
+    def replace_file(self):
+        before = self.daemon.log().count('a new root token is in use')
+        self.site.root_file.write_text(new_token())
+        wait_until(lambda: self.daemon.log().count('a new root token is in use') > before, 20, 'the node reads the file', self.daemon.log, 0.001)
+
+
+ALL = (*HTTP, 'ZooKeeper')
+TABLE = {  # the protocols of each credential, and the ways to withdraw it
+    'token': (ALL, 'delete_token delete_user empty_grants'),
+    'cookie': (HTTP, 'delete_token delete_user empty_grants'),
+    'token of a token': (ALL, 'delete_token delete_maker expire delete_user empty_grants'),
+    'token of a certificate': (ALL, 'remove move'),
+    'certificate': (ALL, 'remove move delete_user empty_grants'),
+    'login': (['ZooKeeper'], 'remove move delete_user empty_grants'),
+    'root token': (ALL, 'replace_file'),
+}
+
+
+@pytest.mark.parametrize('kind, way', [(kind, way) for kind, (_, ways) in TABLE.items() for way in ways.split()])
+def test_withdrawn_credential_stops_at_the_next_request(daemon, site, kind, way):
+    holder = Holder(daemon, site, kind, ttl_s=patience(1) if way == 'expire' else 600)
+    clients = {(protocol, action): holder.connect(protocol) for action in ('write', 'renewal', 'read', 'stream')
+               for protocol in TABLE[kind][0] if protocol in HTTP or action != 'renewal'}
+    assert all(client.may('write') for client in clients.values())
+    for (_, action), client in clients.items():
+        client.prepare(action)
+    getattr(holder, way)()
+    assert [key for key, client in clients.items() if client.may(key[1])] == []
+    for client in clients.values():
+        client.close()
+
+
+@pytest.mark.parametrize('protocol', HTTP)
+def test_certificate_that_has_moved_writes_as_its_new_user(daemon, site, protocol):
+    holder = Holder(daemon, site, 'certificate')
+    client = holder.connect(protocol)
+    assert client.may('write')
+    holder.remove()
+    put_user(daemon.root, 'other', grants=GRANTS, certificate='CN=web')
+    path = f'/t/moved{next(numbers)}'
+    expect(client.ask('PUT', f'/v1/znodes{path}', b''), 201)
+    expect(client.ask('PUT', f'/v1/acl{path}', b'{"acl":["auth::cdrwa"]}'), 200)
+    assert daemon.root.request('GET', f'/v1/acl{path}').json['acl'] == ['sasl:other:cdrwa', 'x509:CN=web:cdrwa']
+    audit = daemon.directory.parent / 'audit'
+    wait_until(lambda: f'"{path}"' in audit.read_text(), 20, 'the audit log has the write')
+    line = json.loads(next(line for line in audit.read_text().splitlines() if f'"{path}"' in line))
+    assert line['user'] == 'other' and not {'sasl', 'x509'} & line.keys()
+    client.close()
+
+
+def test_streams_keep_no_lock_or_session_of_a_user_that_has_lost_the_certificate(daemon, site):
+    """The clients may still write, because they are then `anonymous`."""
+    holder = Holder(daemon, site, 'certificate')
+    put_user(daemon.root, 'anonymous', grants=GRANTS)
+    timeout_ms, clients, streams = round(patience(1) * 1000), [], []
+    for protocol in HTTP:
+        locker, owner = holder.connect(protocol), holder.connect(protocol)
+        streams.append(locker.begin('POST', f'/v1/locks/t/held?shared&timeout={timeout_ms}ms', b''))
+        session = expect(owner.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}).encode()), 201).json
+        streams.append(owner.begin('GET', f'/v1/sessions/{session["id"]}/stream', **{'Curlew-Session': session['credential']}))
+        clients += locker, owner
+    assert [stream.status for stream in streams] == [200] * 4
+
+    def sessions():
+        return [each for each in daemon.root.request('GET', '/v1/sessions?limit=1000').json['sessions'] if each['timeout_ms'] == timeout_ms]
+    assert sessions()
+    holder.remove()
+    wait_until(lambda: not sessions() and not daemon.root.stat('/t/held')['numChildren'], 15, 'the sessions and the lock end', sessions)
+    for client in clients:
+        client.close()
+
+
+def test_removed_certificate_cannot_write_in_format_18(start, site):
+    node = start(*site.closed, *IN_FORMAT[18])
+    node.root = Client(node.port, token=root_token(node))
+    expect(node.root.put('/t'), 201)
+    put_user(node.root, 'web', grants=GRANTS, certificate='CN=web')
+    client = Http(node.port, context(site, True))
+    assert client.may('write')
+    put_user(node.root, 'web', grants=GRANTS)
+    assert not client.may('write')
+    client.close()
+
+
+def test_removed_certificate_cannot_write_at_a_follower_that_lags(tmp_path, site):
+    """When the follower resumes, it finds the write and the change of the user at the same time."""
+    with Cluster.closed(tmp_path, *site.options(client_auth='want')) as cluster:
+        expect(cluster.client(1).put('/t'), 201)
+        leader = cluster.client(1).request('GET', '/v1/cluster').json['leader']
+        follower, root = cluster[leader % 3 + 1], cluster.client(leader)
+        client = Http(follower.port, context(site, True))
+        for _ in range(5):
+            put_user(root, 'web', grants=GRANTS, certificate='CN=web')
+            assert client.may('write')
+            follower.pause()
+            put_user(root, 'web', grants=GRANTS)
+            client.connection.request('PUT', '/v1/znodes/t', b'late')
+            follower.resume()
+            reply = client.connection.getresponse()
+            assert reply.status == 401, reply.read()
+            reply.read()
+        client.close()
