@@ -55,6 +55,7 @@ api_libapi_a_SOURCES = \
 	api/resources/access/tokens.c \
 	api/resources/access/users.c \
 	api/resources/access/whoami.c \
+	api/resources/access/wider_rights.c api/resources/access/wider_rights.h \
 	api/resources/cluster/commands.c \
 	api/resources/cluster/console.c api/resources/cluster/console.h \
 	api/resources/cluster/format.c api/resources/cluster/format.h \

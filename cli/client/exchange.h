@@ -44,6 +44,7 @@ struct reply {
     char zxid[ZXID_MAX];    // the header X-Zxid; "": none
     char not_kept[16];      // the header Curlew-Not-Kept; "": none
     char denied[8];         // the header Curlew-Denied; "": none
+    char wider_rights[16];  // the header Curlew-Wider-Rights; "": none
     unsigned retry_after_s; // the header Retry-After; 0: none
     unsigned took_ms;       // from sending the request to the last header of the reply
     bool arrived;           // the node may have received the request

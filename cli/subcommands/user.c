@@ -79,11 +79,57 @@ struct user_options {
     const char *token_file;
     struct argument_texts logins;
     bool no_logins;
+    const char *certificate;
 };
 
 static bool sets_logins(const struct user_options *options)
 {
     return options->logins.count > 0 || options->no_logins;
+}
+
+static bool has_login(struct json_object *logins, const char *login)
+{
+    for (size_t i = 0; i < json_length(logins); i++) {
+        if (strcmp(login_at(logins, i), login) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_option(struct buffer *line, const char *option, const char *value)
+{
+    buffer_printf(line, " %s '", option);
+    for (; *value != '\0'; value++)
+        buffer_append(line, *value == '\'' ? "'\\''" : value, *value == '\'' ? 4 : 1);
+    buffer_u8(line, '\'');
+}
+
+// Passes on the node's warning, with a command that locks out the clients that `user` has lost.
+// `body` is NULL if the user was deleted.
+static void report_wider_rights(const struct reply *reply, struct json_object *user,
+                                struct json_object *body)
+{
+    struct json_object *old = json_member(user, "logins"), *logins = json_member(body, "logins");
+    const char *source = reply->wider_rights, *subject = json_text(user, "certificate");
+    struct buffer line = {0};
+
+    if (source[0] == '\0')
+        return;
+    for (size_t i = 0; (body == NULL || logins != NULL) && i < json_length(old); i++) {
+        if (!has_login(logins, login_at(old, i)))
+            add_option(&line, "--login", login_at(old, i));
+    }
+    if (subject[0] != '\0' && strcmp(subject, json_text(body, "certificate")) != 0)
+        add_option(&line, "--certificate", subject);
+    buffer_u8(&line, '\0');
+    notify("warning: former clients of user %s have more rights than before: those of %s",
+           json_text(user, "user"),
+           strcmp(source, "login-user") == 0  ? "--zookeeper-login-user"
+           : strcmp(source, "anonymous") == 0 ? "the user anonymous"
+                                              : "an open node");
+    notify("to lock them out, create a user without rights for them: curlew user %s /=none%s",
+           body == NULL ? json_text(user, "user") : "NEW-NAME", (const char *)line.data);
+    buffer_deinit(&line);
 }
 
 // A PUT removes the members that it omits, so the body repeats them. With If-Match, logins stay
@@ -98,6 +144,8 @@ static struct json_object *new_body(struct json_object *grants, struct json_obje
         if (value != NULL)
             json_object_object_add(body, members[i], json_object_get(value));
     }
+    if (options->certificate != NULL)
+        json_add_text(body, "certificate", options->certificate);
     if (options->logins.count > 0 || (options->no_logins && !json_is_null(user, "logins"))) {
         struct json_object *logins = json_object_new_array();
         for (size_t i = 0; i < options->logins.count; i++)
@@ -162,6 +210,7 @@ static enum status set(struct call *call, const char *target, struct json_object
     } else if (!done && !json_is_null(body, "token")) {
         status = confirm_token(call, body);
     }
+    report_wider_rights(&reply, before->user, body);
     json_object_put(now.user);
     reply_deinit(&reply);
     return status;
@@ -219,10 +268,7 @@ static void report_removed_logins(const struct call *call, struct json_object *o
                                   struct json_object *logins)
 {
     for (size_t i = 0; logins != NULL && i < json_length(old); i++) {
-        bool stays = false;
-        for (size_t j = 0; j < json_length(logins); j++)
-            stays |= strcmp(login_at(old, i), login_at(logins, j)) == 0;
-        if (!stays)
+        if (!has_login(logins, login_at(old, i)))
             notify("%s the login %s of user %s", call->common.dry_run ? "would remove" : "removed",
                    login_at(old, i), call->operands.at[0]);
     }
@@ -319,10 +365,15 @@ static enum status delete_user(struct call *call, const char *target, const char
 {
     const struct request request = {.method = "DELETE", .target = target};
     struct reply reply = {0};
+    struct found found;
 
     if (!call_permits(call, false, "delete user %s and its tokens", name))
         return call_declined(call);
-    enum status status = call_send(call, &request, &reply);
+    enum status status = find(call, target, &found);
+    if (status == STATUS_DONE)
+        status = call_send(call, &request, &reply);
+    report_wider_rights(&reply, found.user, NULL);
+    json_object_put(found.user);
     reply_deinit(&reply);
     return status;
 }
@@ -361,6 +412,8 @@ enum status subcommand_user(struct call *call)
         {0, "login", ARGUMENT_TEXTS, &options.logins, "LOGIN",
          "replace the user's logins, such as sasl:super; can be repeated"},
         {0, "no-logins", ARGUMENT_FLAG, &options.no_logins, NULL, "remove the user's logins"},
+        {0, "certificate", ARGUMENT_TEXT, &options.certificate, "SUBJECT",
+         "replace the subject of the user's certificate, such as CN=web"},
         {0},
     };
     struct buffer target = {0};
@@ -370,7 +423,13 @@ enum status subcommand_user(struct call *call)
         return status;
     char *const *at = call->operands.at;
     const char *token_file = options.token_file;
-    bool gone = options.gone, changes = call->operands.count > 1 || sets_logins(&options);
+    bool gone = options.gone;
+    bool changes = call->operands.count > 1 || sets_logins(&options) || options.certificate != NULL;
+    if (options.certificate != NULL &&
+        (gone || call->operands.count == 0 || options.certificate[0] == '\0'))
+        return complain(
+            STATUS_USAGE,
+            "--certificate needs a subject and the name of a user, and excludes --delete");
     if (sets_logins(&options) &&
         (gone || call->operands.count == 0 || (options.no_logins && options.logins.count > 0)))
         return complain(

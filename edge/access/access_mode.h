@@ -20,6 +20,10 @@ struct access_mode {
     bool only_near;
     // The node is closed by default, and would be open if it were published only for this machine.
     bool opens_if_local;
+    bool takes_logins;       // SASL identifies ZooKeeper clients
+    bool takes_certificates; // certificates identify HTTP clients
+    bool certifies_logins;   // they also identify ZooKeeper clients
+    const char *login_user;  // --zookeeper-login-user; borrowed; NULL: none
     struct root_token *root;
 };
 

@@ -115,6 +115,11 @@ static void decide(const struct options *options, const struct peer_list *list,
                              options->published[0] != '\0' && address_shows_local_clients();
     access_mode->opens_if_local = access_mode->by_default && !has_remote_tls_port(options) &&
                                   options->zookeeper_login_user[0] == '\0';
+    access_mode->takes_logins =
+        options->sasl_passwords[0] != '\0' || options->sasl_keytab[0] != '\0';
+    access_mode->takes_certificates = options->tls_authority[0] != '\0';
+    access_mode->certifies_logins = options->tls_client_auth[0] != '\0';
+    access_mode->login_user = options_zookeeper_settings(options).login_user;
     if (!access_mode->by_default)
         way_in = "--access";
     else if (way_in == NULL && options->published[0] != '\0')

@@ -9,6 +9,7 @@
 #include "api/reply.h"
 #include "api/resources/access/access_op.h"
 #include "api/resources/access/grants_json.h"
+#include "api/resources/access/wider_rights.h"
 #include "api/handlers.h"
 #include "api/resources/list_page.h"
 #include "api/submit.h"
@@ -67,6 +68,9 @@ static void finish_put(struct request *request)
     write_logins(&json, access.logins);
     if (created && !access.chosen && outcome.access.token != 0)
         json_member_string(&json, "token", request->secret);
+    const char *warning = wider_rights_report(request);
+    if (warning != NULL)
+        json_member_string(&json, "warning", warning);
     json_close(&json, '}');
     json_end(&json);
     request->reply.no_store = true;
@@ -175,7 +179,7 @@ static enum error parse_put(struct request *request, struct put *put, struct op 
     return error;
 }
 
-void user_put(struct request *request)
+static void submit_put(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_USER_PUT,
                     .access.user = request_path(request),
@@ -191,6 +195,8 @@ void user_put(struct request *request)
     if (error == ERROR_OK)
         error = parse_put(request, &put, &op, &problem);
     if (error == ERROR_OK)
+        error = wider_rights_check(request, view, &op, &problem);
+    if (error == ERROR_OK)
         submit_op(request, &op, finish_put);
     else
         reply_problem(request, &problem);
@@ -199,7 +205,19 @@ void user_put(struct request *request)
     buffer_deinit(&put.logins);
 }
 
-void user_delete(struct request *request)
+void user_put(struct request *request)
+{
+    wider_rights_read(request, submit_put);
+}
+
+static void finish_delete(struct request *request)
+{
+    access_finish_delete(request);
+    if (request->reply.status == 204)
+        wider_rights_report(request);
+}
+
+static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_USER_DELETE,
                     .access.user = request_path(request),
@@ -207,10 +225,16 @@ void user_delete(struct request *request)
     struct problem problem = {0};
 
     if (check_name(request, &problem) != ERROR_OK ||
-        precondition_parse(&request->headers, &op, &problem) != ERROR_OK)
+        precondition_parse(&request->headers, &op, &problem) != ERROR_OK ||
+        wider_rights_check(request, view, &op, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, access_finish_delete);
+        submit_op(request, &op, finish_delete);
+}
+
+void user_delete(struct request *request)
+{
+    wider_rights_read(request, submit_delete);
 }
 
 // ---- Reading ------------------------------------------------------------------------------------
