@@ -41,7 +41,8 @@ static const char tls12_priorities[] =
 struct credentials {
     atomic_uint references;
     gnutls_certificate_credentials_t gnutls;
-    uint64_t end_s; // when this side's own certificate expires
+    gnutls_x509_trust_list_t old; // see tls_files_old_authorities; NULL: clients have no authority
+    uint64_t end_s;               // when this side's own certificate expires
     struct tls_expiry expiry;
 };
 
@@ -83,6 +84,7 @@ static void release(struct credentials *credentials)
     if (credentials == NULL || atomic_fetch_sub(&credentials->references, 1) > 1)
         return;
     gnutls_certificate_free_credentials(credentials->gnutls);
+    gnutls_x509_trust_list_deinit(credentials->old, 1);
     free(credentials);
 }
 
@@ -268,6 +270,13 @@ static enum error take_files(void *argument, const struct small_file files[LOADE
         return error;
     }
     find_expiry(credentials, context->mutual);
+    if (!context->mutual && files[AUTHORITY].path != NULL) {
+        // By default, GnuTLS takes any self-signed certificate without basicConstraints for an
+        // authority. Between nodes that does no harm, because they trust each other.
+        gnutls_certificate_set_verify_flags(credentials->gnutls,
+                                            GNUTLS_VERIFY_DO_NOT_ALLOW_X509_V1_CA_CRT);
+        credentials->old = tls_files_old_authorities(&files[AUTHORITY], context->settings.strict);
+    }
     pthread_mutex_lock(&context->lock);
     struct credentials *earlier = context->credentials;
     context->credentials = credentials;
@@ -447,6 +456,8 @@ static int check_client(gnutls_session_t session)
     int code = gnutls_certificate_verify_peers(session, &purpose, 1, &tls->wrong);
     if (code == GNUTLS_E_NO_CERTIFICATE_FOUND)
         return 0;
+    if (code == 0 && (tls->wrong & GNUTLS_CERT_SIGNER_NOT_CA) != 0)
+        tls_files_verify_again(tls->credentials->old, session, &purpose, &tls->wrong);
     return code == 0 && tls->wrong == 0 ? 0 : GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR;
 }
 

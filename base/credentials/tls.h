@@ -26,6 +26,8 @@ struct tls_settings {
     // authentication.
     bool for_clients;
     bool needs_certificate; // with `for_clients`: a handshake without one fails
+    // With `for_clients`: even the only certificate in `authority` signs only if it is marked to.
+    bool strict;
     // CA certificates that `authority` must not chain to, because their holders are trusted with
     // more; NULL: none.
     const char *apart;

@@ -11,7 +11,10 @@
 #include "base/assert.h"
 #include "base/credentials/secret_text.h"
 
-enum { KEY_ID_MAX = 64 };
+enum {
+    KEY_ID_MAX = 64,
+    CHAIN_MAX = 16, // certificates of a client; the limit of GnuTLS
+};
 
 static gnutls_datum_t bytes_of(const struct small_file *file)
 {
@@ -246,4 +249,50 @@ void tls_files_reorder(const struct small_file *certificate, const struct small_
     for (unsigned i = 0; own > 0 && own < found.count && i < found.count; i++)
         append(chain, found.certificates[(own + found.count - i) % found.count]);
     chain_deinit(&found);
+}
+
+// ---- Authorities without basicConstraints ------------------------------------------------------
+
+static bool is_old_authority(gnutls_x509_crt_t certificate)
+{
+    unsigned usage = 0;
+
+    return gnutls_x509_crt_get_version(certificate) == 1 ||
+           (gnutls_x509_crt_get_key_usage(certificate, &usage, NULL) >= 0 &&
+            (usage & GNUTLS_KEY_KEY_CERT_SIGN) != 0);
+}
+
+gnutls_x509_trust_list_t tls_files_old_authorities(const struct small_file *authority, bool strict)
+{
+    struct chain found = chain_read(authority, GNUTLS_X509_FMT_PEM);
+    gnutls_x509_trust_list_t list;
+
+    ASSERT(gnutls_x509_trust_list_init(&list, 0) == 0);
+    for (unsigned i = 0; i < found.count; i++) {
+        bool may_sign = is_old_authority(found.certificates[i]) || (found.count == 1 && !strict);
+        if (!may_sign || gnutls_x509_trust_list_add_cas(list, &found.certificates[i], 1, 0) != 1)
+            gnutls_x509_crt_deinit(found.certificates[i]);
+    }
+    gnutls_free(found.certificates);
+    return list;
+}
+
+void tls_files_verify_again(gnutls_x509_trust_list_t list, gnutls_session_t session,
+                            gnutls_typed_vdata_st *purpose, unsigned *faults)
+{
+    unsigned count = 0, status = 0;
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
+    gnutls_x509_crt_t chain[CHAIN_MAX] = {0};
+    bool parsed = count > 0 && count <= CHAIN_MAX;
+
+    for (unsigned i = 0; parsed && i < count; i++) {
+        ASSERT(gnutls_x509_crt_init(&chain[i]) == 0);
+        parsed = gnutls_x509_crt_import(chain[i], &sent[i], GNUTLS_X509_FMT_DER) == 0;
+    }
+    if (parsed &&
+        gnutls_x509_trust_list_verify_crt2(list, chain, count, purpose, 1, 0, &status, NULL) == 0 &&
+        (status & GNUTLS_CERT_SIGNER_NOT_FOUND) == 0)
+        *faults = status;
+    for (unsigned i = 0; i < CHAIN_MAX; i++)
+        gnutls_x509_crt_deinit(chain[i]);
 }

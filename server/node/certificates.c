@@ -66,6 +66,7 @@ enum error certificates_open(const struct options *options, bool has_peers, stru
                                      .for_clients = true,
                                      .needs_certificate =
                                          strcmp(options->tls_client_auth, "need") == 0,
+                                     .strict = options->tls_client_auth[0] != '\0',
                                      .apart = given(options->peer_authority),
                                      .protocol = names[0],
                                      .fallbacks = {names[1], names[2]}}};
