@@ -288,6 +288,15 @@ static bool is_random(const char *text, size_t length)
            (length >= 32 && strspn(text, DIGITS "abcdefABCDEF-") == length);
 }
 
+// Returns whether the name ends like that of a file, as in .key or .keytab.
+static bool has_extension(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    size_t length = dot != NULL ? strlen(dot + 1) : 0;
+
+    return length >= 2 && length <= 6 && strspn(dot + 1, LOWER) == length;
+}
+
 bool secret_text_is_pasted(const char *name)
 {
     const char *token = strstr(name, "clw_");
@@ -300,7 +309,8 @@ bool secret_text_is_pasted(const char *name)
                                   : is_in(name[0], ".~") && name[top] == '/';
     // A token that a user has chosen need not look random.
     bool is_long_word = length >= 32 && strpbrk(name, "/.") == NULL;
-    return !is_path && (is_long_word || (length >= 16 && is_random(name, length)));
+    return !is_path && !has_extension(name) &&
+           (is_long_word || (length >= 16 && is_random(name, length)));
 }
 
 const char *secret_text_shown(const char *name)

@@ -157,13 +157,21 @@ static void a_secret_is_told_from_a_name(void **state)
 {
     static const char *const secrets[] = {S,
                                           ("/" S),
+                                          ("hvs." S),
                                           "Bearer clw_0123456789abcdef0123456789abcdef",
                                           "00000000111111112222222233333333",
                                           "aaaaaaaaaaaaaaaaaaaaaa==",
                                           "-----BEGIN PRIVATE KEY-----\nabc"};
-    static const char *const names[] = {
-        "",          "/",      "clw_web.token", "/run/secrets/curlew-root-token",
-        ("/tmp/" S), ("./" S), ("~/" S),        "secrets/prod-2024/web.token"};
+    static const char *const names[] = {"",
+                                        "/",
+                                        "clw_web.token",
+                                        "/run/secrets/curlew-root-token",
+                                        ("/tmp/" S),
+                                        ("./" S),
+                                        ("~/" S),
+                                        "secrets/prod-2024/web.token",
+                                        "/k8s/tls/n1/k3y1.key",
+                                        "/Users/Al/n1Key.pem"};
 
     (void)state;
     for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++)
