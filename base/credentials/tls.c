@@ -158,52 +158,6 @@ static void find_expiry(struct credentials *credentials, bool mutual)
     gnutls_free(chain);
 }
 
-// Returns 1 if a certificate in `authority` chains to one in `apart`, 0 if none does, or a negative
-// GnuTLS error. Validity periods are ignored, because the key of an expired certificate still
-// works.
-static int find_descent(gnutls_x509_trust_list_t list, const struct small_file *files)
-{
-    gnutls_x509_crt_t *crts = NULL;
-    const gnutls_datum_t text = text_of(&files[AUTHORITY]), apart = text_of(&files[APART]);
-    unsigned count = 0, status = 0;
-
-    int found = gnutls_x509_trust_list_add_trust_mem(list, &apart, NULL, GNUTLS_X509_FMT_PEM, 0, 0);
-    if (found >= 0)
-        found = gnutls_x509_crt_list_import2(&crts, &count, &text, GNUTLS_X509_FMT_PEM, 0);
-    for (unsigned i = 0; i < count; i++) {
-        if (found >= 0 &&
-            gnutls_x509_trust_list_verify_crt(list, &crts[i], 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS,
-                                              &status, NULL) == 0)
-            found = status == 0 ? 1 : found;
-        gnutls_x509_crt_deinit(crts[i]);
-    }
-    gnutls_free(crts);
-    return found;
-}
-
-static enum error check_apart(const struct small_file *files, struct failure *failure)
-{
-    const char *authority = files[AUTHORITY].path, *apart = files[APART].path;
-    gnutls_x509_trust_list_t list;
-
-    if (apart == NULL)
-        return ERROR_OK;
-    if (files[APART].problem != NULL)
-        return tls_files_check_authority(&files[APART], failure);
-    ASSERT(gnutls_x509_trust_list_init(&list, 0) == 0);
-    int found = find_descent(list, files);
-    gnutls_x509_trust_list_deinit(list, 1);
-    if (found == 0)
-        return ERROR_OK;
-    if (found < 0)
-        return failure_set(failure, ERROR_IO, "%s and %s cannot be compared: %s", authority, apart,
-                           gnutls_strerror(found));
-    return failure_set(failure, ERROR_IO,
-                       "the authority in %s chains to the one in %s, so a client with its "
-                       "certificate could pass for a node: create a separate authority for clients",
-                       authority, apart);
-}
-
 static enum error set_pair(struct credentials *credentials, const struct small_file *certificate,
                            const struct small_file *key, struct failure *failure)
 {
@@ -253,7 +207,9 @@ static enum error fill(struct credentials *credentials, const struct small_file 
     if (error != ERROR_OK || files[AUTHORITY].path == NULL)
         return error;
     error = set_authority(credentials, &files[AUTHORITY], failure);
-    return error == ERROR_OK ? check_apart(files, failure) : error;
+    if (error != ERROR_OK || files[APART].path == NULL)
+        return error;
+    return tls_files_check_apart(&files[AUTHORITY], &files[APART], failure);
 }
 
 static enum error take_files(void *argument, const struct small_file files[LOADER_PATHS],

@@ -229,6 +229,51 @@ enum error tls_files_check_authority(const struct small_file *authority, struct 
     return check(authority, "authority's certificates in", certificate_problem, failure);
 }
 
+// Returns 1 if a certificate in `authority` chains to one in `other`, 0 if none does, or a negative
+// GnuTLS error. Validity periods are ignored, because the key of an expired certificate still
+// works.
+static int find_descent(gnutls_x509_trust_list_t list, const struct small_file *authority,
+                        const struct small_file *other)
+{
+    gnutls_x509_crt_t *crts = NULL;
+    const gnutls_datum_t text = bytes_of(authority), apart = bytes_of(other);
+    unsigned count = 0, status = 0;
+
+    int found = gnutls_x509_trust_list_add_trust_mem(list, &apart, NULL, GNUTLS_X509_FMT_PEM, 0, 0);
+    if (found >= 0)
+        found = gnutls_x509_crt_list_import2(&crts, &count, &text, GNUTLS_X509_FMT_PEM, 0);
+    for (unsigned i = 0; i < count; i++) {
+        if (found >= 0 &&
+            gnutls_x509_trust_list_verify_crt(list, &crts[i], 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS,
+                                              &status, NULL) == 0)
+            found = status == 0 ? 1 : found;
+        gnutls_x509_crt_deinit(crts[i]);
+    }
+    gnutls_free(crts);
+    return found;
+}
+
+enum error tls_files_check_apart(const struct small_file *authority, const struct small_file *apart,
+                                 struct failure *failure)
+{
+    gnutls_x509_trust_list_t list;
+
+    if (apart->problem != NULL)
+        return tls_files_check_authority(apart, failure);
+    ASSERT(gnutls_x509_trust_list_init(&list, 0) == 0);
+    int found = find_descent(list, authority, apart);
+    gnutls_x509_trust_list_deinit(list, 1);
+    if (found == 0)
+        return ERROR_OK;
+    if (found < 0)
+        return failure_set(failure, ERROR_IO, "%s and %s cannot be compared: %s", authority->path,
+                           apart->path, gnutls_strerror(found));
+    return failure_set(failure, ERROR_IO,
+                       "the authority in %s chains to the one in %s, so a client with its "
+                       "certificate could pass for a node: create a separate authority for clients",
+                       authority->path, apart->path);
+}
+
 static void append(struct buffer *text, gnutls_x509_crt_t certificate)
 {
     gnutls_datum_t pem;

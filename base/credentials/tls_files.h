@@ -14,6 +14,11 @@ enum error tls_files_check_pair(const struct small_file *certificate, const stru
                                 struct failure *failure);
 enum error tls_files_check_authority(const struct small_file *authority, struct failure *failure);
 
+// Refuses an authority that chains to a certificate in `apart`. Unlike the checks above, it is for
+// files that the library has accepted. Errors: IO, with a message.
+enum error tls_files_check_apart(const struct small_file *authority, const struct small_file *apart,
+                                 struct failure *failure);
+
 // If the certificate for `key` is in the file but not its first, appends the certificates to
 // `chain` as PEM, with that one first. Otherwise appends nothing.
 void tls_files_reorder(const struct small_file *certificate, const struct small_file *key,
