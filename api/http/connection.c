@@ -131,6 +131,8 @@ struct connection *connections_open(struct connections *connections, int fd,
     connection->request.client = &connection->client.address;
     connection->resume.run = resume;
     connection->hangup.fd = client->wire;
+    if (client->relay != NULL)
+        relay_report_cut(client->relay, &connection->hangup.cut);
     atomic_init(&connection->since_ns, clock_monotonic_ns());
     pthread_mutex_lock(&connections->lock);
     LIST_INSERT_HEAD(&connections->list, connection, link);

@@ -111,8 +111,14 @@ struct relay *relay_open(struct relays *relays, struct transport transport, bool
     return relay;
 }
 
+void relay_report_cut(struct relay *relay, atomic_bool *cut)
+{
+    relay->tunnel.cut = cut;
+}
+
 void relay_release(struct relay *relay)
 {
+    relay->tunnel.cut = NULL;
     relay->released = true;
     set_deadline(relay);
 }

@@ -3,6 +3,8 @@
 // relay: a tunnel (tunnel.h) that its worker drives. Thread: that worker, for all functions.
 #pragma once
 
+#include <stdatomic.h>
+
 #include "api/http/worker.h"
 #include "edge/clients/admission.h"
 #include "edge/clients/transport.h"
@@ -24,6 +26,9 @@ void relays_free(struct relays *relays);
 // *fd, which the caller owns. Returns NULL, and closes the connection, if descriptors are short.
 // The relay sets *input whenever it has passed something on.
 struct relay *relay_open(struct relays *relays, struct transport transport, bool *input, int *fd);
+// Makes the relay set *cut before it disconnects a client whose certificate is revoked. The flag is
+// borrowed until relay_release.
+void relay_report_cut(struct relay *relay, atomic_bool *cut);
 // Reports that the library has closed its socket, or is about to. Until then, the transport stays
 // open. Afterwards the relay lasts while the client reads the rest.
 void relay_release(struct relay *relay);

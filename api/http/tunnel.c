@@ -34,9 +34,12 @@ static void end_up(struct tunnel *tunnel)
     shutdown(tunnel->fd[TUNNEL_INNER], SHUT_WR);
 }
 
-// The shutdown also notifies the code that watches the client's socket (hangup.h).
+// The shutdown also notifies the code that watches the client's socket (hangup.h). A client
+// whose certificate is revoked has not left, and may still use its locks. Reads errno.
 static void lose_client(struct tunnel *tunnel)
 {
+    if (errno == EKEYREVOKED && tunnel->cut != NULL)
+        atomic_store(tunnel->cut, true);
     tunnel->broken = true;
     release_held(&tunnel->down);
     end_up(tunnel);

@@ -5,6 +5,7 @@
 // its sender. Nothing here blocks or uses a clock.
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,6 +27,7 @@ struct held {
 struct tunnel {
     struct tls *tls;
     int fd[TUNNEL_ENDS];
+    atomic_bool *cut; // that of the wire's struct hangup; NULL: none
     struct held up;   // for the protocol
     struct held down; // for the client
     bool up_ended;    // nothing more goes to the protocol

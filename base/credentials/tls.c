@@ -38,11 +38,16 @@ static const char tls12_priorities[] =
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-AES-256-CBC:"
     "+AES-256-CBC:%SERVER_PRECEDENCE";
 
+static const gnutls_typed_vdata_st client_purpose = {
+    .type = GNUTLS_DT_KEY_PURPOSE_OID,
+    .data = (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_CLIENT};
+
 struct credentials {
     atomic_uint references;
     gnutls_certificate_credentials_t gnutls;
     gnutls_x509_trust_list_t old; // see tls_files_old_authorities; NULL: clients have no authority
-    uint64_t end_s;               // when this side's own certificate expires
+    uint64_t trust; // identifies the content of the clients' authority; 0: there is none
+    uint64_t end_s; // when this side's own certificate expires
     struct tls_expiry expiry;
 };
 
@@ -53,12 +58,14 @@ struct tls_context {
     gnutls_priority_t priorities, tls12_priorities;
     pthread_mutex_t lock; // protects the pointer `credentials`
     struct credentials *credentials;
+    atomic_uint_fast64_t trust; // that of `credentials`, for readers without the lock
 };
 
 struct tls {
     gnutls_session_t session;
-    const struct tls_context *context; // used only during the handshake
+    struct tls_context *context;
     struct credentials *credentials;
+    uint64_t trust; // of the credentials that last checked the client's certificate
     int fd;
     int error;            // errno of the last read or write on fd
     size_t preface;       // bytes received since the last application data
@@ -232,10 +239,12 @@ static enum error take_files(void *argument, const struct small_file files[LOADE
         gnutls_certificate_set_verify_flags(credentials->gnutls,
                                             GNUTLS_VERIFY_DO_NOT_ALLOW_X509_V1_CA_CRT);
         credentials->old = tls_files_old_authorities(&files[AUTHORITY], context->settings.strict);
+        credentials->trust = tls_files_fingerprint(&files[AUTHORITY]);
     }
     pthread_mutex_lock(&context->lock);
     struct credentials *earlier = context->credentials;
     context->credentials = credentials;
+    atomic_store(&context->trust, credentials->trust);
     pthread_mutex_unlock(&context->lock);
     if (earlier != NULL)
         log_write(LOG_INFO, "a new certificate is in use", "file=%s", files[CERTIFICATE].path);
@@ -406,15 +415,47 @@ static void set_up_mutual_tls(struct tls *tls, const struct tls_context *context
 static int check_client(gnutls_session_t session)
 {
     struct tls *tls = gnutls_session_get_ptr(session);
-    gnutls_typed_vdata_st purpose = {.type = GNUTLS_DT_KEY_PURPOSE_OID,
-                                     .data = (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_CLIENT};
+    gnutls_typed_vdata_st purpose = client_purpose;
 
     int code = gnutls_certificate_verify_peers(session, &purpose, 1, &tls->wrong);
     if (code == GNUTLS_E_NO_CERTIFICATE_FOUND)
         return 0;
     if (code == 0 && (tls->wrong & GNUTLS_CERT_SIGNER_NOT_CA) != 0)
-        tls_files_verify_again(tls->credentials->old, session, &purpose, &tls->wrong);
+        tls_files_verify_again(tls->credentials->old, session, purpose, 0, &tls->wrong);
     return code == 0 && tls->wrong == 0 ? 0 : GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR;
+}
+
+// Repeats check_client with other credentials. Dates do not count, or any change to the file would
+// end the connections that have outlived their certificates.
+static bool accepts(const struct credentials *credentials, gnutls_session_t session)
+{
+    unsigned flags = GNUTLS_VERIFY_DISABLE_TIME_CHECKS | GNUTLS_VERIFY_DISABLE_TRUSTED_TIME_CHECKS;
+    unsigned wrong = GNUTLS_CERT_SIGNER_NOT_FOUND;
+    gnutls_x509_trust_list_t list;
+
+    gnutls_certificate_get_trust_list(credentials->gnutls, &list);
+    tls_files_verify_again(list, session, client_purpose,
+                           flags | GNUTLS_VERIFY_DO_NOT_ALLOW_X509_V1_CA_CRT, &wrong);
+    if ((wrong & GNUTLS_CERT_SIGNER_NOT_CA) != 0)
+        tls_files_verify_again(credentials->old, session, client_purpose, flags, &wrong);
+    return wrong == 0;
+}
+
+// Checks a client's certificate once after each change of the authority. Sets errno if it is
+// refused, and all later reads and writes fail too.
+static bool loses_trust(struct tls *tls)
+{
+    size_t length;
+
+    if (tls->trust == atomic_load(&tls->context->trust))
+        return false;
+    struct credentials *newest = acquire(tls->context);
+    bool loses = tls_peer_certificate(tls, &length) != NULL && !accepts(newest, tls->session);
+    tls->trust = newest->trust;
+    release(newest);
+    if (loses)
+        errno = tls->read_error = tls->write_error = EKEYREVOKED;
+    return loses;
 }
 
 // Runs when the version is known, and before the cipher is chosen.
@@ -478,6 +519,7 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
     tls->fd = fd;
     tls->context = context;
     tls->credentials = acquire(context);
+    tls->trust = tls->credentials->trust;
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);
     ASSERT(gnutls_priority_set(tls->session, context->priorities) == 0);
@@ -671,7 +713,7 @@ ssize_t tls_read(struct tls *tls, void *into, size_t size)
         ssize_t got = recv(tls->fd, bytes, room < sizeof bytes ? room : sizeof bytes, 0);
         if (got == 0)
             errno = ECONNRESET;
-        if (got <= 0)
+        if (got <= 0 || loses_trust(tls))
             return -1;
         reader_init(&tls->ahead, bytes, (size_t)got);
         size_t done = decrypt(tls, into, size);
@@ -704,6 +746,8 @@ ssize_t tls_write(struct tls *tls, const void *data, size_t length)
     size_t done = 0;
 
     ASSERT(length >= tls->owed);
+    if (loses_trust(tls))
+        return -1;
     while (flush(tls)) {
         done += tls->owed;
         tls->owed = 0;

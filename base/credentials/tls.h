@@ -59,7 +59,8 @@ struct tls_expiry tls_context_expiry(struct tls_context *context);
 void tls_context_free(struct tls_context *context);
 
 // `host` is the name that was dialled, borrowed until tls_free, or NULL for an accepted connection.
-// Returns NULL if `context` is NULL. `fd` must be non-blocking, and the caller keeps owning it.
+// Returns NULL if `context` is NULL. `fd` must be non-blocking, and the caller keeps owning it. The
+// context must outlive all reads and writes.
 struct tls *tls_new(struct tls_context *context, int fd, const char *host);
 void tls_free(struct tls *tls);
 // Returns the other side's certificate in DER, borrowed until tls_free, or NULL if it presented
@@ -88,7 +89,8 @@ enum tls_fault tls_fault(const struct tls *tls);
 bool tls_is_modern(const struct tls *tls);
 // Like recv and send on the descriptor. If errno is EPROTO, tls_problem describes the error.
 // ECONNRESET from a read may be a close without close_notify, after which the other side may still
-// read.
+// read. EKEYREVOKED means that the authority's file has changed, and does not accept the client's
+// certificate.
 //
 // A read needs a buffer of at least TLS_READ_LEAST bytes. It makes one system call, and leaves
 // nothing behind that poll would miss. After a write that did not take everything, the next one

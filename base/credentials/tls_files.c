@@ -2,6 +2,7 @@
 // See the header.
 #include "base/credentials/tls_files.h"
 
+#include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/pkcs12.h>
 #include <gnutls/x509.h>
@@ -296,6 +297,14 @@ void tls_files_reorder(const struct small_file *certificate, const struct small_
     chain_deinit(&found);
 }
 
+uint64_t tls_files_fingerprint(const struct small_file *file)
+{
+    uint64_t hash[4];
+
+    ASSERT(gnutls_hash_fast(GNUTLS_DIG_SHA256, file->bytes, file->length, hash) == 0);
+    return hash[0];
+}
+
 // ---- Authorities without basicConstraints ------------------------------------------------------
 
 static bool is_old_authority(gnutls_x509_crt_t certificate)
@@ -323,7 +332,7 @@ gnutls_x509_trust_list_t tls_files_old_authorities(const struct small_file *auth
 }
 
 void tls_files_verify_again(gnutls_x509_trust_list_t list, gnutls_session_t session,
-                            gnutls_typed_vdata_st *purpose, unsigned *faults)
+                            gnutls_typed_vdata_st purpose, unsigned flags, unsigned *faults)
 {
     unsigned count = 0, status = 0;
     const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
@@ -335,7 +344,8 @@ void tls_files_verify_again(gnutls_x509_trust_list_t list, gnutls_session_t sess
         parsed = gnutls_x509_crt_import(chain[i], &sent[i], GNUTLS_X509_FMT_DER) == 0;
     }
     if (parsed &&
-        gnutls_x509_trust_list_verify_crt2(list, chain, count, purpose, 1, 0, &status, NULL) == 0 &&
+        gnutls_x509_trust_list_verify_crt2(list, chain, count, &purpose, 1, flags, &status, NULL) ==
+            0 &&
         (status & GNUTLS_CERT_SIGNER_NOT_FOUND) == 0)
         *faults = status;
     for (unsigned i = 0; i < CHAIN_MAX; i++)

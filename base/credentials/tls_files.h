@@ -25,11 +25,14 @@ void tls_files_reorder(const struct small_file *certificate, const struct small_
                        struct buffer *chain);
 // Returns whether a file that has been read consists of certificates in PEM.
 bool tls_files_has_chain(const struct small_file *file);
+// Returns a number that changes with the content of a file that has been read.
+uint64_t tls_files_fingerprint(const struct small_file *file);
 
 // Returns the certificates of the file that may sign others even without basicConstraints: those of
 // version 1, those with keyCertSign and, unless `strict`, one that is alone in the file. Any other
 // may be the self-signed certificate of a client. Ownership: gnutls_x509_trust_list_deinit.
 gnutls_x509_trust_list_t tls_files_old_authorities(const struct small_file *authority, bool strict);
 // If the other side's chain leads to a certificate of `list`, replaces *faults with its faults.
+// `flags` are gnutls_certificate_verify_flags.
 void tls_files_verify_again(gnutls_x509_trust_list_t list, gnutls_session_t session,
-                            gnutls_typed_vdata_st *purpose, unsigned *faults);
+                            gnutls_typed_vdata_st purpose, unsigned flags, unsigned *faults);

@@ -9,6 +9,8 @@ import pytest
 from harness import certificates
 from harness.client import Client
 from harness.needs import need
+from harness.pace import patience
+from harness.wait import wait_until
 
 # What each self-signed certificate has. `keytool -genkeypair` makes the kind `client`.
 KINDS = {'client': '', 'other': '', 'leaf': 'basicConstraints=CA:FALSE', 'signer': 'keyUsage=keyCertSign,digitalSignature',
@@ -71,3 +73,36 @@ def test_certificate_of_a_client_is_no_authority(start, files, tmp_path, trusted
     node = start('--tls-certificate', files.parent / 'node/node.pem', '--tls-key', files.parent / 'node/node.key',
                  '--tls-authority', tmp_path / 'trusted.pem', *options)
     assert {file.stem for file in files.glob('*.pem') if is_admitted(node, file)} == {*trusted, *signed}
+
+
+def test_open_connections_follow_the_same_rules_when_the_file_changes(start, files, tmp_path):
+    """`client` stops being an authority, because it is not alone in the file."""
+    file, clients = tmp_path / 'trusted.pem', {}
+
+    def trust(*kinds):
+        (tmp_path / 'draft').write_text(''.join((files / f'{kind}.pem').read_text() for kind in kinds))
+        return (tmp_path / 'draft').rename(file)
+
+    def is_served(connection):
+        try:
+            connection.request('GET', '/v1/whoami')
+            return b'CN=' in connection.getresponse().read()
+        except (OSError, http.client.HTTPException):
+            return False
+
+    node = start('--tls-certificate', files.parent / 'node/node.pem', '--tls-key', files.parent / 'node/node.key', '--tls-authority', trust('client'))
+    for kinds, new in (['client'], ['client', 'by-client']), (KINDS, ['by-signer', 'by-version1']):
+        if clients:
+            trust(*kinds)
+            assert node.wait_line('a new certificate is in use')
+        for name in new:
+            context = certificates.offering(files.parent / 'node')
+            context.load_cert_chain(files / f'{name}.pem', files / f'{name}.key')
+            clients[name] = http.client.HTTPSConnection('127.0.0.1', node.port, timeout=patience(20), context=context)
+            assert is_served(clients[name])
+            clients[name].auto_open = 0
+    trust('client', 'version1')
+    wait_until(lambda: node.log().count('a new certificate is in use') == 2, 20, 'the node reads the file', node.log)
+    assert {name for name, client in clients.items() if is_served(client)} == {'client', 'by-version1'}
+    for client in clients.values():
+        client.close()
