@@ -193,9 +193,11 @@ enum error zk_identity_authenticate(struct zk_identity *identity, struct view *v
                              : authenticate_token(identity, view, &token, credential, name_length);
 }
 
-enum error zk_identity_log_in(struct zk_identity *identity, struct view *view, const char *name)
+enum error zk_identity_log_in(struct zk_identity *identity, struct view *view,
+                              const struct login_result *login)
 {
-    identity->login = memory_format(LOGIN_SASL "%s", name);
+    identity->login = memory_format(LOGIN_SASL "%s", login->name);
+    identity->used_password = login->mechanism == LOGIN_DIGEST;
     return zk_identity_renew(identity, view);
 }
 
@@ -210,8 +212,16 @@ enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
     return find_user(identity, view);
 }
 
+uint64_t zk_identity_generation(const struct zookeeper_settings *settings)
+{
+    return root_token_generation(settings->access_mode->root) + sasl_generation(settings->sasl);
+}
+
 bool zk_identity_is_outdated(const struct zk_identity *identity)
 {
+    if (identity->used_password &&
+        !sasl_has_password(identity->settings->sasl, identity->login + strlen(LOGIN_SASL)))
+        return true;
     return identity->principal.requester.kind == REQUESTER_ROOT &&
            identity->root_generation !=
                root_token_generation(identity->settings->access_mode->root);

@@ -25,6 +25,7 @@ struct zk_identity {
     bool closed;              // the node requires a token from this client
     struct buffer digests;    // as in struct requester, for all credentials that are not tokens
     char *login;              // "sasl:NAME"; owned; NULL: the client has not logged in
+    bool used_password;       // for `login`
     // Of a certificate that identifies the client, as in struct client_address; NULL: none.
     const char *subject, *java_subject;
 };
@@ -40,11 +41,15 @@ void zk_identity_deinit(struct zk_identity *identity);
 enum error zk_identity_authenticate(struct zk_identity *identity, struct view *view,
                                     const char *credential, size_t length);
 // Adds a name that SASL has proven. Requires that there is none yet. Errors: as zk_identity_renew.
-enum error zk_identity_log_in(struct zk_identity *identity, struct view *view, const char *name);
+enum error zk_identity_log_in(struct zk_identity *identity, struct view *view,
+                              const struct login_result *login);
 // Applies the five rules, at first and after users or tokens have changed. Errors: UNAUTHENTICATED
 // if the client's token or user is gone; CORRUPT, IO.
 enum error zk_identity_renew(struct zk_identity *identity, struct view *view);
-// Returns whether the client authenticated as root before the operator's root token changed.
+// Returns a number that grows when the operator's root token or passwords change.
+uint64_t zk_identity_generation(const struct zookeeper_settings *settings);
+// Returns whether the operator has replaced the root token that the client presented, or removed
+// its name from the passwords. A changed password does not count, so that passwords can be rotated.
 bool zk_identity_is_outdated(const struct zk_identity *identity);
 bool zk_identity_reads(const struct zk_identity *identity, const char *path, size_t length);
 bool zk_identity_is_anonymous(const struct zk_identity *identity);

@@ -64,7 +64,7 @@ static enum zk_progress conclude(struct zk_client *client, const struct zk_call 
         reply(client, call, ZK_OK, &result->answer);
         return ZK_CONTINUES;
     case LOGIN_PROVEN:
-        if (zk_identity_log_in(&client->identity, view, result->name) != ERROR_OK ||
+        if (zk_identity_log_in(&client->identity, view, result) != ERROR_OK ||
             !zk_join_count(client))
             break;
         reply(client, call, ZK_OK, &result->answer);

@@ -17,7 +17,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "edge/access/access_mode.h"
 #include "edge/clients/admission.h"
 #include "edge/monitor.h"
 #include "edge/hub/session_changes.h"
@@ -77,12 +76,12 @@ struct zk_worker {
     struct deadlines deadlines;
     uint64_t last_id;
     uint64_t next_tick_ns;
-    uint64_t access_zxid;     // the clients' identities reflect access changes up to here
-    uint32_t format;          // and this format
-    uint64_t root_generation; // and this root token
-    uint64_t noted;           // there is new work once `service->answered` exceeds this
-    bool behind;              // the newest view was ahead of `service->answered`
-    bool checks;              // check users and tokens even without a request
+    uint64_t access_zxid; // the clients' identities reflect access changes up to here
+    uint32_t format;      // and this format
+    uint64_t generation;  // and this zk_identity_generation
+    uint64_t noted;       // there is new work once `service->answered` exceeds this
+    bool behind;          // the newest view was ahead of `service->answered`
+    bool checks;          // check users and tokens even without a request
     bool ends;
     uint64_t ends_ns;    // when a stop closes the remaining clients; 0: not stopping
     uint8_t *received;   // buffer of RECEIVED_MAX bytes
@@ -488,23 +487,18 @@ static bool has_lost_user(const struct zk_client *client)
     return !client->is_anonymous && zk_identity_is_anonymous(&client->identity);
 }
 
-static uint64_t root_generation(const struct zk_worker *worker)
-{
-    return root_token_generation(worker->service->settings.access_mode->root);
-}
-
-// After users or tokens change, closes clients whose token or user is gone before they get more
+// After users or credentials change, closes clients whose own are gone before they get more
 // events. A new format can make certificates count.
 static void renew_identities(struct zk_worker *worker, struct view *view)
 {
     const struct state_position *position = view_position(view);
-    uint64_t generation = root_generation(worker);
+    uint64_t generation = zk_identity_generation(&worker->service->settings);
     struct zk_client *client;
 
     if (worker->access_zxid == position->access_zxid && worker->format == position->format &&
-        worker->root_generation == generation)
+        worker->generation == generation)
         return;
-    worker->root_generation = generation;
+    worker->generation = generation;
     worker->access_zxid = position->access_zxid;
     worker->format = position->format;
     LIST_FOREACH (client, &worker->clients, link) {
@@ -577,7 +571,7 @@ static bool has_new_changes(const struct zk_worker *worker)
 static bool has_current_identities(const struct zk_worker *worker)
 {
     return (atomic_load(&worker->service->access_zxid) <= worker->access_zxid &&
-            worker->root_generation == root_generation(worker)) ||
+            worker->generation == zk_identity_generation(&worker->service->settings)) ||
            atomic_load(&worker->service->live) == NULL;
 }
 

@@ -149,7 +149,7 @@ def test_file_is_read_again_and_an_unusable_one_changes_nothing(start, tmp_path)
     write(file, b'eve:4\n')
     assert node.wait_line('new SASL passwords are in use')
     assert_cannot_log_in(node.port, Identity('ann', '1'))
-    assert names_of(ann) == {'sasl:ann'}
+    assert ann.ended()
     write(file, b'')
     assert node.wait_line('the new SASL passwords cannot be used.*it is empty')
     assert names_of(Login(node.port, Identity('eve', '4')).finish()) == {'sasl:eve'}

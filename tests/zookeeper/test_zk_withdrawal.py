@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A withdrawn credential stops at the next request on a kept connection, in every protocol."""
+import http.client
 import itertools
 import json
 import ssl
+import time
 
 import pytest
 
-from harness import http2
+from harness import certificates, http2
 from harness.client import Client, Response, connection_to, expect
 from harness.closed import root_token
 from harness.cluster import Cluster
@@ -14,12 +16,13 @@ from harness.node import IN_FORMAT, Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, GET, SET, Raw, integer, put, text, watch
-from harness.zookeeper.secured import DIGEST, Site
+from harness.zookeeper.secured import DIGEST, KERBEROS, Site, make_key_store
 
-from .logins import NO_AUTH, Login
+from .logins import NO_AUTH, Login, names_of
 
 GRANTS = {'/t': 'write'}
 HTTP = 'HTTP/1.1', 'HTTP/2'
+CLOSED = ConnectionError, ssl.SSLError, http.client.HTTPException
 numbers = itertools.count(1)
 
 
@@ -30,7 +33,12 @@ def site(module_path):
         made.root_file = module_path / 'root-token'
         made.root_file.touch(0o600)
         made.root_file.write_text(new_token())
-        made.closed = [*made.options(DIGEST, client_auth='want'), '--access', 'closed', '--http2', 'prefer']
+        made.stores = {'certificate': made.web.key_store, 'self-signed certificate': self_signed(made.certificates, 'own')}
+        made.trusted = made.directory / 'trusted.pem'
+        made.trusted.write_text(''.join((made.certificates / name).read_text() for name in ('authority.pem', 'own.pem')))
+        made.originals = {file: file.read_text() for file in (made.trusted, made.passwords)}
+        options = [made.trusted if each == made.web.authority else each for each in made.options(DIGEST, client_auth='want')]
+        made.closed = [*options, '--access', 'closed', '--http2', 'prefer']
         yield made
 
 
@@ -43,6 +51,30 @@ def daemon(module_path, site):
     server.stop()
 
 
+@pytest.fixture(autouse=True)
+def original_files(daemon, site):
+    yield
+    for file, content in site.originals.items():
+        if file.read_text() != content:
+            load(daemon, file, content)
+
+
+def self_signed(directory, name, dates='expiration_days = 2'):
+    (directory / 'template').write_text(f'cn = web\ntls_www_client\nsigning_key\n{dates}\n')
+    certificates.certtool(directory, '--generate-privkey', '--ecc', '--outfile', f'{name}.key')
+    certificates.certtool(directory, '--generate-self-signed', '--load-privkey', f'{name}.key', '--template', 'template', '--outfile', f'{name}.pem')
+    return make_key_store(directory, name)
+
+
+def load(node, file, content, message=' in use'):
+    """Replaces a file, and waits until the node has taken or refused it."""
+    before, draft = node.log().count(message), file.with_name('draft')
+    draft.touch(0o600)
+    draft.write_text(content)
+    draft.rename(file)
+    wait_until(lambda: node.log().count(message) > before, 20, 'the node reads the file', node.log, 0.001)
+
+
 def new_token():
     return f'abcdefghijklmnopqrstuvwxyz-{next(numbers):08}'
 
@@ -53,10 +85,10 @@ def put_user(root, name, **fields):
     return reply
 
 
-def context(site, certified, protocol='HTTP/1.1'):
+def context(site, certified, protocol='HTTP/1.1', store=None):
     made = ssl.create_default_context(cafile=site.web.authority)
     if certified:
-        made.load_cert_chain(site.web.key_store)
+        made.load_cert_chain(store or site.web.key_store)
     if protocol in HTTP:
         made.set_alpn_protocols(['h2' if protocol == 'HTTP/2' else 'http/1.1'])
     return made
@@ -68,7 +100,7 @@ class Http:
     def __init__(self, port, tls, protocol='HTTP/1.1', headers=None):
         self.headers = headers or {}
         self.connection = (http2.LibraryConnection if protocol == 'HTTP/2' else connection_to)('127.0.0.1', port, patience(20), tls, '')
-        self.url = '/v1/znodes/t'
+        self.url, self.may_close = '/v1/znodes/t', False
 
     def close(self):
         self.connection.close()
@@ -88,10 +120,15 @@ class Http:
             self.url += f'?token={int(expect(self.ask("POST", self.url + "?ttl=60s", b""), 200).body)}'
 
     def may(self, action):
-        if action == 'stream':
-            status = self.begin('GET', '/v1/watch/t').status
-        else:
-            status = (self.ask('GET', self.url) if action == 'read' else self.ask('PUT', self.url, b'')).status
+        try:
+            if action == 'stream':
+                status = self.begin('GET', '/v1/watch/t').status
+            else:
+                status = (self.ask('GET', self.url) if action == 'read' else self.ask('PUT', self.url, b'')).status
+        except CLOSED:
+            if self.may_close:
+                return False
+            raise
         assert status in (200, 401, 403)
         return status == 200
 
@@ -111,7 +148,7 @@ class ZooKeeper:
             expect(self.root.put('/t'), 200)
         try:  # an event would come before the reply
             error = (self.raw.ask(SET, put('/t', b'')) if action == 'write' else self.raw.ask(GET, watch('/t', False))).error
-        except (ConnectionError, ssl.SSLError):
+        except CLOSED:
             return False
         assert error in (0, NO_AUTH)
         return error == 0
@@ -122,7 +159,7 @@ class Holder:
 
     def __init__(self, daemon, site, kind, ttl_s=600):
         self.daemon, self.site, self.root, self.kind = daemon, site, daemon.root, kind
-        self.name, self.token = 'holder', new_token()
+        self.name, self.token, self.store = 'holder', new_token(), site.stores.get(kind)
         self.fields = {'certificate': 'CN=web', 'logins': ['sasl:ann']}
         for name in 'holder', 'other', 'anonymous':
             self.root.request('DELETE', f'/v1/users/{name}')
@@ -140,10 +177,10 @@ class Holder:
         maker.close()
 
     def connect(self, protocol):
-        port, tls = self.daemon.port, context(self.site, self.kind == 'certificate', protocol)
+        port, tls = self.daemon.port, context(self.site, bool(self.store), protocol, self.store)
         if protocol == 'ZooKeeper':
             return ZooKeeper(self.connect_zookeeper(port, tls), self.root)
-        client = Http(port, tls, protocol, {} if self.kind == 'certificate' else {'Authorization': f'Bearer {self.token}'})
+        client = Http(port, tls, protocol, {} if self.store else {'Authorization': f'Bearer {self.token}'})
         if self.kind == 'cookie':
             cookie = expect(client.ask('POST', '/v1/login'), 204).headers['Set-Cookie'].partition(';')[0]
             client.headers = {'Cookie': cookie, 'Origin': f'https://127.0.0.1:{port}', 'Sec-Fetch-Site': 'same-origin'}
@@ -155,7 +192,7 @@ class Holder:
         raw = Raw(port)
         raw.socket = tls.wrap_socket(raw.socket, server_hostname='127.0.0.1')
         assert raw.hello()
-        if self.kind != 'certificate':
+        if not self.store:
             assert raw.ask(AUTH, integer(0) + text('digest') + text(f'{self.name}:{self.token}')).error == 0
         return raw
 
@@ -184,9 +221,14 @@ class Holder:
         wait_until(lambda: len(self.root.request('GET', '/v1/tokens?user=holder').json['tokens']) == 1, 30, 'the token expires')
 
     def replace_file(self):
-        before = self.daemon.log().count('a new root token is in use')
-        self.site.root_file.write_text(new_token())
-        wait_until(lambda: self.daemon.log().count('a new root token is in use') > before, 20, 'the node reads the file', self.daemon.log, 0.001)
+        load(self.daemon, self.site.root_file, new_token())
+
+    def distrust(self):
+        other = 'own.pem' if self.kind == 'certificate' else 'authority.pem'
+        load(self.daemon, self.site.trusted, (self.site.certificates / other).read_text())
+
+    def remove_name(self):
+        load(self.daemon, self.site.passwords, 'bob:1\n')
 
 
 ALL = (*HTTP, 'ZooKeeper')
@@ -195,8 +237,9 @@ TABLE = {  # the protocols of each credential, and the ways to withdraw it
     'cookie': (HTTP, 'delete_token delete_user empty_grants'),
     'token of a token': (ALL, 'delete_token delete_maker expire delete_user empty_grants'),
     'token of a certificate': (ALL, 'remove move'),
-    'certificate': (ALL, 'remove move delete_user empty_grants'),
-    'login': (['ZooKeeper'], 'remove move delete_user empty_grants'),
+    'certificate': (ALL, 'remove move delete_user empty_grants distrust'),
+    'self-signed certificate': (ALL, 'remove distrust'),
+    'login': (['ZooKeeper'], 'remove move delete_user empty_grants remove_name'),
     'root token': (ALL, 'replace_file'),
 }
 
@@ -209,10 +252,62 @@ def test_withdrawn_credential_stops_at_the_next_request(daemon, site, kind, way)
     assert all(client.may('write') for client in clients.values())
     for (_, action), client in clients.items():
         client.prepare(action)
+        client.may_close = way == 'distrust'
     getattr(holder, way)()
     assert [key for key, client in clients.items() if client.may(key[1])] == []
     for client in clients.values():
         client.close()
+
+
+def test_streams_of_a_distrusted_certificate_end_but_its_locks_wait_for_their_timeout(daemon, site):
+    """The holders may still be working, so they must not count as clients that have left."""
+    holder = Holder(daemon, site, 'certificate')
+    clients = [holder.connect(protocol) for protocol in HTTP * 2]
+    streams = [client.begin('POST', '/v1/locks/t/cut?shared&timeout=60s', b'') for client in clients[:2]]
+    streams += [client.begin('GET', '/v1/watch/t') for client in clients[2:]]
+    assert [stream.status for stream in streams] == [200] * 4
+    holder.distrust()
+    expect(daemon.root.put('/t', b'unseen'), 200)
+    for stream in streams:
+        limit = time.monotonic() + patience(10)
+        with pytest.raises(CLOSED):
+            while time.monotonic() < limit:
+                assert b'unseen' not in stream.read1()
+    for client in clients:
+        client.close()
+    expect(daemon.root.put('/t'), 200)  # a release would come before this write
+    assert daemon.root.stat('/t/cut')['numChildren'] == 2
+
+
+def test_changed_or_broken_files_disconnect_no_client_that_they_do_not_remove(daemon, site):
+    daemon.expected_errors = True
+    end = int(time.time() + patience(3))
+    site.stores['expiring'] = self_signed(site.certificates, 'brief', time.strftime('expiration_date = "%F %T UTC"', time.gmtime(end)))
+    trusted = site.trusted.read_text() + (site.certificates / 'brief.pem').read_text()
+    load(daemon, site.trusted, trusted)
+    holder, clients = Holder(daemon, site, 'certificate'), []
+    for holder.kind in 'expiring', 'certificate', 'self-signed certificate', 'token', 'login':
+        holder.store = site.stores.get(holder.kind)
+        clients += [holder.connect(protocol) for protocol in (['ZooKeeper'] if holder.kind == 'login' else ALL)]
+    assert all(client.may('write') for client in clients)
+    for file, content in (site.trusted, trusted[:-100]), (site.passwords, ''):
+        load(daemon, file, content, 'the earlier ones stay')
+        assert all(client.may('write') for client in clients)
+    wait_until(lambda: time.time() > end + 1, 30, 'the certificate expires')
+    for file, content in (site.trusted, trusted + '\n'), (site.passwords, 'ann:rotated\n'):
+        load(daemon, file, content)
+        assert all(client.may('write') for client in clients)
+    for client in clients:
+        client.close()
+
+
+def test_kerberos_login_outlives_a_password_of_the_same_name(start, tmp_path):
+    with Site(tmp_path / 'site') as own:
+        node = start(*own.options(DIGEST, KERBEROS, remove=['realm']))
+        by_ticket, by_password = (Login(node.port, each).finish() for each in (own.principal('ann'), Site.password('ann')))
+        assert names_of(by_ticket) == names_of(by_password) == {'sasl:ann'}
+        load(node, own.passwords, '# none\n')
+        assert by_password.ended() and names_of(by_ticket) == {'sasl:ann'}
 
 
 @pytest.mark.parametrize('protocol', HTTP)

@@ -4,6 +4,7 @@
 #include "zookeeper/sasl/passwords.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +32,7 @@ struct table {
 struct passwords {
     pthread_mutex_t lock;
     struct table table;
+    atomic_uint_fast64_t generation;
 };
 
 struct passwords *passwords_new(void)
@@ -175,10 +177,16 @@ enum error passwords_take(struct passwords *passwords, const struct small_file *
     pthread_mutex_lock(&passwords->lock);
     struct table before = passwords->table;
     passwords->table = table;
+    atomic_fetch_add(&passwords->generation, 1);
     pthread_mutex_unlock(&passwords->lock);
     announce(&table, file->path, before.text != NULL);
     table_deinit(&before);
     return ERROR_OK;
+}
+
+uint64_t passwords_generation(const struct passwords *passwords)
+{
+    return atomic_load(&passwords->generation);
 }
 
 char *passwords_find(struct passwords *passwords, const char *name)

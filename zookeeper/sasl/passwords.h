@@ -3,6 +3,8 @@
 // lines that begin with # are skipped. No message contains any part of a line. Thread: any.
 #pragma once
 
+#include <stdint.h>
+
 #include "base/credentials/loader.h"
 
 struct passwords;
@@ -12,6 +14,8 @@ struct passwords *passwords_new(void);
 // a message.
 enum error passwords_take(struct passwords *passwords, const struct small_file *file,
                           struct failure *failure);
+// Returns how many files were taken.
+uint64_t passwords_generation(const struct passwords *passwords);
 // Returns a copy of the name's password, or NULL. Ownership: passwords_forget.
 char *passwords_find(struct passwords *passwords, const char *name);
 // Overwrites and frees a copy. NULL is allowed.

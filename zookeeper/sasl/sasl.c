@@ -199,6 +199,11 @@ bool sasl_has_password(struct sasl *sasl, const char *name)
     return has;
 }
 
+uint64_t sasl_generation(const struct sasl *sasl)
+{
+    return sasl->passwords != NULL ? passwords_generation(sasl->passwords) : 0;
+}
+
 // Any realm may be a trusted one, so Kerberos can prove every name that has one.
 bool sasl_may_prove(struct sasl *sasl, const char *name, size_t length)
 {

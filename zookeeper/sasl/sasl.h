@@ -3,6 +3,8 @@
 // DIGEST-MD5, and MIT's GSSAPI does Kerberos. Neither is called unless its file is given.
 #pragma once
 
+#include <stdint.h>
+
 #include "base/credentials/loader.h"
 
 // The strings are borrowed until sasl_close.
@@ -22,6 +24,8 @@ enum error sasl_open(const struct sasl_settings *settings, struct loader *loader
 // Returns whether any mechanism is enabled.
 bool sasl_is_enabled(const struct sasl *sasl);
 bool sasl_has_password(struct sasl *sasl, const char *name);
+// Returns a number that grows whenever new passwords are in use.
+uint64_t sasl_generation(const struct sasl *sasl);
 // Returns whether some client could log in with this name, as far as the settings and files show.
 bool sasl_may_prove(struct sasl *sasl, const char *name, size_t length);
 // Does not wait for a file that hangs. Requires that all logins were freed. NULL is allowed.
