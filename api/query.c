@@ -380,8 +380,9 @@ static enum error parse_item(struct query *query, const char *item, size_t lengt
     unsigned index;
 
     enum error error = decode(item, name_length, "name", scratch, problem);
-    if (error == ERROR_OK)
-        error = find_parameter(query, scratch, allowed, &index, problem);
+    if (error != ERROR_OK || strcmp((const char *)scratch->data, "_") == 0)
+        return error;
+    error = find_parameter(query, scratch, allowed, &index, problem);
     if (error != ERROR_OK)
         return error;
     struct buffer *text = buffer_for(query, parameters[index].kind);

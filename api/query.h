@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses query parameters, whose types are defined in one table. Unknown, repeated and malformed
 // parameters are refused, so that a typo is never ignored. Only `path` may be repeated.
+// `_`, which libraries such as jQuery add against caches, is skipped and leaves no trace.
 #pragma once
 
 #include <stdbool.h>
