@@ -90,18 +90,31 @@ static enum error find_resource(struct request *request, const char *method,
     return error;
 }
 
-static enum error check_body(const struct request *request, const char *method,
-                             struct problem *problem)
+enum error dispatch_allow_body(const struct request *request, struct problem *problem)
+{
+    if (request->route->body)
+        return ERROR_OK;
+    return problem_set(
+        problem, ERROR_BAD_REQUEST,
+        "%s takes no body here; put its arguments in the URL, for example ?version=3",
+        method_name(request->method));
+}
+
+// Returns whether a forgotten body would erase data. On other routes, an empty body keeps the label
+// or address, or is refused because it is not JSON.
+static bool replaces_value(const struct request *request)
+{
+    return request->method == METHOD_PUT && strncmp(request->route->pattern, "/v1/znodes", 10) == 0;
+}
+
+static enum error check_body(const struct request *request, struct problem *problem)
 {
     const char *text = request->headers.value[HEADER_CONTENT_LENGTH];
     const char *type = request->headers.value[HEADER_CONTENT_TYPE];
     uint64_t length = text != NULL ? strtoull(text, NULL, 10) : 0;
-    bool chunked = request->has_body && text == NULL;
 
-    if (!request->route->body && (chunked || length > 0))
-        return problem_set(
-            problem, ERROR_BAD_REQUEST,
-            "%s takes no body here; put its arguments in the URL, for example ?version=3", method);
+    if (length > 0 && dispatch_allow_body(request, problem) != ERROR_OK)
+        return problem->error;
     if (type != NULL && strncasecmp(type, "multipart/form-data", 19) == 0)
         return problem_set(problem, ERROR_BAD_HEADER,
                            "the body is a form (multipart/form-data), as curl -F sends it; send "
@@ -111,10 +124,11 @@ static enum error check_body(const struct request *request, const char *method,
                            "the body has %" PRIu64 " bytes, the limit is %" PRIu32
                            " (--max-body-bytes)%s",
                            length, request_body_max(request), request_body_advice(request));
-    if (request->route->body && !request->has_body && request->method == METHOD_PUT)
+    if (!request->has_body && replaces_value(request))
         return problem_set(problem, ERROR_LENGTH_REQUIRED,
                            "the PUT has neither Content-Length nor Transfer-Encoding; to send an "
-                           "empty body, use Content-Length: 0");
+                           "empty body, use Content-Length: 0, or in Java "
+                           "BodyPublishers.ofInputStream(InputStream::nullInputStream)");
     return ERROR_OK;
 }
 
@@ -155,7 +169,7 @@ static enum error check_head(struct request *request, const char *method, struct
         error = guard_credential(&request->headers, &request->session, problem);
     if (error != ERROR_OK || request->route == NULL)
         return error;
-    error = check_body(request, method, problem);
+    error = check_body(request, problem);
     return error == ERROR_OK ? access_check(request, problem) : error;
 }
 

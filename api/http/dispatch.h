@@ -10,6 +10,9 @@
 // request (ambiguous framing, for example): the reply is then set, and the body must not be read.
 // Otherwise the caller reads the body, and discards it if a reply is already set.
 bool dispatch_head(struct request *request, const char *method, const char *http_version);
+// Call it before you accept bytes of the body. The head does not show whether a body in chunks has
+// any, and proxies send an empty one that way. Errors: BAD_REQUEST if the route takes no body.
+enum error dispatch_allow_body(const struct request *request, struct problem *problem);
 // Keeps the request's session alive, if it has one. Call it as soon as the body is complete,
 // because dispatch_run may be delayed.
 void dispatch_touch_session(struct request *request);

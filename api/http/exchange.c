@@ -33,7 +33,8 @@ bool exchange_take_body(struct request *request, const void *data, size_t length
 {
     struct problem problem = {0};
 
-    if (request_append_body(request, data, length, &problem) == ERROR_OK)
+    if (dispatch_allow_body(request, &problem) == ERROR_OK &&
+        request_append_body(request, data, length, &problem) == ERROR_OK)
         return true;
     buffer_deinit(&request->body);
     request_hold(request, 0);
