@@ -82,7 +82,7 @@ static void list_fields(struct h2_stream *stream, struct fields *fields)
     put_number(fields, ":status", (uint64_t)reply->status);
     put(fields, "Date", date_of(stream->connection->h2));
     reply_head_all((struct reply_head){put, fields}, &shape, request);
-    if (reply->stream == NULL && !reply->endless && reply->status != 204)
+    if (reply->stream == NULL && !reply->endless && reply->status != 204 && reply->status != 304)
         put_number(fields, "Content-Length", stream->length);
     for (size_t i = 0, at = 0; i < fields->count; at += fields->list[i++].valuelen)
         fields->list[i].value = fields->values->data + at;

@@ -240,15 +240,17 @@ bool reply_head_is_usual(const struct request *request)
            origin_of(request) == ORIGIN_UNNAMED && atomic_load(&request->service->node) != 0;
 }
 
+// A 304 has the length 0, although RFC 9110 wants none or that of the omitted body. libmicrohttpd
+// can leave the header out only by closing the connection. Go's proxy passes it on to HTTP/2, where
+// Go's client would expect that many bytes.
 struct reply_shape reply_shape_of(const struct request *request)
 {
     const struct reply *reply = &request->reply;
     const struct target *parts = &request->parts;
-    bool no_body = reply->content_type == NULL && reply->status != 304;
     size_t length = reply->fixed != NULL ? reply->fixed_length : reply->body.length;
 
     return (struct reply_shape){
-        .length = no_body ? 0 : length,
+        .length = reply->content_type != NULL ? length : 0,
         .content_type = reply->content_type,
         .etag = reply->etag[0] != '\0',
         .curlew_stat = reply->curlew_stat[0] != '\0',

@@ -55,6 +55,8 @@ def header_list(headers):
 def essence(reply):
     """Returns all of a reply that does not change from one request to the next."""
     request_id, headers = reply.headers['X-Request-Id'].encode(), header_list(reply.headers)
+    if reply.status == 304:  # only HTTP/1.1 has this header
+        headers = [pair for pair in headers if pair != ('content-length', '0')]
     if reply.status >= 400:  # a problem contains the id, whose length varies
         headers = [(name, int(value) - len(request_id) if name == 'content-length' else value) for name, value in headers]
     return reply.status, headers, reply.body.replace(request_id, b'')
