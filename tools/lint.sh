@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 [ $# -eq 0 ] || { echo 'Usage: tools/lint.sh' >&2; exit 64; }
 
-linters=(clang-tidy shellcheck flake8 mypy tsc eslint)
+linters=(clang-tidy shellcheck flake8 mypy tsc eslint gofmt go-vet javac)
 python=/usr/bin/python3
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -25,6 +25,8 @@ files_for() {
     mypy) sed -n '/^tests\//d; /^bench\//d; /^tools\//d; /\.py$/p' ;;
     tsc) sed -n '/^tests\//d; /\.m\?js$/p' ;;
     eslint) sed -n '/^console\//d; /\.m\?js$/p' ;;
+    gofmt | go-vet) sed -n '/\.go$/p' ;;
+    javac) sed -n '/^examples\/.*\.java$/p; /^tests\/examples\/.*\.java$/p' ;; # the others need ZooKeeper's or Curator's libraries
     esac <"$scratch/files"
 }
 
@@ -45,6 +47,9 @@ run_linter() {
     tsc) printf 'tools/lint/%s.json\n' tsconfig strict | xargs -n 1 tsc --pretty false --project |
         sed -E 's/^([^ (]+)\(([0-9]+),([0-9]+)\)/\1:\2:\3/' ;;
     eslint) NODE_PATH=/usr/share/nodejs xargs -d '\n' eslint --no-eslintrc --config tools/lint/eslint.json --format unix ;;
+    gofmt) xargs -d '\n' gofmt -l | sed 's/$/:1: not formatted; run gofmt -w/' ;;
+    go-vet) xargs -d '\n' -n 1 go vet ;; # each file is a program
+    javac) xargs -d '\n' javac -Xlint:all -Werror -d "$scratch/classes" ;;
     esac
 }
 

@@ -57,11 +57,12 @@ def why_no_docker():
 INSTALLED = {
     **{name: (name, functools.partial(program, name)) for name in ('caddy', 'clickhouse-server', 'curl', 'fish', 'haproxy', 'jq', 'nginx', 'zsh')},
     **{name: (package, functools.partial(program, name)) for name, package in {
-        'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'java': 'default-jre-headless', 'mkfs.btrfs': 'btrfs-progs', 'node': 'nodejs',
+        'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'go': 'golang-go', 'javac': 'default-jdk-headless',
+        'java': 'default-jre-headless', 'mkfs.btrfs': 'btrfs-progs', 'node': 'nodejs',
         'mkfs.exfat': 'exfatprogs', 'mount.exfat-fuse': 'exfat-fuse', 'tsc': 'node-typescript', 'uwsgi_python3': 'uwsgi-plugin-python3',
         'kadmin.local': 'krb5-admin-server', 'kdb5_util': 'krb5-kdc', 'krb5kdc': 'krb5-kdc', 'promtool': 'prometheus', 'pybuild': 'dh-python'}.items()},
     **{name: (package, functools.partial(importlib.util.find_spec, name)) for name, package in {
-        'aiohttp': 'python3-aiohttp', 'gevent': 'python3-gevent', 'gunicorn': 'python3-gunicorn',
+        'aiohttp': 'python3-aiohttp', 'gevent': 'python3-gevent', 'gunicorn': 'python3-gunicorn', 'h2': 'python3-h2', 'httpx': 'python3-httpx',
         'kazoo.tests': 'python3-kazoo', 'patroni': 'patroni', 'puresasl': 'python3-pure-sasl', 'tooz': 'python3-tooz'}.items()},
     **{name: (package, functools.partial(glob.glob, file)) for name, package, file in (
         ('cli_mt', 'zookeeper-bin', '/usr/lib/zookeeper/bin/cli_mt'),
