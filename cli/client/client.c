@@ -21,6 +21,7 @@ enum {
     SLACK_MS = 1000,     // added to that time to get the reply timeout
     SHORT_MIN_MS = 1000, // limits for an attempt of client_hasten
     SHORT_MAX_MS = 10000,
+    ROUND_TRIPS = 4, // a new connection with TLS needs as many for its first reply
     FENCE_MAX = 512,
     PAUSE_MS = 100,       // between two rounds over all nodes
     LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
@@ -61,6 +62,18 @@ void client_hasten(const struct client *client, struct request *request)
 
     request->short_ms = part_ms > SHORT_MIN_MS ? part_ms : SHORT_MIN_MS;
     request->haste_ms = client->is_direct ? 0 : 6 * part_ms;
+}
+
+// The first renewal has no short attempts, because it shows how long one takes.
+void client_plan_renewal(struct client *client, struct request *request, unsigned timeout_ms)
+{
+    unsigned least_ms = timeout_ms / 50 > PAUSE_MS ? timeout_ms / 50 : PAUSE_MS;
+
+    client->options.show_requests = false;
+    client->options.retry_connect = true;
+    client->options.wait_ms = timeout_ms / 3;
+    client->options.node_ms = request->haste_ms = timeout_ms / 6;
+    request->short_ms = client->has_sent ? least_ms + ROUND_TRIPS * client->took_ms : 0;
 }
 
 bool request_changes(const struct request *request)
@@ -518,8 +531,10 @@ static bool send_until_known(struct client *client, const struct request *reques
         renewed |= renews;
     }
     take_cause(&causes, reply);
+    client->has_sent = true;
     if (round != ROUND_SETTLED)
         return false;
+    client->took_ms = reply->took_ms;
     // Without a stored outcome, the retry of a delete cannot tell whether an earlier attempt has
     // done it. Nodes store no outcomes for a user without any write permission.
     client->in_doubt &= (client->key[0] == '\0' || is_about_access(request)) &&

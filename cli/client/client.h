@@ -35,6 +35,8 @@ struct client {
     char key[KEY_MAX]; // Idempotency-Key of the last request; "": none
     uint64_t haste_ns; // the request's short attempts must end by this time
     enum fence fence;
+    bool has_sent;                // any request
+    unsigned took_ms;             // of the last reply with an outcome; see struct reply
     atomic_bool is_direct;        // the reply with the cluster's id showed no proxy
     bool in_doubt;                // the last change may have been applied, but no node confirmed it
     atomic_bool in_outage;        // the caller retries: one round over the nodes, unless `in_doubt`
@@ -59,4 +61,7 @@ void client_next_node(struct client *client);
 // If the only address may be a proxy, gives the request up to five short attempts before the last
 // one. The request must be safe to repeat, and its reply must usually begin immediately.
 void client_hasten(const struct client *client, struct request *request);
+// Sets the limits of the client and of a request that renews an entry with this timeout. They leave
+// time for other nodes if one hangs (rule 7 of docs/clients.md).
+void client_plan_renewal(struct client *client, struct request *request, unsigned timeout_ms);
 bool request_changes(const struct request *request);

@@ -145,18 +145,11 @@ static char **make_environment(const struct buffer *variables)
 
 // ---- Deadlines ----------------------------------------------------------------------------------
 
-// Returns the proof age at which the command is killed. That is before the timeout, because a
-// process takes time to die.
-static uint64_t kill_age_ns(const struct run *run)
-{
-    return run->timeout_ns / 8 * 7;
-}
-
 // Returns how long a guard may sleep before its next check.
 static struct timespec until_next_check(const struct run *run)
 {
     uint64_t age = lock_entry_proof_age_ns(run->entry), left = CHECK_INTERVAL_MS * MS_NS;
-    const uint64_t deadlines[] = {run->timeout_ns / 4 * 3, kill_age_ns(run)};
+    const uint64_t deadlines[] = {run->timeout_ns / 4 * 3, HOLDER_LEASE(run->timeout_ns)};
 
     for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++) {
         if (age < deadlines[i] && deadlines[i] - age < left)
@@ -189,7 +182,7 @@ static _Noreturn void exec_child(const struct guarded *guarded, const struct run
     // Wait for both guards, then check the lock again: this program may have been stopped or killed
     // since the fork. Only tests/cluster/test_lock_command.py hits that, by chance.
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
-        lock_entry_proof_age_ns(run->entry) >= kill_age_ns(run))
+        lock_entry_proof_age_ns(run->entry) >= HOLDER_LEASE(run->timeout_ns))
         raise(SIGKILL);
     guarded_exec(guarded->command, environment, mask);
 }
@@ -261,7 +254,7 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
             alone_ns = now;
             take_over(run);
         }
-        if (lock_entry_proof_age_ns(run->entry) >= kill_age_ns(run) ||
+        if (lock_entry_proof_age_ns(run->entry) >= HOLDER_LEASE(run->timeout_ns) ||
             (alone_ns != 0 && now - alone_ns >= kill_delay_ns)) {
             atomic_store(run->cut, true);
             descendants_signal(&run->descendants, SIGKILL);
@@ -359,7 +352,7 @@ static void guard(struct run *run)
     if (run->warned_ns == 0)
         return;
     bool within_delay = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
-    if (age >= kill_age_ns(run) || (!within_delay && (lost || run->ended_ns != 0)))
+    if (age >= HOLDER_LEASE(run->timeout_ns) || (!within_delay && (lost || run->ended_ns != 0)))
         descendants_signal(&run->descendants, SIGKILL);
 }
 

@@ -118,10 +118,13 @@ static void take_token(struct holder *holder, uint64_t token)
         holder->stray = token;
         drop_streams(holder);
     } else {
-        holder->stray = holder->token;
+        if (holder->token != 0)
+            holder->stray = holder->token;
         holder->token = token;
         holder->renew_ms = HOLDER_NEVER;
     }
+    if (holder->stray == holder->token) // the cluster has lost its data, and counts again
+        holder->stray = 0;
     if (holder->stray != 0)
         cancel(holder, holder->stray);
 }
@@ -304,9 +307,13 @@ static void keep_renewing(struct holder *holder, uint64_t now_ms)
     const struct holder_rules *rules = &holder->rules;
     // Without a stream, a waiting client would never learn that it holds the lock.
     bool deaf = holder->state < HOLDER_GRANTED && now_ms >= holder->heard_ms + NO_STREAM_MS;
+    // The guards have ended the command, so a renewal would only delay the next client.
+    bool late = holder->state == HOLDER_HELD && !rules->member &&
+                now_ms >= holder->proven_ms + HOLDER_LEASE(rules->timeout_ms);
     bool ttl_suffices = now_ms + rules->timeout_ms < holder->ttl_ms + rules->keep_ms;
 
-    if (holder->token == 0 || deaf || holder->requests[HOLDER_RENEWAL].work != HOLDER_IDLE ||
+    if (holder->token == 0 || deaf || late ||
+        holder->requests[HOLDER_RENEWAL].work != HOLDER_IDLE ||
         !is_due(holder, holder->renew_ms, now_ms))
         return;
     start(holder, HOLDER_RENEWAL, ttl_suffices ? HOLDER_CHECK : HOLDER_RENEW, holder->token,
@@ -348,7 +355,8 @@ void holder_step(struct holder *holder, struct holder_event event, uint64_t now_
     holder->wake_ms = HOLDER_NEVER;
     if (holder->state == HOLDER_WAITING && is_due(holder, holder->rules.until_ms, now_ms))
         holder->state = HOLDER_TAKEN;
-    if (holder->stray != 0 && holder->requests[HOLDER_REMOVAL].work == HOLDER_IDLE) {
+    if (holder->stray != 0 && holder->token != 0 &&
+        holder->requests[HOLDER_REMOVAL].work == HOLDER_IDLE) {
         start(holder, HOLDER_REMOVAL, HOLDER_REMOVE, holder->stray, now_ms);
         holder->stray = 0;
     }

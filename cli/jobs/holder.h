@@ -7,7 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HOLDER_NEVER UINT64_MAX
+#define HOLDER_NEVER          UINT64_MAX
+// The age of a proof at which the command is killed. A process needs some time to die.
+#define HOLDER_LEASE(timeout) ((timeout) / 8 * 7)
 
 // Indexes of holder.requests. Those below HOLDER_RENEWAL are streams or the poll.
 enum { HOLDER_RENEWAL = 9, HOLDER_REMOVAL, HOLDER_REQUESTS };
@@ -75,7 +77,7 @@ struct holder_event {
     uint64_t pause_ms;
 };
 
-// Starts zeroed, except for `rules` and `node`.
+// Starts zeroed, except for `rules`, `node` and `stray`.
 struct holder {
     struct holder_rules rules;
 
@@ -94,7 +96,7 @@ struct holder {
     uint64_t heard_ms, granted_ms;
     unsigned stream_node; // where a stream has gone last
     uint64_t ttl_ms;      // the ttl of a kept lock has last started after this time
-    uint64_t stray;       // the token of a second entry, which must be removed; 0: none
+    uint64_t stray;       // the token of a second or earlier entry, which must be removed; 0: none
     bool streamless;      // no stream can hold this entry
     bool renewed;         // the ttl may have been restarted
     bool missed_grant;    // an earlier entry has ended between its grant and its first renewal

@@ -25,10 +25,6 @@ enum {
     POLL_MS = 30000,
     RETURN_MS = 2500,    // longest pause of an agent whose entry may still exist
     LEAVE_NODE_MS = 900, // for one node to remove a waiting entry: a signal leaves little time
-    RENEWAL_PART = 3,    // a renewal gets this part of the timeout,
-    NODE_PART = 6,       // one node this part,
-    SHORT_PART = 50,     // and with one address, the shortest attempts this part
-    ROUND_TRIPS = 4,     // a new connection with TLS needs as many for its first reply
 };
 #define MS_NS 1000000ull
 
@@ -62,8 +58,6 @@ struct entry {
     bool passive;         // only renewals keep the entry; nodes of 0.3.0 and earlier refuse that
     bool entered;         // a node has accepted an entry
     bool in_doubt;        // a request without a reply may have created the entry
-    bool has_renewed;     // or has tried to
-    unsigned slack_ms;    // what the last renewal adds to the limit of a short attempt
     uint64_t undenied_ms; // when a stream has last ended without 401 or 403
     uint64_t since;       // for the next poll
     uint64_t asking_ms;   // since when no request for the first entry has had a result
@@ -138,6 +132,15 @@ static void post(struct sender *sender, enum holder_event_kind kind)
     step(sender->entry,
          (struct holder_event){kind, sender->index, sender->client.at,
                                strtoull(sender->reply.zxid, NULL, 10), sender->pause_ms});
+}
+
+// Begins the target of the next request. The caller appends the query.
+static struct buffer *aim(struct sender *sender)
+{
+    const struct lock_entry_spec *spec = sender->entry->spec;
+
+    target_path(&sender->target, spec->member ? "/v1/groups" : "/v1/locks", spec->path);
+    return &sender->target;
 }
 
 // Sends the request to sender->target. Other threads run in the meantime.
@@ -216,7 +219,7 @@ static bool send_entry(struct sender *sender, struct request *request)
 {
     const struct entry *entry = sender->entry;
     const struct lock_entry_spec *spec = entry->spec;
-    struct buffer *target = &sender->target;
+    struct buffer *target = aim(sender);
 
     if (spec->keep_ms != 0) {
         target_duration(target, "?ttl", spec->keep_ms);
@@ -348,7 +351,7 @@ static enum holder_event_kind poll_lock(struct sender *sender)
 {
     struct entry *entry = sender->entry;
 
-    buffer_printf(&sender->target, "?raw&wait=%dms&since=%" PRIu64, POLL_MS,
+    buffer_printf(aim(sender), "?raw&wait=%dms&since=%" PRIu64, POLL_MS,
                   entry->since != 0 ? entry->since : entry->holder.token);
     if (send_request(sender, &(struct request){.method = "GET", .silence_ms = POLL_MS * 3 / 2}))
         entry->since = strtoull(sender->reply.zxid, NULL, 10);
@@ -357,17 +360,20 @@ static enum holder_event_kind poll_lock(struct sender *sender)
     return sender->reply.status == 200 ? HOLDER_DONE : HOLDER_UNKNOWN;
 }
 
-// Checks the body, because only a node knows whether an entry exists.
+// Checks the body, because only a node knows whether an entry exists. A cluster that has lost its
+// data may have given an old token to another client, so such an entry must have this one's value.
 static enum holder_event_kind ask_about(struct sender *sender, struct request *request,
                                         uint64_t token)
 {
     const struct reply *reply = &sender->reply;
+    bool is_old = token != sender->entry->holder.token;
 
-    buffer_printf(&sender->target, "?token=%" PRIu64, token);
+    buffer_printf(aim(sender), "?token=%" PRIu64, token);
     bool done = send_request(sender, request);
     struct json_object *shown = json_read(reply->body.data, reply->body.length);
-    done &=
-        strcmp(request->method, "DELETE") == 0 || (uint64_t)json_number(shown, "token") == token;
+    if (strcmp(request->method, "DELETE") != 0)
+        done &= (uint64_t)json_number(shown, "token") == token &&
+                (!is_old || strcmp(json_text(shown, "value"), sender->entry->spec->value) == 0);
     json_object_put(shown);
     enum error error = problem_error(reply);
     if (error == ERROR_LOCK_LOST || error == ERROR_SESSION_EXPIRED || error == ERROR_NO_NODE)
@@ -377,24 +383,12 @@ static enum holder_event_kind ask_about(struct sender *sender, struct request *r
 
 static enum holder_event_kind renew(struct sender *sender, const struct holder_request *work)
 {
-    struct entry *entry = sender->entry;
-    struct client_options *options = &sender->client.options;
-    unsigned timeout_ms = (unsigned)holder_timeout_ms(&entry->holder);
-    unsigned least_ms = timeout_ms / SHORT_PART > PAUSE_MS ? timeout_ms / SHORT_PART : PAUSE_MS;
     struct request request = {.method = work->work == HOLDER_RENEW ? "PUT" : "GET",
-                              .body = work->work == HOLDER_RENEW ? "" : NULL,
-                              .haste_ms = timeout_ms / NODE_PART,
-                              .short_ms = entry->has_renewed ? least_ms + entry->slack_ms : 0};
+                              .body = work->work == HOLDER_RENEW ? "" : NULL};
 
-    options->show_requests = false;
-    options->retry_connect = true;
-    options->wait_ms = timeout_ms / RENEWAL_PART;
-    options->node_ms = timeout_ms / NODE_PART;
-    enum holder_event_kind result = ask_about(sender, &request, work->token);
-    entry->has_renewed = true;
-    if (result == HOLDER_DONE)
-        entry->slack_ms = ROUND_TRIPS * sender->reply.took_ms;
-    return result;
+    client_plan_renewal(&sender->client, &request,
+                        (unsigned)holder_timeout_ms(&sender->entry->holder));
+    return ask_about(sender, &request, work->token);
 }
 
 static enum holder_event_kind remove_entry(struct sender *sender, uint64_t token)
@@ -402,6 +396,9 @@ static enum holder_event_kind remove_entry(struct sender *sender, uint64_t token
     struct request request = {.method = "DELETE"};
 
     sender->client.in_outage = false;
+    if (token != sender->entry->holder.token &&
+        ask_about(sender, &(struct request){.method = "GET"}, token) != HOLDER_DONE)
+        return HOLDER_UNKNOWN;
     if (sender->entry->holder.state < HOLDER_HELD) {
         sender->client.options.node_ms = request.haste_ms = LEAVE_NODE_MS;
         request.short_ms = LEAVE_NODE_MS / 4;
@@ -416,7 +413,6 @@ static enum holder_event_kind remove_entry(struct sender *sender, uint64_t token
 static enum holder_event_kind carry_out(struct sender *sender, const struct holder_request work)
 {
     const struct entry *entry = sender->entry;
-    const struct lock_entry_spec *spec = entry->spec;
 
     sender->client.options = entry->call->client.options;
     sender->client.options.stop = &sender->stop;
@@ -424,11 +420,10 @@ static enum holder_event_kind carry_out(struct sender *sender, const struct hold
     sender->client.is_direct = entry->call->client.is_direct;
     sender->client.at = entry->holder.node;
     sender->pause_ms = PAUSE_MS;
-    target_path(&sender->target, spec->member ? "/v1/groups" : "/v1/locks", spec->path);
     if (work.cancelled)
         return HOLDER_UNKNOWN;
     if (work.work == HOLDER_ENTER)
-        return spec->keep_ms != 0 ? take_kept(sender) : follow_stream(sender, work.began_ms);
+        return entry->spec->keep_ms != 0 ? take_kept(sender) : follow_stream(sender, work.began_ms);
     if (work.work == HOLDER_POLL)
         return poll_lock(sender);
     return work.work == HOLDER_REMOVE ? remove_entry(sender, work.token) : renew(sender, &work);
@@ -493,7 +488,8 @@ struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_sp
                              .keep_ms = (uint64_t)spec->keep_ms,
                              .nodes = call->settings.node_count,
                              .member = spec->member},
-                   .node = call->client.at},
+                   .node = call->client.at,
+                   .stray = spec->former},
         .key = {random_u64(), random_u64()},
         .waits = spec->until_ns > clock_monotonic_ns(),
         .passive = !spec->member, // a member stays while its process is suspended

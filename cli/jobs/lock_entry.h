@@ -25,6 +25,7 @@ struct lock_entry_spec {
     int64_t timeout_ms; // how long the entry survives without contact
     uint64_t until_ns;  // when to stop waiting for the lock; UINT64_MAX: never
     int64_t slots;      // size of a semaphore; LOCK_ENTRY_ALONE: an ordinary lock
+    uint64_t former;    // the token of an earlier entry that may still exist, and is then removed
     bool shared;
     // The lock stays taken this long, even after lock_entry_leave; 0: off. Must be at least twice
     // the timeout. Such a "kept" lock never waits, and is requested only in the first half of this

@@ -236,6 +236,7 @@ static int run_once(struct lock *lock)
     if (state == HOLDER_HELD) {
         int status =
             guarded_run(&lock->guarded, entry, lock->spec.timeout_ms, &lock->waited, &lock->before);
+        lock->spec.former = entry->state == HOLDER_HELD ? entry->token : 0;
         release(lock, entry, status != GUARDED_LOST && status != GUARDED_DISMISSED);
         return status;
     }

@@ -18,8 +18,8 @@ def shut(*sockets):
 class Relay:
     """`requests` holds the bytes that clients sent, one item per connection."""
 
-    def __init__(self, port):
-        self.port, self.requests, self.sockets = port, [], []
+    def __init__(self, port, host='127.0.0.1'):
+        self.host, self.port, self.requests, self.sockets = host, port, [], []
         self.down = False  # close each new connection without an answer
         self.loses_answers = False  # close the connection instead of forwarding an answer
         self.refuses = None  # the next request with this prefix gets the status `refusal`
@@ -42,7 +42,7 @@ class Relay:
             if self.down:
                 client.close()
                 continue
-            node = socket.create_connection(('127.0.0.1', self.port))
+            node = socket.create_connection((self.host, self.port))
             self.sockets += [client, node]
             threading.Thread(target=self._ask, args=(client, node), daemon=True).start()
             threading.Thread(target=self._pass, args=(node, client), daemon=True).start()

@@ -241,6 +241,34 @@ def test_an_election_that_has_queued_outlasts_an_outage(node, tmp_path):
     assert process.returncode == 0
 
 
+@pytest.mark.parametrize('wiped', [False, True], ids=['restarted', 'wiped'])
+def test_an_election_removes_its_old_entry_after_an_outage_but_no_other(node, tmp_path, wiped):
+    """An empty cluster gives the old token to its first entry."""
+    node.start()
+    curlew = Curlew(node.listen, home=tmp_path)
+    with contextlib.closing(Relay(node.port, node.host)) as relay:
+        process = Curlew(relay.url, home=tmp_path).start(
+            'elect', '-t', f'{leisure(2000):.0f}ms', '/leader', '--', 'sh', '-c', 'echo $CURLEW_FENCE; read line')
+        old = int(process.stdout.readline())
+        relay.down = True
+        node.kill()
+        assert any(b'ending the command' in line for line in process.stderr)
+        if wiped:
+            node.directory = tmp_path / 'empty'
+        node.start()
+        if wiped:
+            assert int(curlew('api', 'POST', '/v1/locks/leader?ttl=10m', 'other')) == old
+        relay.requests.clear()
+        relay.down = False
+        if wiped:
+            wait_until(lambda: b''.join(relay.requests).count(b'PUT /v1/locks') >= 2, what='two renewals of the new entry')
+            curlew('api', 'DELETE', f'/v1/locks/leader?token={old}')
+        else:
+            wait_until(lambda: curlew.run('api', 'PUT', f'/v1/locks/leader?token={old}', '').returncode != 0, what='the removal')
+        assert int(process.stdout.readline()) > old
+        process.communicate(b'\n')
+
+
 def test_an_election_does_not_wait_at_a_terminal_or_beyond_wait(node, tmp_path):
     curlew = Curlew(node.listen, home=tmp_path)
     assert at_terminal(curlew.environ, 'elect', '/leader', 'true')[0] == 125

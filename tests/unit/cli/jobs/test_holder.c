@@ -219,6 +219,16 @@ static void only_confirmed_renewals_are_proofs(void **state)
     assert_int_equal(count_streams(), 0);
 }
 
+static void holder_that_was_suspended_beyond_its_lease_renews_no_more(void **state)
+{
+    (void)state;
+    hold();
+    now_ms += HOLDER_LEASE(TIMEOUT_MS);
+    tell(HOLDER_HEARD, 0);
+    pass(60000);
+    assert_int_equal(wanted(HOLDER_RENEWAL), HOLDER_IDLE);
+}
+
 static void waiter_with_a_long_timeout_renews_as_for_ten_seconds(void **state)
 {
     (void)state;
@@ -482,6 +492,7 @@ int main(void)
         cmocka_unit_test(broken_stream_is_repeated_at_the_next_node),
         cmocka_unit_test(lease_begins_with_a_renewal_that_was_sent_after_the_grant),
         cmocka_unit_test(only_confirmed_renewals_are_proofs),
+        cmocka_unit_test(holder_that_was_suspended_beyond_its_lease_renews_no_more),
         cmocka_unit_test(waiter_with_a_long_timeout_renews_as_for_ten_seconds),
         cmocka_unit_test(waiter_without_a_stream_lets_its_entry_expire),
         cmocka_unit_test(member_renews_only_without_heartbeats),
