@@ -58,6 +58,8 @@ void denied_write(const struct denied *denied, struct json_writer *json)
 {
     const char *at = (const char *)denied->paths.data;
 
+    if (denied->withheld)
+        json_member_boolean(json, "withheld", true);
     if (denied->count == 0)
         return;
     json_key(json, "denied");

@@ -15,6 +15,7 @@ struct denied {
     struct buffer paths; // each ends with a NUL
     uint32_t count;
     uint32_t searched; // znodes
+    bool withheld;     // a former access list hides a change; its path may be secret
 };
 
 void denied_deinit(struct denied *denied);
@@ -35,5 +36,5 @@ enum error denied_search(struct denied *denied, const struct principal *principa
 // that the user's grants cover).
 enum error denied_search_anywhere(struct denied *denied, const struct principal *principal,
                                   struct view *view);
-// Writes the member "denied", unless it is empty.
+// Writes the member "denied", unless it is empty, and "withheld" if it is true.
 void denied_write(const struct denied *denied, struct json_writer *json);

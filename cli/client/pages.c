@@ -33,8 +33,12 @@ void pages_warn_denied(const char *path)
 
 void pages_report_denied(struct json_object *reply)
 {
+    static bool has_warned;
     struct json_object *paths = json_member(reply, "denied");
 
+    if (json_flag(reply, "withheld") && !has_warned)
+        notify("left out changes that an earlier access list hides from you");
+    has_warned |= json_flag(reply, "withheld");
     for (size_t i = 0; i < json_length(paths); i++)
         pages_warn_denied(json_object_get_string(json_object_array_get_idx(paths, i)));
 }

@@ -330,11 +330,13 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
 {
     const struct agent_options *options = &agent->options;
     bool exists = reply->status == 200, few = exists && count_lines(&reply->body) < options->least;
-    bool empty_group = options->group && reply->body.length == 0;
+    bool empty_group = options->group && reply->body.length == 0, denied = reply->denied[0] != '\0';
 
-    if (reply->denied[0] != '\0' && !agent->lacks_denied)
+    if (denied && !agent->lacks_denied)
         notify("left out members of %s: access to them was denied", brief(options->path).text);
-    agent->lacks_denied = reply->denied[0] != '\0';
+    agent->lacks_denied = denied;
+    if (denied && empty_group)
+        return; // the group is not empty, so the last list stays
     if (agent->is_parent)
         report_lack(agent, LACKS_OWN_VALUE);
     else if (!exists || few)

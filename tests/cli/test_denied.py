@@ -81,7 +81,32 @@ def test_a_lock_or_group_with_a_hidden_entry_does_not_look_free(start, tmp_path)
         assert (ended.returncode, ended.stderr) == (77, WARNING.format(entry))
     assert site.curlew.run('unlock', '/locks').returncode == 77
     assert first_warning(site.curlew, 'watch', '--group', '/groups') == WARNING.format(entry)
-    assert 'left out members of /groups' in first_warning(site.curlew, 'watch', '--group', '/groups', '--into', tmp_path / 'members')
+
+
+def test_a_group_whose_members_are_all_hidden_does_not_empty_the_file(start, tmp_path):
+    site, file = make_site(start(), tmp_path, None), tmp_path / 'members'
+    enter(site.api, 'groups', '/web')
+    hide(site.api, '/web/' + site.api.children('/web')[0])
+    file.write_text('old\n')
+    with site.curlew.start('watch', '--group', '/web', '--into', file, '--', 'cat', file) as process:
+        try:
+            assert b'left out members of /web' in process.stderr.readline()
+            enter(site.api, 'groups', '/web')
+            assert process.stdout.readline() == b'me\n'
+        finally:
+            process.kill()
+        assert b'no members' not in process.stderr.read()
+
+
+def test_the_log_says_that_an_earlier_list_hides_changes(start, tmp_path):
+    site = make_site(start('--access', 'closed'), tmp_path, {'/': 'write'})
+    assert 'left out' not in site.curlew.run('log', '/app').stderr
+    hide(site.api, '/app/svc')
+    site.api.put('/app/svc/secret', 'x')
+    assert 'earlier access list' not in site.curlew.run('log', '/app').stderr
+    expect(site.api.delete('/app/svc', recursive=True), 204)
+    ended = site.curlew.run('log', '/app')
+    assert ended.stderr.count('left out changes that an earlier access list hides') == 1 and b'secret' not in ended.stdout
 
 
 @pytest.mark.parametrize('options', [[], ['--delete']])

@@ -56,12 +56,19 @@ bool history_is_shown(const struct request *request, const struct history_change
 bool history_admits(struct denied *denied, const struct request *request, struct view *view,
                     const struct history_change *change)
 {
+    const struct principal *principal = &request->auth.principal;
+
     if (history_is_shown(request, change))
         return true;
-    if (!change->hidden && path_is_within(change->path, change->path_length, request_path(request),
-                                          request->path_length))
-        denied_note(denied, &request->auth.principal, view, request->path_length, change->path,
+    if (!path_is_within(change->path, change->path_length, request_path(request),
+                        request->path_length))
+        return false;
+    if (!change->hidden)
+        denied_note(denied, principal, view, request->path_length, change->path,
                     change->path_length);
+    if (!denied->withheld)
+        denied->withheld = visible_hiding_length(principal, view, request->path_length,
+                                                 change->path, change->path_length) == 0;
     return false;
 }
 
