@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "storage/view/access.h"
 
-#define LOCK_OUT "give their certificate or login to a user without grants"
+#define LOCK_OUT "give their certificate or login to a user with the grant /=none"
 
 static const char *const of_login_user = "login-user";
 
