@@ -484,15 +484,14 @@ enum error access_check(struct request *request, struct problem *problem)
 }
 
 // Reads are checked again in the view that they use, and writes when they are executed. Execution
-// does not look for the user of a certificate, which can change while the connection lasts. A watch
-// sends its status before it has a view.
+// does not look for the user of a certificate, which can change while the connection lasts.
 bool access_is_settled(const struct request *request)
 {
     enum need needs = request->route->needs;
 
     if (request->postponed)
         return false;
-    if (needs == NEEDS_NOTHING || (needs == NEEDS_READ && request->route->kind != KIND_WATCH))
+    if (needs == NEEDS_NOTHING || needs == NEEDS_READ)
         return true;
     return !(request->auth.silent && request->auth.subject != NULL) &&
            (needs == NEEDS_WRITE || principal_of(request)->requester.kind == REQUESTER_OPEN);

@@ -122,7 +122,11 @@ class Http:
     def may(self, action):
         try:
             if action == 'stream':
-                status = self.begin('GET', '/v1/watch/t').status
+                reply = self.begin('GET', '/v1/watch/t', Accept='application/x-ndjson')
+                status = reply.status
+                if status == 200:  # a kept connection gets its refusal as the first event
+                    first = json.loads(reply.read1().partition(b'\n')[0])
+                    status = first['status'] if first['event'] == 'problem' else 200
             else:
                 status = (self.ask('GET', self.url) if action == 'read' else self.ask('PUT', self.url, b'')).status
         except CLOSED:
@@ -246,7 +250,7 @@ TABLE = {  # the protocols of each credential, and the ways to withdraw it
 
 @pytest.mark.parametrize('kind, way', [(kind, way) for kind, (_, ways) in TABLE.items() for way in ways.split()])
 def test_withdrawn_credential_stops_at_the_next_request(daemon, site, kind, way):
-    holder = Holder(daemon, site, kind, ttl_s=patience(1) if way == 'expire' else 600)
+    holder = Holder(daemon, site, kind, ttl_s=patience(3) if way == 'expire' else 600)
     clients = {(protocol, action): holder.connect(protocol) for action in ('write', 'renewal', 'read', 'stream')
                for protocol in TABLE[kind][0] if protocol in HTTP or action != 'renewal'}
     assert all(client.may('write') for client in clients.values())
@@ -293,7 +297,9 @@ def test_changed_or_broken_files_disconnect_no_client_that_they_do_not_remove(da
     for file, content in (site.trusted, trusted[:-100]), (site.passwords, ''):
         load(daemon, file, content, 'the earlier ones stay')
         assert all(client.may('write') for client in clients)
-    wait_until(lambda: time.time() > end + 1, 30, 'the certificate expires')
+    while time.time() <= end + 1:  # until the certificate has expired; idle sessions would expire too
+        assert all(client.may('read') for client in clients)
+        time.sleep(0.2)
     for file, content in (site.trusted, trusted + '\n'), (site.passwords, 'ann:rotated\n'):
         load(daemon, file, content)
         assert all(client.may('write') for client in clients)
