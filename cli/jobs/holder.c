@@ -78,6 +78,7 @@ static void enter_again(struct holder *holder, uint64_t at_ms)
     holder->state = HOLDER_ASKING;
     holder->key++;
     holder->token = 0;
+    holder->streamless = false;
     holder->open_ms = at_ms;
 }
 

@@ -167,6 +167,20 @@ def test_a_lease_begins_with_a_confirmed_renewal(connect, network, api, top):
 
 
 @with_command
+def test_a_client_enters_again_if_a_new_stream_finds_its_unconfirmed_entry_gone(connect, network, api, top):
+    client = connect(timeout=NEVER_S)
+    unconfirmed = network.inject(renewal, times=math.inf, delay=True)
+    waiter = client.start('lock', top)
+    unconfirmed.wait_hit()
+    old, = entries(api, top)
+    with network.down():
+        expect(api.request('DELETE', f'/v1/locks{top}?token={old}'), 204)
+    wait_until(lambda: any(request.status == 204 for request in network.seen(locking)), what='the next stream')
+    unconfirmed.release()
+    assert waiter.result().fence() > old
+
+
+@with_command
 def test_the_first_renewal_passes_a_node_that_hangs_behind_the_only_address(connect, network, top):
     """A proxy sends each attempt to any node."""
     held = network.inject(renewal, times=5, delay=True)

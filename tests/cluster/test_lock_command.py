@@ -157,12 +157,14 @@ def test_commands_under_a_lock_never_overlap(make_cluster, tmp_path, seed):
         worker.start()
     troubles = [Trouble(lambda over: hurt_a_process(workers, random.Random(chance.random()), over)),
                 Trouble(lambda over: hurt_the_cluster(cluster, workers, random.Random(chance.random()), over))]
+    limit = time.monotonic() + patience(60 + 5 * ROUNDS)
     for worker in workers:
-        worker.join(patience(60 + 5 * ROUNDS))
-        assert not worker.is_alive(), 'a worker is stuck'
+        worker.join(max(0, limit - time.monotonic()))
+    stuck = {worker.process.pid: children(worker.process.pid) for worker in workers if worker.is_alive()}
     for trouble in troubles:
         trouble.over.set()
         trouble.join()
+    assert not stuck, 'these `curlew` processes, with these children, do not end'
     assert not [worker.left for worker in workers if worker.left], 'a process was orphaned'
     tokens = alone.tokens(tmp_path)
     ends = sum((worker.ends for worker in workers), collections.Counter())

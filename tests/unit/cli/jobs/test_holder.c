@@ -315,6 +315,20 @@ static void entry_that_ends_before_its_first_renewal_gets_one_more_chance(void *
     assert_int_equal(holder.state, HOLDER_LOST);
 }
 
+static void second_chance_has_a_stream_even_if_the_first_entry_had_none(void **state)
+{
+    (void)state;
+    begin(lock_rules);
+    hear(HOLDER_GRANT);
+    tell(HOLDER_UNKNOWN, 0);
+    pass(100);
+    tell(HOLDER_ENDED, 0); // 204 to the repeated request
+    tell(HOLDER_ENDED, HOLDER_RENEWAL);
+    tell(HOLDER_UNKNOWN, 0);
+    pass(100);
+    assert_int_equal(wanted(0), HOLDER_ENTER);
+}
+
 static void holder_removes_a_second_entry_and_polls(void **state)
 {
     (void)state;
@@ -462,14 +476,44 @@ static void pass_any_time(void)
     assert_true(!holder.rules.member || holder.token == 0 || count_streams() >= streams);
 }
 
+static void reach_any_state(void)
+{
+    begin((struct holder_rules){TIMEOUT_MS, HOLDER_NEVER, .nodes = 1 + draw(3),
+                                .member = draw(2) == 0});
+    for (unsigned left = draw(200); left > 0; left--)
+        draw(5) > 0 ? send_any_event() : pass_any_time();
+}
+
+// Answers a request as a healthy cluster with a free lock does.
+static void answer(unsigned index)
+{
+    if (wanted(index) == HOLDER_ENTER) {
+        step(HOLDER_HEARD, index, holder.token != 0 ? holder.token : TOKEN);
+        tell(HOLDER_GRANT, index);
+    } else if (holder.requests[index].work != HOLDER_IDLE) {
+        tell(index < HOLDER_RENEWAL ? HOLDER_UNKNOWN : HOLDER_DONE, index);
+    }
+}
+
+static void after_any_events_a_healthy_cluster_ends_the_wait(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 20000; round++) {
+        reach_any_state();
+        for (int second = 0; second < 60 && holder.state < HOLDER_HELD; second++) {
+            for (unsigned i = 0; i < HOLDER_REQUESTS; i++)
+                answer(i);
+            pass(1000);
+        }
+        assert_true(holder.state >= HOLDER_HELD);
+    }
+}
+
 static void any_events_keep_the_rules_and_leaving_ends(void **state)
 {
     (void)state;
     for (int round = 0; round < 2000; round++) {
-        begin((struct holder_rules){TIMEOUT_MS, HOLDER_NEVER, .nodes = 1 + draw(3),
-                                    .member = draw(2) == 0});
-        for (unsigned left = draw(200); left > 0; left--)
-            draw(5) > 0 ? send_any_event() : pass_any_time();
+        reach_any_state();
         tell(draw(2) == 0 ? HOLDER_LEAVE : HOLDER_ABANDON, 0);
         for (int turn = 0; turn < 3; turn++) {
             for (unsigned i = 0; i < HOLDER_REQUESTS; i++) {
@@ -499,6 +543,7 @@ int main(void)
         cmocka_unit_test(grant_that_is_never_confirmed_is_lost),
         cmocka_unit_test(member_and_waiter_enter_again_with_a_new_key),
         cmocka_unit_test(entry_that_ends_before_its_first_renewal_gets_one_more_chance),
+        cmocka_unit_test(second_chance_has_a_stream_even_if_the_first_entry_had_none),
         cmocka_unit_test(holder_removes_a_second_entry_and_polls),
         cmocka_unit_test(member_continues_with_a_second_entry_and_removes_the_first),
         cmocka_unit_test(refused_stream_does_not_end_a_lease),
@@ -507,6 +552,7 @@ int main(void)
         cmocka_unit_test(leaving_waits_for_the_token_of_a_request_under_way),
         cmocka_unit_test(kept_lock_is_only_checked_and_stays),
         cmocka_unit_test(renewed_kept_lock_is_removed_when_it_would_have_expired),
+        cmocka_unit_test(after_any_events_a_healthy_cluster_ends_the_wait),
         cmocka_unit_test(any_events_keep_the_rules_and_leaving_ends),
     };
 
