@@ -108,7 +108,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step read_step);
 // Sets *changed if a list has hidden or revealed a watched znode since the stream's position, or
 // may have done so. Errors: CORRUPT.
 enum error watch_check_lists(struct watch *watch, struct view *view, bool *changed);
-// Fills in watch->denied anew. A snapshot and later changes add to it. Errors: CORRUPT.
+// Replaces watch->denied. A snapshot and later changes add to it. Errors: CORRUPT.
 enum error watch_search_denied(struct watch *watch, struct view *view);
 // Copies the next range from the worker's shared reading (shared_reading.h), if that is possible.
 // Otherwise call watch_mark before reading the range, and watch_share in the view that has read it.

@@ -226,8 +226,10 @@ static void end_request(struct holder *holder, const struct holder_event *event,
 
     holder->requests[event->index] = (struct holder_request){0};
     if (request.work == HOLDER_REMOVE) {
-        holder->left_behind = request.token == holder->token && event->kind != HOLDER_DONE &&
-                              event->kind != HOLDER_ENDED;
+        if (request.token == holder->token)
+            holder->removal = event->kind == HOLDER_UNKNOWN   ? HOLDER_UNANSWERED
+                              : event->kind == HOLDER_REFUSED ? HOLDER_LEFT_BEHIND
+                                                              : HOLDER_GONE;
     } else if (request.cancelled) {
         return;
     } else if (request.work == HOLDER_POLL) {

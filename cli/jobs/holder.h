@@ -42,6 +42,12 @@ enum holder_work {
     HOLDER_REMOVE, // DELETE
 };
 
+enum holder_removal {
+    HOLDER_GONE,        // the entry is removed, or no removal was sent
+    HOLDER_LEFT_BEHIND, // a node or proxy has refused the removal
+    HOLDER_UNANSWERED,
+};
+
 struct holder_request {
     enum holder_work work;
     bool cancelled; // close it; it stays here until its last event
@@ -90,7 +96,7 @@ struct holder {
     uint64_t proven_ms; // when the last renewal of a held lock was sent that a node has confirmed
     uint64_t wake_ms;   // the next event must come by then
     bool leaving;
-    bool left_behind; // a removal of the entry has failed
+    enum holder_removal removal;
 
     uint64_t open_ms, renew_ms, remove_ms; // when the next request of each kind is due
     uint64_t heard_ms, granted_ms;

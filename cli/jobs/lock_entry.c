@@ -405,7 +405,8 @@ static enum holder_event_kind remove_entry(struct sender *sender, uint64_t token
     } else {
         client_hasten(&sender->client, &request);
     }
-    return ask_about(sender, &request, token);
+    enum holder_event_kind end = ask_about(sender, &request, token);
+    return end == HOLDER_UNKNOWN && !problem_is_temporary(&sender->reply) ? HOLDER_REFUSED : end;
 }
 
 // ---- Threads ------------------------------------------------------------------------------------
@@ -519,7 +520,7 @@ void lock_entry_leave(struct lock_entry *shown, bool reached)
     pthread_mutex_unlock(&entry->lock);
 }
 
-bool lock_entry_free(struct lock_entry *shown)
+enum holder_removal lock_entry_free(struct lock_entry *shown)
 {
     struct entry *entry = CONTAINER_OF(shown, struct entry, shown);
 
@@ -532,8 +533,8 @@ bool lock_entry_free(struct lock_entry *shown)
         buffer_deinit(&at->target);
         buffer_deinit(&at->line);
     }
-    bool removed = !entry->holder.left_behind;
+    enum holder_removal removal = entry->holder.removal;
     munmap(shown->proven_ns, sizeof *shown->proven_ns);
     free(entry);
-    return removed;
+    return removal;
 }

@@ -54,5 +54,5 @@ uint64_t lock_entry_proof_age_ns(const struct lock_entry *entry);
 // Starts to leave. If the cluster is `reached`, the entry is removed; otherwise it expires. A kept
 // lock stays until keep_ms has passed. If it was renewed, leaving waits for that.
 void lock_entry_leave(struct lock_entry *entry, bool reached);
-// Requires that the entry has left. Returns false if its removal has failed.
-bool lock_entry_free(struct lock_entry *entry);
+// Requires that the entry has left. Returns the result of its removal.
+enum holder_removal lock_entry_free(struct lock_entry *entry);

@@ -184,8 +184,7 @@ static enum holder_state wait_for_lock(struct lock *lock, struct lock_entry *ent
 
 // ---- Releasing the lock -------------------------------------------------------------------------
 
-// Returns false if the entry's removal has failed.
-static bool leave_in_time(struct lock *lock, struct lock_entry *entry, bool reached)
+static enum holder_removal leave_in_time(struct lock *lock, struct lock_entry *entry, bool reached)
 {
     lock_entry_leave(entry, reached);
     while (!entry->has_left) {
@@ -198,7 +197,7 @@ static bool leave_in_time(struct lock *lock, struct lock_entry *entry, bool reac
 
 static void release(struct lock *lock, struct lock_entry *entry, bool reached)
 {
-    if (!leave_in_time(lock, entry, reached))
+    if (leave_in_time(lock, entry, reached) != HOLDER_GONE)
         notify("could not release the lock; it expires after %s",
                lock->spec.keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
@@ -240,8 +239,9 @@ static int run_once(struct lock *lock)
         release(lock, entry, status != GUARDED_LOST && status != GUARDED_DISMISSED);
         return status;
     }
-    // If no node removes a waiting entry, its node may also have failed to report the grant.
-    if (leave_in_time(lock, entry, state == HOLDER_TAKEN) && state == HOLDER_TAKEN)
+    // If the removal of a waiting entry gets no answer, a grant may have got lost too.
+    if (leave_in_time(lock, entry, state == HOLDER_TAKEN) != HOLDER_UNANSWERED &&
+        state == HOLDER_TAKEN)
         return NOT_HELD;
     if (state == HOLDER_LOST)
         notify("the lock was lost before the command could start");

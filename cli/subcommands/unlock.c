@@ -40,7 +40,8 @@ static enum status report_absence(struct call *call, const char *path)
     enum status status = who_read(call, "/v1/locks", path, &list);
     bool held = json_length(json_member(list, "held")) > 0;
     if (status == STATUS_DONE && !held && json_member(list, "denied") != NULL)
-        status = complain(STATUS_DENIED, "you may not see who holds %s; nothing was changed", path);
+        status =
+            complain(STATUS_DENIED, "you may not see the holder of %s; nothing was changed", path);
     json_object_put(list);
     if (status != STATUS_DONE)
         return status;

@@ -24,6 +24,7 @@ class Relay:
         self.loses_answers = False  # close the connection instead of forwarding an answer
         self.refuses = None  # the next request with this prefix gets the status `refusal`
         self.refusal = 429
+        self.keeps_refusing = False  # refuse the later ones too
         self.before = {}  # prefix -> function that runs before the next request with that prefix is forwarded
         self.replaces = {}  # bytes in a request -> the bytes that the node gets instead
         self.before_answer = None  # a function that runs before the next answer is forwarded
@@ -63,7 +64,7 @@ class Relay:
                 if kept is not None:
                     refuses = self.refuses
                     if refuses and piece.startswith(refuses):
-                        self.refuses = None
+                        self.refuses = refuses if self.keeps_refusing else None
                         source.sendall(REFUSAL.format(self.refusal).encode())
                         break
                     for begin in [begin for begin in self.before if piece.startswith(begin)]:

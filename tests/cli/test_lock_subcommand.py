@@ -313,6 +313,17 @@ def test_limited_wait_ends_even_if_the_node_hangs(start, tmp_path):
     first.communicate(b'\n')
 
 
+@pytest.mark.parametrize('refusal', [400, 403])
+def test_limited_wait_ends_as_usual_if_a_proxy_refuses_the_removal(curlew, relay, top, tmp_path, refusal):
+    first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
+    assert first.stdout.readline() == b'in\n'
+    relay.refuses, relay.refusal, relay.keeps_refusing = b'DELETE /v1/locks', refusal, True
+    second = Curlew(relay.url, home=tmp_path).start('lock', '-w', '1s', top, 'true')
+    assert second.wait(patience(20)) == 1
+    second.communicate()
+    first.communicate(b'\n')
+
+
 def test_with_o_curlew_does_not_wait_for_background_processes(curlew, top):
     service = int(curlew('lock', '-o', top, '--', 'sh', '-c', 'sleep 60 >/dev/null 2>&1 & echo $!'))
     assert runs(service) and is_free(curlew, top)

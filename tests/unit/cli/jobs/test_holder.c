@@ -396,7 +396,7 @@ static void wait_ends_only_if_a_node_has_said_that_others_come_first(void **stat
     assert_int_equal(holder.state, HOLDER_TAKEN);
     tell(HOLDER_LEAVE, 0);
     tell(HOLDER_UNKNOWN, HOLDER_REMOVAL);
-    assert_true(holder.left_behind);
+    assert_int_equal(holder.removal, HOLDER_UNANSWERED);
 }
 
 static void leaving_waits_for_the_token_of_a_request_under_way(void **state)
@@ -410,7 +410,7 @@ static void leaving_waits_for_the_token_of_a_request_under_way(void **state)
     tell(HOLDER_DONE, HOLDER_REMOVAL);
     assert_false(holder_is_done(&holder));
     tell(HOLDER_ENDED, 0);
-    assert_true(holder_is_done(&holder) && !holder.left_behind);
+    assert_true(holder_is_done(&holder) && holder.removal == HOLDER_GONE);
 }
 
 static void kept_lock_is_only_checked_and_stays(void **state)
