@@ -305,20 +305,33 @@ static bool is_address_of_network(const char *host)
            (inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1);
 }
 
-// Not every proxy identifies itself. But a request that arrives over loopback and has a network
-// address in Host has been forwarded. It is admitted, because it may come from a container on this
-// machine. The first such request logs a warning.
+// Not every proxy announces itself. Some send another header. And a request that arrives over
+// loopback and has a network address in Host has been forwarded too.
+static bool seems_forwarded(const struct request *request)
+{
+    const struct headers *headers = &request->headers;
+    const char *host = headers->value[HEADER_HOST];
+    struct host_port asked;
+
+    return headers_hint_at_proxy(headers) ||
+           (host != NULL && client_address_is_local(request->client) &&
+            host_port_parse(host, strlen(host), 1, &asked) && is_address_of_network(asked.host));
+}
+
+// Such requests are admitted, because they may come from a container or a development server on
+// this machine. The first one logs a warning.
 static void warn_of_proxy(struct request *request)
 {
     const struct access_mode *access_mode = request->service->access_mode;
-    const char *host = request->headers.value[HEADER_HOST];
-    struct host_port asked;
+    const char *const *value = request->headers.value;
+    const char *host = value[value[HEADER_FORWARDED_HOST] ? HEADER_FORWARDED_HOST : HEADER_HOST];
+    struct host_port asked = {.host = "unknown"};
 
-    if (access_mode->closed || !access_mode->by_default || host == NULL ||
-        !client_address_is_local(request->client) ||
-        !host_port_parse(host, strlen(host), 1, &asked) || !is_address_of_network(asked.host) ||
+    if (access_mode->closed || !access_mode->by_default || !seems_forwarded(request) ||
         atomic_exchange(&request->service->warned_of_proxy, true))
         return;
+    if (host != NULL)
+        host_port_parse(host, strcspn(host, ", "), 1, &asked);
     log_write(
         LOG_WARNING,
         "the node is open, and a proxy or tunnel passes on requests: all its clients may write",

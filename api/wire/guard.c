@@ -81,9 +81,8 @@ enum error guard_transport(const struct client_address *client, const struct tar
 static bool is_list(enum header_name name)
 {
     return name == HEADER_ACCEPT || name == HEADER_ACCEPT_ENCODING || name == HEADER_PREFER ||
-           name == HEADER_CONTENT_TYPE || name == HEADER_FORWARDED ||
-           name == HEADER_FORWARDED_FOR || name == HEADER_VIA || name == HEADER_COOKIE ||
-           name == HEADER_REQUEST_HEADERS;
+           name == HEADER_CONTENT_TYPE || name == HEADER_COOKIE || name == HEADER_REQUEST_HEADERS ||
+           (name >= HEADER_FORWARDED && name <= HEADER_REAL_IP);
 }
 
 static enum error check_single(const struct headers *headers, struct problem *problem)

@@ -42,6 +42,9 @@ static const struct known known[HEADER_COUNT] = {
     [HEADER_FORWARDED] = KNOWN("Forwarded"),
     [HEADER_FORWARDED_FOR] = KNOWN("X-Forwarded-For"),
     [HEADER_VIA] = KNOWN("Via"),
+    [HEADER_FORWARDED_HOST] = KNOWN("X-Forwarded-Host"),
+    [HEADER_FORWARDED_PROTO] = KNOWN("X-Forwarded-Proto"),
+    [HEADER_REAL_IP] = KNOWN("X-Real-IP"),
 };
 
 // Bytes of RFC 9110 tokens.
@@ -138,4 +141,11 @@ bool headers_of_proxy(const struct headers *headers)
 {
     return headers->count[HEADER_FORWARDED] > 0 || headers->count[HEADER_FORWARDED_FOR] > 0 ||
            headers->count[HEADER_VIA] > 0;
+}
+
+bool headers_hint_at_proxy(const struct headers *headers)
+{
+    return !headers_of_proxy(headers) &&
+           (headers->count[HEADER_FORWARDED_HOST] > 0 ||
+            headers->count[HEADER_FORWARDED_PROTO] > 0 || headers->count[HEADER_REAL_IP] > 0);
 }

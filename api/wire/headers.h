@@ -35,6 +35,9 @@ enum header_name {
     HEADER_FORWARDED,  // this and the next two indicate a proxy
     HEADER_FORWARDED_FOR,
     HEADER_VIA,
+    HEADER_FORWARDED_HOST, // this and the next two only cause a warning about the proxy
+    HEADER_FORWARDED_PROTO,
+    HEADER_REAL_IP,
     HEADER_COUNT
 };
 
@@ -65,3 +68,5 @@ const char *header_name(enum header_name name);
 bool headers_of_another_site(const struct headers *headers);
 // Returns whether a proxy has announced itself.
 bool headers_of_proxy(const struct headers *headers);
+// Returns whether a proxy has not announced itself, but has added another of its usual headers.
+bool headers_hint_at_proxy(const struct headers *headers);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The access mode of a node (open or closed), and its root tokens."""
 import os
+import socket
 import subprocess
 
 import pytest
@@ -84,6 +85,19 @@ def test_a_proxy_without_forwarding_headers_causes_a_warning(start):
     client.close()
     expect(client.put('/a', headers={'Host': '192.0.2.7:8080'}), 200)
     assert node.wait_line('a proxy or tunnel passes on requests.*asked_for=192.0.2.7')
+
+
+@pytest.mark.parametrize('header, value, asked_for', [
+    ('X-Forwarded-Host', 'a.example:3000, b.example', 'a.example'), ('X-Forwarded-Host', '"=\xff', 'unknown'),
+    ('X-Forwarded-Proto', 'https', '127.0.0.1'), ('X-Real-IP', '192.0.2.7', '127.0.0.1')])
+def test_a_proxy_with_only_a_less_usual_header_causes_the_warning(start, header, value, asked_for):
+    """A rewrite of Next.js sends only X-Forwarded-Host. Two proxies in a row can repeat a header."""
+    node = start()
+    with socket.create_connection(('127.0.0.1', node.port)) as proxy, proxy.makefile('rb') as reply:
+        lines = ['PUT /v1/znodes/a HTTP/1.1', 'Host: 127.0.0.1', *[f'{header}: {value}'] * 2, 'Content-Length: 0', '', '']
+        proxy.sendall('\r\n'.join(lines).encode('latin-1'))
+        assert reply.readline().startswith(b'HTTP/1.1 201')
+    assert node.wait_line(f'a proxy or tunnel passes on requests.*asked_for={asked_for} action="give --access closed"')
 
 
 @pytest.mark.parametrize('options, said', [(('--access', 'shut'), 'open or closed'), (('--published', 'here'), 'ADDR:PORT')])
