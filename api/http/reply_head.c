@@ -84,6 +84,18 @@ static bool is_private(const struct request *request)
     return parts->path_length >= 12 && memcmp(parts->path, "/v1/sessions", 12) == 0;
 }
 
+static bool is_never_stored(const struct request *request)
+{
+    return request->reply.no_store || is_private(request);
+}
+
+// Returns whether the reply is a stream whose lines must not wait in a proxy's compressor. An
+// export may be compressed, because it ends.
+static bool is_live(const struct request *request)
+{
+    return (request->reply.stream != NULL || request->reply.endless) && is_never_stored(request);
+}
+
 void reply_head_common(struct reply_head head, const struct reply_shape *shape,
                        const struct request *request)
 {
@@ -92,7 +104,9 @@ void reply_head_common(struct reply_head head, const struct reply_shape *shape,
     add_number(head, "X-Node", atomic_load(&request->service->node));
     if (shape->v1) {
         add(head, "Cache-Control",
-            request->reply.no_store || is_private(request) ? "no-store" : "no-cache");
+            is_live(request)           ? "no-store, no-transform"
+            : is_never_stored(request) ? "no-store"
+                                       : "no-cache");
         add(head, "Vary", "Accept, Curlew-Session, Authorization, Origin");
     }
     if (!shape->v1 && request->reply.no_store)
@@ -225,6 +239,10 @@ void reply_head_all(struct reply_head head, const struct reply_shape *shape,
     reply_head_common(head, shape, request);
     if (reply->stream != NULL || reply->download != NULL || reply->endless)
         add(head, "X-Accel-Buffering", "no");
+    // Caddy 2.6 ignores no-transform, but leaves a reply alone that names a coding.
+    if (is_live(request) && headers_of_proxy(&request->headers) &&
+        request->headers.count[HEADER_ACCEPT_ENCODING] > 0)
+        add(head, "Content-Encoding", "identity");
     reply_head_changing(head, request);
     add_rare(head, request);
 }
@@ -235,8 +253,8 @@ bool reply_head_is_usual(const struct request *request)
 
     return reply->status != 401 && reply->set_cookie.length == 0 && request->cookie.length == 0 &&
            reply->location.length == 0 && reply->retry_after_s == 0 && reply->allow == 0 &&
-           !reply->replayed && !reply->denied && !reply->no_store && reply->not_kept == NULL &&
-           reply->wider_rights == NULL && !is_private(request) &&
+           !reply->replayed && !reply->denied && reply->not_kept == NULL &&
+           reply->wider_rights == NULL && !is_never_stored(request) &&
            origin_of(request) == ORIGIN_UNNAMED && atomic_load(&request->service->node) != 0;
 }
 

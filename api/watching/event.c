@@ -105,10 +105,11 @@ void event_close(struct event_writer *writer, bool with_id)
     buffer_text(writer->into, writer->lines ? "\n" : "\n\n");
 }
 
+// The line joins the first event, because some libraries take a block without data for a message.
 void event_retry(struct event_writer *writer, unsigned milliseconds)
 {
     if (!writer->lines)
-        buffer_printf(writer->into, "retry: %u\n\n", milliseconds);
+        buffer_printf(writer->into, "retry: %u\n", milliseconds);
 }
 
 void event_comment(struct event_writer *writer)

@@ -55,7 +55,7 @@ def why_no_docker():
 
 # The needs that a Debian package provides, as {need: (package, function that finds it)}.
 INSTALLED = {
-    **{name: (name, functools.partial(program, name)) for name in ('caddy', 'clickhouse-server', 'curl', 'fish', 'haproxy', 'jq', 'nginx', 'zsh')},
+    **{name: (name, functools.partial(program, name)) for name in ('caddy', 'clickhouse-server', 'curl', 'esbuild', 'fish', 'haproxy', 'jq', 'nginx', 'npm', 'zsh')},
     **{name: (package, functools.partial(program, name)) for name, package in {
         'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'go': 'golang-go', 'javac': 'default-jdk-headless',
         'java': 'default-jre-headless', 'mkfs.btrfs': 'btrfs-progs', 'node': 'nodejs',
@@ -66,10 +66,14 @@ INSTALLED = {
         'kazoo.tests': 'python3-kazoo', 'patroni': 'patroni', 'puresasl': 'python3-pure-sasl', 'tooz': 'python3-tooz'}.items()},
     **{name: (package, functools.partial(glob.glob, file)) for name, package, file in (
         ('cli_mt', 'zookeeper-bin', '/usr/lib/zookeeper/bin/cli_mt'),
+        ('compression', 'node-compression', '/usr/share/nodejs/compression'),
         ('curator-discovery', 'libcurator-discovery-java', '/usr/share/java/curator-x-discovery.jar'),
         ('curator-recipes', 'libcurator-recipes-java', '/usr/share/java/curator-recipes.jar'),
         ('eventsource', 'node-eventsource', '/usr/share/nodejs/eventsource'),
+        ('express', 'node-express', '/usr/share/nodejs/express'),
+        ('http-proxy', 'node-http-proxy', '/usr/share/nodejs/http-proxy'),
         ('openapi-client', 'libopenapi-client-perl', '/usr/share/perl5/OpenAPI/Client.pm'),
+        ('react', 'node-react-dom', '/usr/share/nodejs/react-dom'),
         ('wheel', 'python3-wheel-whl', '/usr/share/python-wheels/wheel-*'),
         ('zkCli.sh', 'zookeeper', '/usr/share/zookeeper/bin/zkCli.sh'),
         ('zkServer.sh', 'zookeeper', '/usr/share/zookeeper/bin/zkServer.sh'))},

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Proxies in front of a cluster, with the settings that docs/proxies.md shows."""
+import json
 import os
 import re
 import socket
@@ -35,7 +36,8 @@ class Proxy:
         self.file.write_text(text, encoding='utf-8')
         self.process = subprocess.Popen(
             [program, *arguments, str(self.file)], cwd=directory, stdin=subprocess.DEVNULL,
-            env={**os.environ, 'PATH': PATH, 'XDG_CONFIG_HOME': str(directory), 'XDG_DATA_HOME': str(directory)})
+            env={**os.environ, 'PATH': PATH, 'XDG_CONFIG_HOME': str(directory), 'XDG_DATA_HOME': str(directory),
+                 'NODE_PATH': '/usr/share/nodejs'})
         wait_until(self._listens, what=f'the start of {program}', details=self.file.read_text)
 
     def _listens(self):
@@ -49,7 +51,7 @@ class Proxy:
         self.process.wait(DEADLINE_S)
 
 
-def nginx(directory, nodes, certificate=None, scheme='http'):
+def nginx(directory, nodes, certificate=None, scheme='http', compresses=False):
     """Starts nginx with the document's settings, embedded in those of a fresh installation. With `certificate`, it
     also has the settings for browsers. That function returns the files of a certificate and its key for an address.
     `scheme` is that of the nodes."""
@@ -63,19 +65,28 @@ def nginx(directory, nodes, certificate=None, scheme='http'):
 events {{ worker_connections 768; }}
 http {{ access_log {directory}/access; client_body_temp_path {directory}/body;
 proxy_temp_path {directory}/proxied; fastcgi_temp_path {directory}/f; uwsgi_temp_path {directory}/u;
-scgi_temp_path {directory}/s;
+scgi_temp_path {directory}/s; {'gzip on; gzip_types *; gzip_proxied any;' if compresses else ''}
 {shown} }}
 '''
     return Proxy(directory, 'nginx', ['-e', f'{directory}/errors', '-c'], text, nodes, host)
 
 
-def haproxy(directory, nodes):
-    return Proxy(directory, 'haproxy', ['-db', '-f'], settings('haproxy'), nodes)
+def haproxy(directory, nodes, compresses=False):
+    return Proxy(directory, 'haproxy', ['-db', '-f'], settings('haproxy') + ('    compression algo gzip\n' if compresses else ''), nodes)
 
 
-def caddy(directory, nodes):
-    text = '{\n    admin off\n}\n' + settings('caddy').replace('http://:8080 {', 'http://:8080 {\n    bind @')
+def caddy(directory, nodes, compresses=False):
+    more = '\n    bind @' + ('\n    encode gzip' if compresses else '')
+    text = '{\n    admin off\n}\n' + settings('caddy').replace('http://:8080 {', 'http://:8080 {' + more)
     return Proxy(directory, 'caddy', ['run', '--adapter', 'caddyfile', '--config'], text, nodes)
+
+
+def express(directory, nodes, compresses=True, pages=None):
+    """Starts express.mjs, which always compresses."""
+    assert compresses
+    need('express', 'compression', 'http-proxy')
+    text = json.dumps({'listen': '*:8080', 'nodes': [f'http://{name}:2181' for name in NAMES], 'pages': pages and str(pages)})
+    return Proxy(directory, 'node', [str(SOURCE / 'tests/harness/express.mjs')], text, nodes)
 
 
 def cluster(directory, *options):

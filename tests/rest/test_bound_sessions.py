@@ -68,7 +68,7 @@ def reset(sock):
 def test_the_first_event_says_what_was_bound(session, bind, lines):
     stream = bind(session, lines=lines, grace='1500ms')
     assert stream.status == 200
-    assert stream.headers['Cache-Control'] == 'no-store'
+    assert stream.headers['Cache-Control'] == 'no-store, no-transform'
     assert stream.headers['Content-Type'] == ('application/x-ndjson' if lines else 'text/event-stream')
     event = bound(stream)
     assert event.data == {'event': 'bound', 'zxid': int(stream.headers['X-Zxid']), 'session': session.id,

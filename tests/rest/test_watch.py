@@ -38,7 +38,7 @@ def test_a_stream_starts_with_its_headers_and_a_bookmark(watch, top):
     stream = watch(top)
     assert stream.status == 200
     assert stream.headers['Content-Type'] == 'text/event-stream'
-    assert stream.headers['Cache-Control'] == 'no-store'
+    assert stream.headers['Cache-Control'] == 'no-store, no-transform'
     assert stream.headers['X-Accel-Buffering'] == 'no'
     assert stream.headers['X-Zxid'].isdigit() and 'Content-Length' not in stream.headers
     first = stream.next()
