@@ -58,6 +58,14 @@ const hasType = (error, ...types) => error instanceof CurlewError && types.inclu
 /** @type {(error: unknown) => error is CurlewError} */
 const isLoss = error => hasType(error, 'lock-lost', 'session-expired');
 
+/**
+ * Next.js controls its rendering with errors that have a `digest`, and must get them back unchanged.
+ * @param {any} error
+ */
+function passOnDigest(error) {
+	if (error?.digest) throw error;
+}
+
 const closedError = () => new DOMException('the client is closed', 'AbortError');
 
 /** @param {string} text */
@@ -67,12 +75,13 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', {ignoreBOM: true});
 
 /**
- * Copies bytes, because the caller may change them between two attempts.
+ * Copies bytes, because the caller may change them between two attempts. `instanceof` would refuse
+ * those of another frame, or of a test with jsdom.
  * @param {Data} data
  */
 function toBytes(data) {
 	if (typeof data === 'string') return encoder.encode(data);
-	if (data instanceof Uint8Array) return new Uint8Array(data);
+	if (data?.[Symbol.toStringTag] === 'Uint8Array') return new Uint8Array(data);
 	throw new TypeError('data must be a string or a Uint8Array; use String() or JSON.stringify()');
 }
 
@@ -94,9 +103,14 @@ function dataOf({data, encoding}) {
 	return bytes;
 }
 
+/** @param {string} text @param {(name: string, value: unknown) => unknown} [reviver] */
+const parseValue = (text, reviver) => JSON.parse(text.replace(/^\ufeff/, ''), reviver);
+
 class Znode {
 	/** @type {Uint8Array | null} */
 	#bytes;
+	/** @type {{value?: any} | undefined} */
+	#parsed;
 
 	/** @param {string} path @param {Data} data @param {Json} stat */
 	constructor(path, data, stat) {
@@ -128,7 +142,17 @@ class Znode {
 	 * Parses the value. A byte order mark is ignored.
 	 * @returns {any}
 	 */
-	json() { return JSON.parse(this.text.replace(/^\ufeff/, '')); }
+	json() { return parseValue(this.text); }
+
+	/** The value as frozen JSON, and always the same object. It is undefined if the text is not JSON. */
+	get parsed() {
+		try {
+			this.#parsed ??= {value: parseValue(this.text, (_, value) => Object.freeze(value))};
+		} catch {
+			this.#parsed = {};
+		}
+		return this.#parsed.value;
+	}
 }
 
 /**
@@ -321,10 +345,15 @@ const environment = /** @type {any} */ (globalThis).process?.env ?? {};
 const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#]*([?#].*)?$/, '') : null;
 
 /**
- * Expands "n1" to http://n1:2181, or to https if this module came by https.
+ * Expands "n1" to http://n1:2181, or to https if this module came by https. A path is on the page's site.
  * @param {string} address
  */
 function toUrl(address) {
+	if (/^\/(?!\/)/.test(address)) {
+		if (!globalThis.location)
+			throw new TypeError('a path is an address only in a page; on a server, write a whole URL or null');
+		address = location.origin + address;
+	}
 	const scheme = home?.startsWith('https') ? 'https' : 'http';
 	const isUrl = address.includes('://');
 	if (!isUrl && /\/./.test(address))
@@ -436,6 +465,7 @@ class Exchange {
 				...secret && {authorization: `Bearer ${secret}`}, ...headers,
 			},
 		}).catch(error => {
+			passOnDigest(error);
 			this.mayApply = !neverConnected(error.cause);
 			throw signal.reason ?? new Error(error.cause?.message || error.cause?.code || error.message);
 		});
@@ -452,6 +482,7 @@ class Exchange {
 		const {token} = this, {signal} = this.#controller;
 		const closed = new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
 		const asked = (async () => typeof token === 'function' ? token() : token)().catch(error => {
+			passOnDigest(error);
 			if (error instanceof CurlewError) throw error;
 			throw new Error(`the function for the token has failed: ${error?.message ?? error}`);
 		});
@@ -623,6 +654,7 @@ class Nodes {
 				tour.succeeded();
 				return {value, sentAt: exchange.sentAt, tookMs: now() - began};
 			} catch (error) {
+				passOnDigest(error);
 				unknown ||= writes && exchange.mayApply;
 				if (error instanceof CurlewError) problem = error.problem;
 				if (error instanceof CurlewError && tour.endsWith(error)) {
@@ -805,6 +837,9 @@ class Writer {
 		this.#call = call;
 	}
 
+	/** Keeps Vue from putting this object behind a Proxy, where its private members would fail. */
+	get [Symbol.toStringTag]() { return 'Curlew'; }
+
 	/** @param {Request} request */
 	#send(request) {
 		this.#requireOpen();
@@ -895,7 +930,7 @@ class Writer {
 		const fence = environment.CURLEW_FENCE; // under `curlew lock`
 		if (fence && !NAMES_ENTRY.test(`${method} ${target}`))
 			headers['curlew-lock'] = [fence, headers['curlew-lock']].filter(Boolean).join();
-		const isJson = Array.isArray(body) || body?.constructor === Object;
+		const isJson = Array.isArray(body) || body?.constructor?.name === 'Object';
 		const bytes = body === null ? undefined : toBytes(isJson ? JSON.stringify(body) : /** @type {Data} */ (body));
 		return this.#send({method, target, headers, once, body: bytes});
 	}
@@ -1216,7 +1251,7 @@ class Lease extends Writer {
 		 * @readonly
 		 */
 		this.signal = entry.signal;
-		// A getter of the class would be missing in a copy, and would throw behind a Proxy, such as Vue's.
+		// A getter of the class would be missing in a copy, and would throw behind a Proxy.
 		Object.defineProperty(this, 'signal', {get() {
 			entry.checkDeadline();
 			return entry.signal;
@@ -1243,6 +1278,9 @@ class Member {
 		members.add(this);
 		this.#stay(enter).then(() => members.delete(this));
 	}
+
+	/** As in Writer. */
+	get [Symbol.toStringTag]() { return 'Curlew'; }
 
 	/** @param {() => Entry} enter */
 	async #stay(enter) {
@@ -1281,6 +1319,7 @@ class Member {
  * @typedef {object} Watch
  * @property {(listener: (snapshot: Snapshot) => void) => () => void} subscribe
  * @property {() => Snapshot} getSnapshot
+ * @property {() => Snapshot} getServerSnapshot
  */
 /** @typedef {{id: string, cluster: string, zxid: number}} Position */
 
@@ -1334,9 +1373,11 @@ class Copy {
 			report([this], 'refused', error.message);
 			this.update();
 		}
+		const first = this.snapshot; // a part of a page that hydrates late must still see what the server saw
 		/** @type {Watch} */
 		this.watch = Object.freeze({
 			getSnapshot: () => this.#current(),
+			getServerSnapshot: () => first,
 			subscribe: listener => {
 				const own = (/** @type {Snapshot} */ snapshot) => listener(snapshot);
 				own(this.#current());
@@ -1833,11 +1874,11 @@ export class Client extends Writer {
 
 	/**
 	 * Joins a group, and stays in it until `close`.
-	 * @param {string} path @param {string} address
+	 * @param {string} path @param {string} address @param {{signal?: AbortSignal}} [options]
 	 */
-	async join(path, address) {
-		const subject = () => this.#queueSubject('groups', path, address);
-		return new Member(await this.#acquire(subject, 0), () => this.#enter(subject()), this.#members);
+	async join(path, address, options = {}) {
+		const {signal} = only(options, 'signal'), subject = () => this.#queueSubject('groups', path, address);
+		return new Member(await this.#acquire(subject, 0, signal), () => this.#enter(subject()), this.#members);
 	}
 
 	/** Ends all watches, leases and members. Calls that have begun go on. Never rejects. */

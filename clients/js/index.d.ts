@@ -17,6 +17,9 @@ export interface Znode {
 	readonly mzxid: number;
 	/** The time of that change, in milliseconds since 1970. */
 	readonly mtime: number;
+	/** The value as frozen JSON, and always the same object. It is undefined if the text is not JSON. */
+	readonly parsed: any;
+	/** Parses the value each time, and throws if it is not JSON. */
 	json(): any;
 }
 
@@ -35,7 +38,7 @@ declare class Writer {
 }
 
 export class Client extends Writer {
-	/** Sends nothing yet. `urls` defaults to CURLEW_URL, or to where this module came from. */
+	/** Sends nothing yet. `urls` defaults to CURLEW_URL, or to where this module came from. A page can give a path. */
 	constructor(urls?: string | string[] | null, options?: {token?: Token, timeoutMs?: number, linger?: boolean});
 	/** Returns null if the znode is absent. */
 	get(path: string): Promise<Znode | null>;
@@ -46,8 +49,8 @@ export class Client extends Writer {
 	lock(path: string, options?: {label?: string, waitMs?: number, signal?: AbortSignal}): Promise<Lease>;
 	/** Opens a session, which can create ephemeral znodes. */
 	session(): Promise<Lease>;
-	/** Joins a group, and stays in it until `close`. */
-	join(path: string, address: string): Promise<Member>;
+	/** Joins a group, and stays in it until `close`. `signal` ends only the wait for the result. */
+	join(path: string, address: string, options?: {signal?: AbortSignal}): Promise<Member>;
 	/** Ends all watches, leases and members. Never rejects. */
 	close(): Promise<void>;
 }
@@ -80,6 +83,8 @@ export interface Watch {
 	/** Calls the listener immediately and after changes. Returns the function that ends this. */
 	readonly subscribe: (listener: (snapshot: Snapshot) => void) => () => void;
 	readonly getSnapshot: () => Snapshot;
+	/** Always returns the first snapshot, which has no values, so that a page hydrates to what its server rendered. */
+	readonly getServerSnapshot: () => Snapshot;
 }
 
 export class CurlewError extends Error {

@@ -2,6 +2,7 @@
 // What only the JavaScript client has. test_js.py runs each case: node js_cases.mjs NAME URL
 // The process must then exit by itself.
 import assert from 'node:assert/strict';
+import {runInNewContext} from 'node:vm';
 import * as curlew from '../../clients/js/curlew.js';
 
 const [name, url] = process.argv.slice(2);
@@ -46,14 +47,78 @@ const cases = {
 		assert.equal(namesOf(client), 'children close create delete get join lock put request session transaction watch');
 		assert.equal(namesOf(await client.session()), 'close create delete fence held put request signal transaction');
 		assert.equal(namesOf(await client.join(root, 'a:1')), 'close');
-		assert.equal(namesOf(await client.put(root, '')), 'data json mtime mzxid path text');
-		assert.equal(namesOf(client.watch(root)), 'getSnapshot subscribe');
+		assert.equal(namesOf(await client.put(root, '')), 'data json mtime mzxid parsed path text');
+		assert.equal(namesOf(client.watch(root)), 'getServerSnapshot getSnapshot subscribe');
 		assert.equal(namesOf(client.watch(root).getSnapshot()), 'error members state znodes');
 	},
 
 	async a_copy_and_a_proxy_of_a_lease_have_its_signal() {
 		const lock = await client.lock(root);
 		for (const view of [{...lock}, new Proxy(lock, {})]) assert.equal(view.signal, lock.signal);
+	},
+
+	async objects_in_the_state_of_vue_keep_working() {
+		const isWrapped = object => Object.isExtensible(object) && /Object|Array|Map|Set/.test({}.toString.call(object));
+		const ref = object => isWrapped(object) ? new Proxy(object, {}) : object;
+		const lock = ref(await ref(client).lock(`${root}/lock`)), member = ref(await client.join(`${root}/group`, 'a:1'));
+		const znode = ref(await ref(await client.session()).put(root, '[1]'));
+		assert.deepEqual([znode.parsed, znode.data.length, lock.held, ref(client.watch(root)).getSnapshot().state], [[1], 3, true, 'loading']);
+		await lock.close();
+		await member.close();
+		for (const kind of ['lock', 'group']) assert.deepEqual(await client.children(`${root}/${kind}`).catch(() => []), []);
+	},
+
+	async parsed_is_one_frozen_object_and_never_throws() {
+		const znode = await client.put(root, '\ufeff{"list": [2, 1], "__proto__": 1}');
+		assert.equal(znode.parsed, znode.parsed);
+		assert.deepEqual(znode.parsed, znode.json());
+		assert.throws(() => znode.parsed.list.push(3), TypeError);
+		znode.json().list.push(3);
+		assert.deepEqual([znode.json().list, znode.parsed.list], [[2, 1], [2, 1]]);
+		for (const [value, parsed] of [['null', null], ['0', 0], ['{"n":8,}', undefined], ['', undefined], [Uint8Array.of(255), undefined]])
+			assert.equal((await client.put(root, value)).parsed, parsed);
+	},
+
+	async the_snapshot_of_a_server_stays_the_first_one() {
+		const first = client.watch(root).getServerSnapshot(), watch = await live(root);
+		await client.put(root, 'a');
+		await until(() => watch.getSnapshot().znodes.size > 0);
+		assert.equal(watch.getServerSnapshot(), first);
+		assert.deepEqual([first.state, first.znodes.size], ['loading', 0]);
+	},
+
+	async errors_that_control_the_rendering_of_next_come_back_unchanged() {
+		const dynamic = Object.assign(new Error('Dynamic server usage'), {digest: 'DYNAMIC_SERVER_USAGE'});
+		const sent = spy(() => { throw dynamic; }), withCookie = new Client(url, {token: () => { throw dynamic; }});
+		for (const call of [() => client.get(root), () => client.children(root), () => client.put(root, ''), () => withCookie.get(root)])
+			await assert.rejects(call, error => error === dynamic, String(call));
+		assert.equal(sent(root).length, 3);
+	},
+
+	async bytes_and_objects_of_another_realm_are_taken() {
+		assert.deepEqual([...(await client.put(root, runInNewContext('Uint8Array.of(255, 1)'))).data], [255, 1]);
+		await client.request('POST', '/v1/multi', runInNewContext(`({ops: [{op: 'put', path: '${root}', data: 'b'}]})`));
+		assert.equal((await client.get(root)).text, 'b');
+		await assert.rejects(client.put(root, runInNewContext('Uint16Array.of(300)')), TypeError);
+	},
+
+	async a_path_is_an_address_only_in_a_page() {
+		assert.throws(() => new Client('/curlew'), /only in a page; on a server, write a whole URL/);
+		globalThis.location = new URL('https://site.example:3000/deep/page');
+		const sent = spy(() => new Response('', {status: 502}));
+		for (const address of ['/curlew', '/one/,/two', '/']) await new Client(address, {timeoutMs: 500}).get(root).catch(() => {});
+		assert.deepEqual([...new Set(sent(root).map(({target}) => target))],
+			['/curlew', '/one', '/two', ''].map(path => `https://site.example:3000${path}/v1/znodes${root}`));
+		for (const slip of ['//other.example', 'n1:2181/chroot']) assert.throws(() => new Client(slip), TypeError);
+	},
+
+	async a_join_that_is_aborted_leaves_no_member() {
+		const stop = new AbortController(), first = client.join(root, 'a:1', {signal: stop.signal});
+		stop.abort();
+		await assert.rejects(first, {name: 'AbortError'});
+		await client.join(root, 'b:1');
+		const watch = await live(root);
+		await until(() => watch.getSnapshot().members.join() === 'b:1');
 	},
 
 	async a_problem_with_the_token_is_named() {
