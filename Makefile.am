@@ -17,7 +17,7 @@ check_LIBRARIES =
 dist_man_MANS =
 BUILT_SOURCES =
 CLEANFILES =
-EXTRA_DIST = README.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md dev .clang-format .ci .github .dockerignore .gitattributes .gitignore m4/.keep clients debian docker docs examples tools
+EXTRA_DIST = README.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md dev package.json .clang-format .ci .github .dockerignore .gitattributes .gitignore m4/.keep clients debian docker docs examples tools
 TESTS =
 
 include $(srcdir)/base/local.mk

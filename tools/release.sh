@@ -81,6 +81,12 @@ make_tarball() {
     mv "$1"/curlew-*.tar.xz "$2"
 }
 
+# make_npm_tarball SOURCE OUT: packs the JavaScript client as `npm pack` does, so that a release needs no npm.
+make_npm_tarball() {
+    (cd "$1/clients/js" && tar c --owner=0 --group=0 --numeric-owner --mode=u+w,go=rX --transform 's,^,package/,' -- *) |
+        gzip -n >"$2/curlew-client-$(version_of "$1").tgz"
+}
+
 # make_image SOURCE OUT: uses no cached layers, so that the image has today's libraries.
 make_image() {
     local version base
@@ -109,6 +115,7 @@ run_release() {
     echo "./dev: building $tree from commit $(git rev-parse --short HEAD), which takes about eight minutes"
     make_tarball "$scratch/commit" "$out"
     tar x -C "$scratch" -f "$out/$tree.tar.xz"
+    make_npm_tarball "$scratch/$tree" "$out"
     make_image "$scratch/$tree" "$out"
     make_packages "$scratch/$tree" "$out"
     (cd "$out" && sha256sum -- *curlew* >SHA256SUMS)
