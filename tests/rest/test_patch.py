@@ -32,6 +32,22 @@ def test_add_creates_and_increments_a_counter(api, top):
     expect(patch(api, top + '/a/b', add=1, parents=True), 201)
 
 
+@pytest.mark.parametrize('body', [b'null', b'null\n', b' null\r\n'])
+def test_null_is_no_body_for_add_and_no_patch_for_a_merge(api, top, body):
+    api.put(top, '41')
+    assert expect(patch(api, top, body, add=1), 200).json['number'] == 42
+    api.put(top, '{"a":0}')
+    expect(patch(api, top, body), 400, 'bad-json')
+    assert api.data(top) == b'{"a":0}'
+
+
+@pytest.mark.parametrize('body', [b'{}', b'"null"', b'nul', b'NULL', b'null 5', b'null\0', b'\n'])
+def test_add_refuses_every_other_body(api, top, body):
+    api.put(top, '41')
+    expect(patch(api, top, body, add=1), 400, 'bad-request')
+    assert api.data(top) == b'41'
+
+
 def test_concurrent_additions_get_distinct_numbers(daemon, top):
     def take(_):
         api = Client(daemon.port)

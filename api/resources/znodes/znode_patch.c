@@ -7,6 +7,7 @@
 // merge that is refused or replayed does not wait.
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "api/precondition.h"
 #include "api/read.h"
@@ -17,6 +18,7 @@
 #include "api/resources/revision.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "api/wire/json_reader.h"
 #include "base/clock.h"
 
 // A merge waits for its turn until 1/RESERVED_PART of its time is left. In lasting overload, each
@@ -34,12 +36,26 @@ struct patch {
 
 // ---- Numbers ------------------------------------------------------------------------------------
 
+// Some generated clients always send a body: the JSON `null` if their caller has given none.
+static bool has_body(const struct request *request)
+{
+    const char *text = (const char *)request->body.data;
+    size_t start = 0, end = request->body.length;
+
+    while (start < end && json_is_space(text[start]))
+        start++;
+    while (start < end && json_is_space(text[end - 1]))
+        end--;
+    bool is_null = end - start == strlen("null") && memcmp(text + start, "null", end - start) == 0;
+    return request->body.length > 0 && !is_null;
+}
+
 static void add(struct request *request, struct op *op)
 {
     struct problem problem = {0};
     char number[24];
 
-    if (request->body.length > 0) {
+    if (has_body(request)) {
         problem_set(&problem, ERROR_BAD_REQUEST, "a PATCH with \"add\" takes no body");
         reply_problem(request, &problem);
         return;
