@@ -111,7 +111,7 @@ function typeOf(schema) {
 
 /** @type {(schema: Part) => Child[]} */
 function limitsOf(schema) {
-	const labels = {const: 'Always', enum: 'One of', minimum: 'At least', maximum: 'At most', default: 'Default:'};
+	const labels = {const: 'Always', 'x-const': 'Always', enum: 'One of', minimum: 'At least', maximum: 'At most', default: 'Default:'};
 	/** @param {string} key A minimum of 0 and the limits of an integer type would be noise. */
 	const matters = (key) => key in schema && !(key === 'minimum' && schema[key] === 0) && ![2 ** 31 - 1, 2 ** 31, 2 ** 53 - 1].includes(Math.abs(schema[key]));
 	const limits = Object.entries(labels).filter(([key]) => matters(key))
@@ -137,9 +137,13 @@ const showSchema = (schema) => [make('p', make('small', ...typeOf(schema))), ...
 /** @type {(word: string) => string} Quotes a word for the shell. */
 const quoted = (word) => /^[\w./:-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
 
-/** @type {(operation: Operation, place: string) => Part[]} The required parameters, and those in `x-curl`. */
-const shownIn = (operation, place) =>
-	operation.parameters.filter((one) => one.in === place && (one.required || (operation['x-curl'] || []).includes(one.name)));
+/**
+ * The required parameters, and those in `x-curl`. An optional one has its example in `x-example`, or Swagger UI would send it.
+ * @type {(operation: Operation, place: string) => Part[]}
+ */
+const shownIn = (operation, place) => operation.parameters
+	.filter((one) => one.in === place && (one.required || (operation['x-curl'] || []).includes(one.name)))
+	.map((one) => ({example: one['x-example'], ...one}));
 
 /** @param {Operation} operation */
 function exampleUrl(operation) {
@@ -187,7 +191,7 @@ function showContent({description, content = {}}) {
 	return [...prose(description), ...Object.entries(content).flatMap(([type, media]) => {
 		const rows = members(resolve(media.schema));
 		return [
-			make('p', make('code', type === '*/*' ? 'any type' : type), ': ', ...typeOf(media.schema)),
+			make('p', make('code', type), ': ', ...typeOf(media.schema)),
 			...prose(media.schema.description),
 			...rows.length ? [folded('Members', rows)] : [],
 			...examplesOf(media).map(({summary, value}) => folded(summary ? `Example: ${summary}` : 'Example', [make('pre', asText(value, 2))])),

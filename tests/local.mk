@@ -25,6 +25,8 @@ QUICK_TESTS = \
 	tests/rest/test_long_poll.py \
 	tests/rest/test_multi.py \
 	tests/rest/test_openapi.py \
+	tests/rest/test_openapi_defaults.py \
+	tests/rest/test_openapi_generators.py \
 	tests/rest/test_patch.py \
 	tests/rest/test_preconditions.py \
 	tests/rest/test_service.py \

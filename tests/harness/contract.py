@@ -39,6 +39,12 @@ def operations():
                 yield template, method.upper(), operation
 
 
+def default_of(schema):
+    """Returns the default, or None. If `default` would mislead generators, the description has "The default is `VALUE`"."""
+    words = re.search(r'The\s+default\s+is\s+`([^`]+)`', schema.get('description') or '')
+    return schema.get('default', words and yaml.safe_load(words[1]))
+
+
 def template_of(url):
     """Returns the documented path template of a request target, or None if there is none."""
     path = urllib.parse.urlsplit(url).path
@@ -98,6 +104,8 @@ def _close(schema):
     if isinstance(schema, dict):
         if 'x-shapes' in schema:
             schema['anyOf'] = schema.pop('x-shapes')
+        if 'x-const' in schema:
+            schema['const'] = schema.pop('x-const')
         if 'properties' in schema:
             schema.setdefault('additionalProperties', False)
         for value in schema.values():

@@ -4,6 +4,7 @@ send may only get wider. Parts that are marked as `reply` may only get narrower,
 clients ignore."""
 import operator
 
+from harness.contract import default_of
 from . import schemas
 
 
@@ -26,6 +27,12 @@ OTHERS = {'const', 'default', 'properties', 'required', 'items', 'additionalProp
 
 def said(schema, keyword):
     return [schema['const']] if keyword == 'enum' and 'const' in schema else schema.get(keyword)
+
+
+def defaults(old, new):
+    """Returns both defaults. One may move into the description, and a description may begin to name one."""
+    was = default_of(old)
+    return was, new.get('default') if was is None else default_of(new)
 
 
 def holds(keyword, old, new, reply):
@@ -56,7 +63,7 @@ def compare(old, new, place='', reply=False):
     olds, news = alternatives(old), alternatives(new)
     if len(olds) + len(news) > 2:
         return compare_alternatives(olds, news, place, reply)
-    values = [(keyword, said(old, keyword), said(new, keyword)) for keyword in [*NARROWER, 'default']]
+    values = [(keyword, said(old, keyword), said(new, keyword)) for keyword in NARROWER] + [('default', *defaults(old, new))]
     lines = [f'{place}: {keyword} was {was}, is {now}' for keyword, was, now in values if not holds(keyword, was, now, reply)]
     for keyword in ('items', 'additionalProperties'):
         if keyword in old or keyword in new:

@@ -30,7 +30,9 @@ def resolved(node, document):
         return {'type': 'boolean'}
     if 'x-shapes' in node:  # the exact forms of an object that has all their members, for code generators
         return {'anyOf': resolved(node['x-shapes'], document)}
-    found = {key: resolved(value, document) for key, value in node.items() if key != '$ref'}
+    if node.get('pattern') == '^[*]$':  # a constant header, in the form for code generators
+        node = {**node, 'pattern': None, 'const': '*'}
+    found = {'const' if key == 'x-const' else key: resolved(value, document) for key, value in node.items() if key != '$ref'}
     if '$ref' in node:
         _, _, kind, name = node['$ref'].split('/')
         found = {'component': name, **resolved(document['components'][kind][name], document), **found}
@@ -39,11 +41,19 @@ def resolved(node, document):
 
 def schemas_of(things):
     """Returns the schemas of parameters, headers or bodies, by name."""
-    return {name: {'component': thing.get('component'), **thing['schema']} for name, thing in things.items()}
+    return {name: {'component': thing.get('component'), **thing['schema'], 'description': thing.get('description')} for name, thing in things.items()}
 
 
 def required(things):
     return [name for name, thing in things.items() if thing.get('required')]
+
+
+def read_body(content):
+    """Nodes ignore the type of a body. Older contracts say so with `*/*`, and later ones name the types of values and labels."""
+    if '*/*' in content:
+        value, label = {'schema': {'type': 'string', 'format': 'binary'}}, content['*/*']
+        content = {'application/octet-stream': value, **({} if label['schema'] == value['schema'] else {'text/plain': label})}
+    return group(schemas_of(content))
 
 
 def read_reply(response):
@@ -57,7 +67,7 @@ def read_operation(operation, parameters):
     named = {f'{parameter["in"]} {parameter["name"]}': parameter for parameter in parameters}
     body, replies = operation.get('requestBody', {}), operation['responses']
     return group({**schemas_of(named),
-                  'body': group(schemas_of(body.get('content', {}))),
+                  'body': read_body(body.get('content', {})),
                   'x-needs': {'const': operation.get('x-needs')},
                   'status': {'enum': [status for status in replies if status < '400'], 'reply': True},
                   'reply': group({status: read_reply(response) for status, response in replies.items()}, reply=True)},

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Programs that were written for a release work with every later one: everything that it offered still exists, with
 the same defaults."""
+import functools
 import pathlib
 import shutil
 
 import pytest
 
 from harness.node import SOURCE, binary
-from . import accepted, offer
-from .comparison import differences
+from . import accepted, offer, schemas
+from .comparison import compare, differences
 
 
 def unexpected(lines, accepted):
@@ -221,6 +222,31 @@ def test_incompatible_changes_are_reported(tmp_path, old, new, line):
 @pytest.mark.parametrize('old, new', HARMLESS)
 def test_compatible_changes_are_not_reported(tmp_path, old, new):
     assert not changed(tmp_path, old, new)
+
+
+# The forms that the contract has for code generators hide no break. Each row changes today's contract.
+@pytest.mark.parametrize('old, new, line', [
+    ('The default is `1000`', 'The default is `500`', 'request Limit: default was 1000, is 500'),
+    ('The default is `1000`', 'It has a default', 'request Limit: default was 1000, is None'),
+    ('is encoded. The default is `utf8`', 'is encoded. The default is `base64`', 'request DataEncoding: default was utf8, is base64'),
+    ('to the path. The default is `false`', 'to the path. The default is `true`', 'request CreateOp sequential: default was False, is True'),
+    ('default: linearizable', 'default: local', 'request Consistency: default was linearizable, is local'),
+    ('  application/octet-stream:\n            schema: {type: string, format: binary}\n            example: hello',
+     '  text/plain:\n            schema: {type: string}', 'request POST /v1/znodes/{path} body application/octet-stream: is gone'),
+    ('text/plain:\n            schema: {type: string}\n            example: n1', 'text/html:\n            schema: {type: string}',
+     'request POST /v1/locks/{path} body text/plain: is gone'),
+    ("pattern: '^[*]$'", "pattern: '^a$'", 'request IfNoneMatchWrite: pattern was None, is ^a$'),
+    (', const: curlew}', '}', "reply Root name: enum was ['curlew'], is None"),
+    ('container: {type: boolean, x-const: true}', 'container: {type: boolean}', 'reply Event container: enum was [True], is None')])
+def test_a_break_of_the_real_contract_is_reported(old, new, line):
+    text = (SOURCE / 'openapi/openapi.yaml').read_text(encoding='utf-8')
+    assert old in text
+    assert any(found.endswith(line) for found in compare(released_contract(), schemas.read_contract(text.replace(old, new)), 'request'))
+
+
+@functools.cache
+def released_contract():
+    return schemas.read_contract((SOURCE / 'tests/upgrades/20/offer/openapi.yaml').read_text(encoding='utf-8'))
 
 
 def test_an_accepted_difference_must_occur():
