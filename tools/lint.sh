@@ -25,7 +25,8 @@ files_for() {
     mypy) sed -n '/^tests\//d; /^bench\//d; /^tools\//d; /\.py$/p' ;;
     tsc) sed -n '/^tests\//d; /\.m\?js$/p' ;;
     eslint) sed -n '/^console\//d; /\.m\?js$/p' ;;
-    gofmt | go-vet) sed -n '/\.go$/p' ;;
+    gofmt) sed -n '/\.go$/p' ;;
+    go-vet) sed -n '/\/generated_client\.go$/d; /\.go$/p' ;; # its test generates the package that it needs, and vets it
     javac) sed -n '/^examples\/.*\.java$/p; /^tests\/examples\/.*\.java$/p' ;; # the others need ZooKeeper's or Curator's libraries
     esac <"$scratch/files"
 }
