@@ -61,7 +61,7 @@ function drawFrame() {
 }
 
 function openDialog(title, ...parts) {
-	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, make('button', {'aria-label': 'Close', onclick: () => dialog.close()}, make('kbd', 'esc'))), parts);
+	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, button('Close', 'esc', () => dialog.close())), parts);
 	dialog.addEventListener('close', () => dialog.remove());
 	document.body.append(dialog);
 	dialog.showModal();

@@ -92,7 +92,7 @@ export function drawTide(tide, state) {
 export function drawSilence(tide, state) {
 	const {cluster, heard, asked, failed} = state;
 	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && member.client?.startsWith('http'));
-	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a', {href: `${member.client}/console/${location.hash}`,
+	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a.go-on', {href: `${member.client}/console/${location.hash}`,
 		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
 	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has had no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
 	// Keep the links: one that is replaced between press and release gets no click.

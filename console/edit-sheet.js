@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The editor's text field, with line numbers and a slider for long text.
-import {input, make} from './base.js';
+import {make} from './base.js';
 
 const ROW = 20; // pixels, as in style.css
 export const LONG = 20000; // characters
@@ -9,7 +9,7 @@ export const LONG = 20000; // characters
 export function makeSheet() {
 	const field = make('textarea.field', {'aria-label': 'Value', spellcheck: 'false', wrap: 'off', onscroll: draw});
 	const numbers = make('div.numbers', {'aria-hidden': true});
-	const slider = input('Part', {type: 'range', onchange: () => show(whole(), whole().length * slider.value / 100 | 0)});
+	const slider = make('input', {type: 'range', onchange: () => show(whole(), whole().length * slider.value / 100 | 0)});
 	const part = make('label.own', 'Only a part of this long text is shown: ', slider);
 	const whole = () => head + field.value + tail;
 	let head = '';

@@ -7,7 +7,7 @@ import {openList} from './list.js';
 
 function cells(event) {
 	if (event.event === 'skipped')
-		return [make('td', clock(event.time)), make('td'), make('td', {colspan: 3}, make('b', event.count ? `${count(event.count)} skipped` : 'Some skipped'),
+		return [make('td', clock(event.time)), make('td'), make('td.long', {colspan: 3}, make('b', event.count ? `${count(event.count)} skipped` : 'Some skipped'),
 			` in ${span(event.until - event.time + 1000)}, more than 20 a second. A narrower path shows them.`)];
 	const [sign, kind] = signs[event.event];
 	return [make('td.soft', timeOf(event.time, clock(event.time))), make(`td.${kind}`, sign), make('td.mono.long', make('a', {href: linkTo(event.path)}, pathText(event.path))),
@@ -47,7 +47,7 @@ export async function open(place, shell) {
 
 	const screen = await openList(place, shell, {
 		name: 'events', title: 'Events', filter: 'Path or user contains', form, more: pauseButton, load, idOf, cells, details, sentence,
-		heads: ['Time', '', 'Znode', 'By', 'What'], words: ({path, user}) => [path, user],
+		heads: ['Time', 'Kind', 'Znode', 'By', 'What'], words: ({path, user}) => [path, user],
 		option: '-N', target: () => `v1/watch?${feed.map((path) => `path=${encodeURIComponent(path)}&`).join('')}recursive&sample=20`,
 	});
 

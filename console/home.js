@@ -105,8 +105,9 @@ export function openHome(shell) {
 			if (!opened.delete(key)) opened.add(key);
 			drawChanges();
 		};
+		// The button keeps its label, because redraw() finds the focused control by it.
 		return [line({time: changes[0].time}, path, make('span.soft', `${plural(total, 'change')} ${what}`),
-			make('button', {'aria-expanded': open, 'aria-label': `The newest changes ${what}: ${path}`, onclick: toggle}, open ? 'Hide' : 'Show')), open && make('div', changes.map(changeLine))];
+			make('button', {'aria-expanded': open, 'aria-label': `Show or hide the newest changes ${what}: ${path}`, onclick: toggle}, open ? 'Hide' : 'Show')), open && make('div', changes.map(changeLine))];
 	}
 
 	function drawChanges() {

@@ -47,7 +47,7 @@ export function openNode(shell) {
 		if (stat.numChildren) parts.push(`, with ${stat.numChildren === 1 ? 'one child' : `${count(stat.numChildren)} children`}`);
 		parts.push('.');
 		if (stat.ephemeralOwner)
-			parts.push(' It ends with session ', make('a.own', {href: `#sessions/${stat.ephemeralOwner}`}, ownerOf(stat.ephemeralOwner, () => node && !editing && draw()) ?? stat.ephemeralOwner), '.');
+			parts.push(' It ends with session ', make('a.go-on.own', {href: `#sessions/${stat.ephemeralOwner}`}, ownerOf(stat.ephemeralOwner, () => node && !editing && draw()) ?? stat.ephemeralOwner), '.');
 		if (shell.locks().some((lock) => lock.path === path)) parts.push(' It is a lock: ', make('a.go-on', {href: `#locks${encodePath(path)}`}, 'see who holds it'), '.');
 		return make('p.soft', parts);
 	}

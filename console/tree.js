@@ -124,7 +124,7 @@ function drawRow(row, index) {
 		'aria-selected': row.path === chosen, 'aria-expanded': mayUnfold(row) ? String(unfolded.has(row.path)) : null,
 		class: `row${marked ? ' new' : ''}${row.path === cursor ? ' cursor' : ''}`, style: {top: `${index * ROW}px`, '--deep': row.level - 1},
 		title: row.name, 'aria-label': [row.name, remark?.textContent].filter(Boolean).join(' '),
-	}, drawName(row), remark);
+	}, drawName(row), remark && [' ', remark]);
 }
 
 // Unchanged rows are kept: a row that is replaced during a click loses the click, and a busy tree is redrawn ten times

@@ -140,6 +140,7 @@ def test_an_unreachable_node_is_reported_with_links_to_the_others(nodes, top, lo
     nodes[0].kill()
     try:
         tab.wait(shows('Last heard') + ' && ' + shows('Continue at n2 or n3'), 15)
+        assert tab.run(f'getComputedStyle({has(".mid a")}).textDecorationLine') == 'underline'
     finally:
         nodes[0].start()
     tab.wait(shows('nodes agree'), 15)
