@@ -103,8 +103,17 @@ function dataOf({data, encoding}) {
 	return bytes;
 }
 
-/** @param {string} text @param {(name: string, value: unknown) => unknown} [reviver] */
-const parseValue = (text, reviver) => JSON.parse(text.replace(/^\ufeff/, ''), reviver);
+/**
+ * Freezes parsed JSON without recursion, because it can be deeper than the stack.
+ * @param {any} json
+ */
+function freezeAll(json) {
+	const left = [json];
+	for (const each of left)
+		for (const member of each && typeof each === 'object' ? Object.values(Object.freeze(each)) : [])
+			if (typeof member === 'object') left.push(member);
+	return json;
+}
 
 class Znode {
 	/** @type {Uint8Array | null} */
@@ -142,12 +151,12 @@ class Znode {
 	 * Parses the value. A byte order mark is ignored.
 	 * @returns {any}
 	 */
-	json() { return parseValue(this.text); }
+	json() { return JSON.parse(this.text.replace(/^\ufeff/, '')); }
 
-	/** The value as frozen JSON, and always the same object. It is undefined if the text is not JSON. */
+	/** The value as JSON, parsed once and frozen. It is undefined if the text is not JSON. */
 	get parsed() {
 		try {
-			this.#parsed ??= {value: parseValue(this.text, (_, value) => Object.freeze(value))};
+			this.#parsed ??= {value: freezeAll(this.json())};
 		} catch {
 			this.#parsed = {};
 		}
@@ -1927,6 +1936,7 @@ export class Client extends Writer {
 	 * @param {() => Subject | Promise<Subject>} subject @param {number} waitMs @param {AbortSignal} [signal]
 	 */
 	async #acquire(subject, waitMs, signal) {
+		if (signal && !signal.addEventListener) throw new TypeError('signal must be an AbortSignal');
 		const {timeoutMs} = this.#nodes, waitUntil = now() + waitMs, deadline = now() + Math.max(waitMs, timeoutMs);
 		const stopped = () => this.#closed.signal.aborted ? this.#closed.signal : signal?.aborted ? signal : null;
 		let askedAt = Infinity, warnAfter = waitMs > timeoutMs ? Math.min(timeoutMs, WAITING_TIMEOUT_MS) : Infinity;

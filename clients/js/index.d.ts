@@ -17,7 +17,7 @@ export interface Znode {
 	readonly mzxid: number;
 	/** The time of that change, in milliseconds since 1970. */
 	readonly mtime: number;
-	/** The value as frozen JSON, and always the same object. It is undefined if the text is not JSON. */
+	/** The value as JSON, parsed once and frozen. It is undefined if the text is not JSON. */
 	readonly parsed: any;
 	/** Parses the value each time, and throws if it is not JSON. */
 	json(): any;

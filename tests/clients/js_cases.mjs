@@ -77,6 +77,7 @@ const cases = {
 		assert.deepEqual([znode.json().list, znode.parsed.list], [[2, 1], [2, 1]]);
 		for (const [value, parsed] of [['null', null], ['0', 0], ['{"n":8,}', undefined], ['', undefined], [Uint8Array.of(255), undefined]])
 			assert.equal((await client.put(root, value)).parsed, parsed);
+		assert.ok(Object.isFrozen((await client.put(root, `${'['.repeat(50000)}null${']'.repeat(50000)}`)).parsed[0][0]));
 	},
 
 	async the_snapshot_of_a_server_stays_the_first_one() {
@@ -141,6 +142,7 @@ const cases = {
 			() => client.put(root, '', 3), () => client.put(root, '', {mzxid: null}), () => client.get(), () => client.lock(root, {wait: 1}),
 			() => client.lock(root, {waitMs: '1s'}), () => client.join(root), () => client.transaction([{op: 'put', path: root, data: 1}]),
 			() => client.request('GET', '/v1/cluster', 'body'), () => client.request('PUT', '/v1/znodes/a', '', {headers: {a: 'b\nc'}}),
+			() => client.lock(root, {signal: new AbortController()}), () => client.join(root, 'a:1', {signal: new AbortController()}),
 			async () => new Client('a:2181,b:2181/chroot'),
 			async () => new Client({token: 'a'}), async () => new Client('ftp://a'), async () => new Client(' '),
 			async () => new Client('http://user:secret@a'), async () => new Client(url, {timeout: 10}), async () => new Client(url, {timeoutMs: 10}),
