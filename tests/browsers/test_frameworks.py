@@ -17,12 +17,11 @@ from harness.pace import patience
 from harness.wait import wait_until
 
 GUIDE = page('docs/frameworks.md')
-LIVE, DASHBOARD, VITE, NEXT, MEMBERSHIP, VUE = re.findall(r'^```jsx?\n(.*?)^```$', GUIDE, re.M | re.S)
+CLIENT, DASHBOARD, VITE, NEXT, MEMBERSHIP, VUE = re.findall(r'^```jsx?\n(.*?)^```$', GUIDE, re.M | re.S)
 # The second dashboard hydrates late, when the first one has its values. `Draft` would loop if `parsed` changed.
 APP = '''
 import {lazy, StrictMode, Suspense, useEffect, useState} from 'react';
-import Dashboard from './Dashboard.jsx';
-import {useWatch} from './live.js';
+import Dashboard, {useWatch} from './Dashboard.jsx';
 import {useMembership} from './membership.js';
 const Late = globalThis.location ? lazy(() => new Promise(resolve => { self.hydrateLate = () => resolve({default: Draft}); })) : Draft;
 function Draft() {
@@ -49,8 +48,8 @@ self.root = hydrateRoot(document.getElementById('root'), app, {onRecoverableErro
 STATE, TITLE, OUTPUT = (f'document.querySelector("{name}").textContent' for name in ('[role=status]', 'h1', 'output'))
 
 
-def node(directory, script, *arguments):
-    done = subprocess.run(['node', '--input-type=module', '-e', script, *arguments], cwd=directory, env=environment(),
+def node(directory, script):
+    done = subprocess.run(['node', '--input-type=module', '-e', script], cwd=directory, env=environment(),
                           capture_output=True, text=True, timeout=patience(60))
     assert done.returncode == 0, done.stderr
     return done.stdout
@@ -77,7 +76,7 @@ def site(cluster, project):
 
 
 def bundle(project, token):
-    write(project, {'live.js': LIVE.replace('READ-ONLY-TOKEN', token), 'Dashboard.jsx': DASHBOARD, 'membership.js': MEMBERSHIP,
+    write(project, {'client.js': CLIENT.replace('READ-ONLY-TOKEN', token), 'Dashboard.jsx': DASHBOARD, 'membership.js': MEMBERSHIP,
                     'app.jsx': APP, 'server.jsx': SERVER, 'browser.jsx': BROWSER})
     for name, platform in ('server', 'node'), ('browser', 'browser'):
         subprocess.run(['esbuild', f'{name}.jsx', '--bundle', '--jsx=automatic', f'--platform={platform}', '--outdir=out', '--log-level=error',
@@ -140,17 +139,23 @@ def test_the_node_of_the_guide_gives_its_value_to_the_hook_for_vue(project):
     address, programs = loopback_address(), pathlib.Path(binary()).parent
     shell = Shell(project, {**environment(HOME=str(project)), 'PATH': f'{programs}:{environment()["PATH"]}'})
     try:
-        (commands, _), = examples(section(GUIDE, '2. Start a node that requires tokens'))
+        (start, _), (commands, _) = examples(section(GUIDE, '2. Start a node that requires tokens'))
+        shell.run(f'{start} >log 2>&1 &'.replace('127.0.0.1', address))
+        wait_until(lambda: 'ready' in shell.run(f'curlewd health --listen {address}:2181').split(), what='the node')
         execute(shell, [(commands + ' >page.token', None)], lambda text: text.replace('127.0.0.1', address))
         write(project, {
-            'node_modules/vue/index.js': 'exports.shallowRef = value => ({value}); exports.onMounted = run => run();'
-                                         'exports.onUnmounted = run => { globalThis.unmount = run; };',
-            'live.mjs': f'import {{Client}} from "curlew-client";\nconst client = new Client("{address}", {{token: process.argv[1]}});\n{VUE}'})
-        assert node(project, '''
-            const snapshot = (await import('./live.mjs')).useWatch('/app');
+            'package.json': '{"type": "module"}', 'vue.js': VUE,
+            'client.js': CLIENT.replace('READ-ONLY-TOKEN', (project / 'page.token').read_text().strip()),
+            'node_modules/vue/index.js': 'exports.shallowRef = value => ({value}); exports.toValue = get => get();'
+                                         'exports.watchPostEffect = run => run(stop => { globalThis.unmount = stop; });'})
+        assert node(project, f'''
+            globalThis.location = new URL('http://{address}:2181');
+            const direct = fetch;
+            globalThis.fetch = (url, options) => direct(url.replace('/curlew/', '/'), options);
+            const snapshot = (await import('./vue.js')).useWatch(() => '/app');
             while (snapshot.value.state === 'loading') await new Promise(resolve => setTimeout(resolve, 5));
             console.log(snapshot.value.state, snapshot.value.znodes.get('/app/plan').parsed.workers);
-            unmount();''', (project / 'page.token').read_text().strip()) == 'live 3\n'
+            unmount();''') == 'live 3\n'
     finally:
         shell.close()
 
