@@ -97,6 +97,7 @@ def test_the_dashboard_hydrates_and_follows_through_a_bad_value_and_a_killed_nod
     tab = visit(site)
     tab.wait(shows(0, '/app/plan: {"workers": 0}', '/app/z: last'), 30)
     assert tab.run('rendered.text').split() == ['loading', 'Workers:', 'unknown', '[null,null]']
+    tab.wait('self.hydrateLate')
     tab.run('hydrateLate()')
     tab.wait(f'{OUTPUT} === `[{{"workers":0}},{{"workers":0}}]`')
     assert tab.run('rendered.output.isConnected'), 'React has replaced what the server rendered'
