@@ -27,10 +27,12 @@ base_libbase_a_SOURCES = \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/utf8.c base/utf8.h \
+	base/credentials/cluster_key.c base/credentials/cluster_key.h \
 	base/credentials/java_subject.c base/credentials/java_subject.h \
 	base/credentials/loader.c base/credentials/loader.h \
 	base/credentials/secret_text.c base/credentials/secret_text.h \
 	base/credentials/small_file.c base/credentials/small_file.h \
 	base/credentials/subject.c base/credentials/subject.h \
 	base/credentials/tls.c base/credentials/tls.h \
+	base/credentials/tls_context.c base/credentials/tls_parts.h \
 	base/credentials/tls_files.c base/credentials/tls_files.h

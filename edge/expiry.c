@@ -19,11 +19,12 @@ static const struct {
 
 static const struct {
     const char *name;
-    const char *option;
+    const char *option; // follows that of the use; NULL: --cluster-key
 } parts[TLS_PARTS] = {
     [TLS_OWN] = {"the certificate", "certificate"},
     [TLS_INTERMEDIATE] = {"an intermediate certificate", "certificate"},
     [TLS_AUTHORITY] = {"the authority's certificate", "authority"},
+    [TLS_CLUSTER_KEY] = {"the authority's certificate", NULL},
 };
 
 enum expiry_state expiry_state(enum certificate_use use, struct tls_expiry expiry, uint64_t now_s)
@@ -39,17 +40,18 @@ bool expiry_warning(uint16_t node, enum certificate_use use, struct tls_expiry e
     enum expiry_state state = expiry_state(use, expiry, now_s);
     time_t end = (time_t)expiry.end_s;
     struct tm utc;
-    char date[32], owner[16] = "this node";
+    char date[32], owner[16] = "this node", option[32] = "--cluster-key";
 
     if (state == EXPIRY_FAR || gmtime_r(&end, &utc) == NULL)
         return false;
     strftime(date, sizeof date, "%Y-%m-%d at %H:%M UTC", &utc);
     if (node != 0)
         snprintf(owner, sizeof owner, "node %u", (unsigned)node);
-    snprintf(warning, EXPIRY_WARNING_MAX, "%s in %s-%s of %s %s on %s: renew it, or %s %s",
-             parts[expiry.part].name, uses[use].option, parts[expiry.part].option, owner,
-             state == EXPIRY_PAST ? "expired" : "expires", date, uses[use].consequence,
-             state == EXPIRY_PAST ? "fail" : "will fail");
+    if (parts[expiry.part].option != NULL)
+        snprintf(option, sizeof option, "%s-%s", uses[use].option, parts[expiry.part].option);
+    snprintf(warning, EXPIRY_WARNING_MAX, "%s in %s of %s %s on %s: renew it, or %s %s",
+             parts[expiry.part].name, option, owner, state == EXPIRY_PAST ? "expired" : "expires",
+             date, uses[use].consequence, state == EXPIRY_PAST ? "fail" : "will fail");
     return true;
 }
 

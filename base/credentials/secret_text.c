@@ -162,6 +162,19 @@ bool secret_text_next(struct secret_reader *reader, struct secret_line *line)
     return false;
 }
 
+struct secret_span secret_text_setting(const char *text, size_t length, const char *name)
+{
+    struct secret_reader reader = {.rest = {text, length}};
+    struct secret_line line;
+
+    while (secret_text_next(&reader, &line)) {
+        struct secret_span rest = without(bare(line.whole), name);
+        if (begins(bare(line.whole), name) && begins(rest, "="))
+            return without(rest, "=");
+    }
+    return (struct secret_span){0};
+}
+
 bool secret_text_is_wide(const char *text, size_t length)
 {
     if (length >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
@@ -242,6 +255,10 @@ const char *secret_text_token(const char *text, size_t length, struct secret_tok
     *token = (struct secret_token){0};
     if (secret_text_is_wide(text, length))
         return SECRET_TEXT_WIDE;
+    if (length > 0 && memmem(text, length, "-----BEGIN ", 11) != NULL)
+        token->value = secret_text_setting(text, length, SECRET_TEXT_ROOT_TOKEN);
+    if (token->value.length > 0)
+        return NULL;
     if (!next_value(&reader, &line))
         return "it is empty, or has only comments; save the token in it";
     if (line.kind == SECRET_BINARY)

@@ -35,6 +35,8 @@ struct secret_reader {
 
 // Reads the next line that is not blank. Returns false at the end.
 bool secret_text_next(struct secret_reader *reader, struct secret_line *line);
+// Returns the value of the first line "NAME = VALUE", or a span without text if there is none.
+struct secret_span secret_text_setting(const char *text, size_t length, const char *name);
 // Returns whether the text is UTF-16 or UTF-32, with or without a byte order mark.
 bool secret_text_is_wide(const char *text, size_t length);
 // Returns whether the line is a full line of base64 as `openssl` or `base64` wrap it.
@@ -52,8 +54,11 @@ struct secret_token {
     const char *doubt; // why this may not be the token that was meant; or NULL
 };
 
-// Finds the first token in a text, or the member "token" of a JSON object. A line that can be a
-// token as it stands is never shortened. Returns NULL, or else what is wrong and what to do.
+#define SECRET_TEXT_ROOT_TOKEN "root-token" // the setting in a cluster key
+
+// Finds the first token in a text, the member "token" of a JSON object, or the root token of a
+// cluster key. A line that can be a token as it stands is never shortened. Returns NULL, or else
+// what is wrong and what to do.
 const char *secret_text_token(const char *text, size_t length, struct secret_token *token);
 // Returns whether the text has only letters, digits and -._~+/=.
 bool secret_text_has_token_form(const char *text, size_t length);

@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +13,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/credentials/tls_files.h"
-#include "base/log.h"
+#include "base/credentials/tls_parts.h"
 #include "base/memory.h"
 
 enum {
@@ -28,44 +26,15 @@ enum {
     CLOSED = -1,          // `read_error` after close_notify
 };
 
-enum file { CERTIFICATE, KEY, AUTHORITY, APART };
-
-static const char node_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
-static const char client_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
-// The same with this side's order, in which AEAD comes before CBC, because HTTP/2 needs it. It is
-// for TLS 1.2 only: with 1.3, it would cost clients that have guessed another group a round trip.
-static const char tls12_priorities[] =
-    "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-AES-256-CBC:"
-    "+AES-256-CBC:%SERVER_PRECEDENCE";
-
 static const gnutls_typed_vdata_st client_purpose = {
     .type = GNUTLS_DT_KEY_PURPOSE_OID,
     .data = (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_CLIENT};
-
-struct credentials {
-    atomic_uint references;
-    gnutls_certificate_credentials_t gnutls;
-    gnutls_x509_trust_list_t old; // see tls_files_old_authorities; NULL: clients have no authority
-    uint64_t trust; // identifies the content of the clients' authority; 0: there is none
-    uint64_t end_s; // when this side's own certificate expires
-    struct tls_expiry expiry;
-};
-
-struct tls_context {
-    struct tls_settings settings;
-    bool mutual;            // both sides are nodes
-    gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
-    gnutls_priority_t priorities, tls12_priorities;
-    pthread_mutex_t lock; // protects the pointer `credentials`
-    struct credentials *credentials;
-    atomic_uint_fast64_t trust; // that of `credentials`, for readers without the lock
-};
 
 struct tls {
     gnutls_session_t session;
     struct tls_context *context;
     struct credentials *credentials;
-    uint64_t trust; // of the credentials that last checked the client's certificate
+    uint64_t trust; // of the credentials that last checked the other side's certificate
     int fd;
     int error;            // errno of the last read or write on fd
     size_t preface;       // bytes received since the last application data
@@ -83,237 +52,6 @@ struct tls {
     enum tls_fault fault;
     char problem[PROBLEM_MAX];
 };
-
-// ---- Files -------------------------------------------------------------------------------------
-
-static void release(struct credentials *credentials)
-{
-    if (credentials == NULL || atomic_fetch_sub(&credentials->references, 1) > 1)
-        return;
-    gnutls_certificate_free_credentials(credentials->gnutls);
-    gnutls_x509_trust_list_deinit(credentials->old, 1);
-    free(credentials);
-}
-
-// Returns the newest credentials. The caller releases them.
-static struct credentials *acquire(struct tls_context *context)
-{
-    pthread_mutex_lock(&context->lock);
-    struct credentials *credentials = context->credentials;
-    atomic_fetch_add(&credentials->references, 1);
-    pthread_mutex_unlock(&context->lock);
-    return credentials;
-}
-
-static gnutls_datum_t text_of(const struct small_file *file)
-{
-    return (gnutls_datum_t){.data = (unsigned char *)file->bytes, .size = (unsigned)file->length};
-}
-
-static uint64_t end_of(gnutls_x509_crt_t certificate)
-{
-    time_t end = gnutls_x509_crt_get_expiration_time(certificate);
-
-    return end > 0 ? (uint64_t)end : 0;
-}
-
-// Returns the latest expiry among the authorities that issued `issued`, or among all if it is NULL.
-// Returns 0 if there is none.
-static uint64_t end_of_authority(const struct credentials *credentials, gnutls_x509_crt_t issued)
-{
-    gnutls_x509_trust_list_iter_t iterator = NULL; // frees itself at the end of the list
-    gnutls_x509_trust_list_t list;
-    gnutls_x509_crt_t authority;
-    uint64_t latest_s = 0;
-
-    gnutls_certificate_get_trust_list(credentials->gnutls, &list);
-    while (gnutls_x509_trust_list_iter_get_ca(list, &iterator, &authority) == 0) {
-        if (end_of(authority) > latest_s &&
-            (issued == NULL || gnutls_x509_crt_check_issuer(issued, authority)))
-            latest_s = end_of(authority);
-        gnutls_x509_crt_deinit(authority);
-    }
-    return latest_s;
-}
-
-static void keep_earlier(struct tls_expiry *expiry, uint64_t end_s, enum tls_part part)
-{
-    if (end_s != 0 && (expiry->end_s == 0 || end_s < expiry->end_s))
-        *expiry = (struct tls_expiry){.end_s = end_s, .part = part};
-}
-
-// Between nodes, verification stops at the first certificate that an authority has issued.
-static void find_expiry(struct credentials *credentials, bool mutual)
-{
-    gnutls_x509_crt_t *chain;
-    unsigned count;
-    uint64_t authority_s = 0;
-
-    if (gnutls_certificate_get_x509_crt(credentials->gnutls, 0, &chain, &count) != 0)
-        return;
-    credentials->end_s = end_of(chain[0]);
-    for (unsigned i = 0; i < count && authority_s == 0; i++) {
-        keep_earlier(&credentials->expiry, end_of(chain[i]), i == 0 ? TLS_OWN : TLS_INTERMEDIATE);
-        if (mutual)
-            authority_s = end_of_authority(credentials, chain[i]);
-    }
-    if (authority_s == 0)
-        authority_s = end_of_authority(credentials, NULL);
-    keep_earlier(&credentials->expiry, authority_s, TLS_AUTHORITY);
-    for (unsigned i = 0; i < count; i++)
-        gnutls_x509_crt_deinit(chain[i]);
-    gnutls_free(chain);
-}
-
-static enum error set_pair(struct credentials *credentials, const struct small_file *certificate,
-                           const struct small_file *key, struct failure *failure)
-{
-    gnutls_datum_t chain = text_of(certificate);
-    const gnutls_datum_t secret = text_of(key);
-    struct buffer reordered = {0};
-
-    // GnuTLS leaks the key if it then cannot read the certificate, and renewals would add that up.
-    if (certificate->problem != NULL || key->problem != NULL || !tls_files_has_chain(certificate))
-        return tls_files_check_pair(certificate, key, failure);
-    tls_files_reorder(certificate, key, &reordered);
-    if (reordered.length > 0)
-        chain = (gnutls_datum_t){.data = reordered.data, .size = (unsigned)reordered.length};
-    int wrong = gnutls_certificate_set_x509_key_mem(credentials->gnutls, &chain, &secret,
-                                                    GNUTLS_X509_FMT_PEM);
-    buffer_deinit(&reordered);
-    if (wrong >= 0)
-        return ERROR_OK;
-    if (tls_files_check_pair(certificate, key, failure) != ERROR_OK)
-        return ERROR_IO;
-    return failure_set(failure, ERROR_IO, "the certificate %s with the key %s cannot be used: %s",
-                       certificate->path, key->path, gnutls_strerror(wrong));
-}
-
-static enum error set_authority(struct credentials *credentials, const struct small_file *file,
-                                struct failure *failure)
-{
-    const gnutls_datum_t text = text_of(file);
-
-    if (file->problem != NULL)
-        return tls_files_check_authority(file, failure);
-    int trusted =
-        gnutls_certificate_set_x509_trust_mem(credentials->gnutls, &text, GNUTLS_X509_FMT_PEM);
-    if (trusted > 0)
-        return ERROR_OK;
-    if (tls_files_check_authority(file, failure) != ERROR_OK)
-        return ERROR_IO;
-    return failure_set(failure, ERROR_IO, "the authority's certificates in %s cannot be used: %s",
-                       file->path, trusted < 0 ? gnutls_strerror(trusted) : "there are none");
-}
-
-static enum error fill(struct credentials *credentials, const struct small_file *files,
-                       struct failure *failure)
-{
-    enum error error = set_pair(credentials, &files[CERTIFICATE], &files[KEY], failure);
-
-    if (error != ERROR_OK || files[AUTHORITY].path == NULL)
-        return error;
-    error = set_authority(credentials, &files[AUTHORITY], failure);
-    if (error != ERROR_OK || files[APART].path == NULL)
-        return error;
-    return tls_files_check_apart(&files[AUTHORITY], &files[APART], failure);
-}
-
-static enum error take_files(void *argument, const struct small_file files[LOADER_PATHS],
-                             struct failure *failure)
-{
-    struct tls_context *context = argument;
-    struct credentials *credentials = memory_zalloc(sizeof *credentials);
-
-    atomic_init(&credentials->references, 1);
-    ASSERT(gnutls_certificate_allocate_credentials(&credentials->gnutls) == 0);
-    enum error error = fill(credentials, files, failure);
-    if (error != ERROR_OK) {
-        release(credentials);
-        return error;
-    }
-    find_expiry(credentials, context->mutual);
-    if (!context->mutual && files[AUTHORITY].path != NULL) {
-        // By default, GnuTLS takes any self-signed certificate without basicConstraints for an
-        // authority. Between nodes that does no harm, because they trust each other.
-        gnutls_certificate_set_verify_flags(credentials->gnutls,
-                                            GNUTLS_VERIFY_DO_NOT_ALLOW_X509_V1_CA_CRT);
-        credentials->old = tls_files_old_authorities(&files[AUTHORITY], context->settings.strict);
-        credentials->trust = tls_files_fingerprint(&files[AUTHORITY]);
-    }
-    pthread_mutex_lock(&context->lock);
-    struct credentials *earlier = context->credentials;
-    context->credentials = credentials;
-    atomic_store(&context->trust, credentials->trust);
-    pthread_mutex_unlock(&context->lock);
-    if (earlier != NULL)
-        log_write(LOG_INFO, "a new certificate is in use", "file=%s", files[CERTIFICATE].path);
-    release(earlier);
-    return ERROR_OK;
-}
-
-enum error tls_context_open(const struct tls_settings *settings, struct loader *loader,
-                            struct tls_context **context, struct failure *failure)
-{
-    struct tls_context *made = memory_zalloc(sizeof *made);
-    const struct loader_use use = {
-        .paths = {[CERTIFICATE] = settings->certificate,
-                  [KEY] = settings->key,
-                  [AUTHORITY] = settings->authority,
-                  [APART] = settings->authority != NULL ? settings->apart : NULL},
-        .take = take_files,
-        .context = made,
-        .refusal = "new TLS files cannot be used; the earlier ones stay"};
-
-    made->settings = *settings;
-    made->mutual = settings->authority != NULL && !settings->for_clients;
-    pthread_mutex_init(&made->lock, NULL);
-    ASSERT(gnutls_priority_init(&made->priorities,
-                                made->mutual ? node_priorities : client_priorities, NULL) == 0);
-    ASSERT(gnutls_priority_init(&made->tls12_priorities, tls12_priorities, NULL) == 0);
-    if (settings->authority == NULL)
-        ASSERT(gnutls_session_ticket_key_generate(&made->tickets) == 0);
-    enum error error = loader_add(loader, &use, failure);
-    if (error == ERROR_OK)
-        *context = made;
-    else
-        tls_context_free(made);
-    return error;
-}
-
-uint64_t tls_context_end_s(struct tls_context *context)
-{
-    struct credentials *credentials = acquire(context);
-    uint64_t end_s = credentials->end_s;
-
-    release(credentials);
-    return end_s;
-}
-
-struct tls_expiry tls_context_expiry(struct tls_context *context)
-{
-    struct credentials *credentials = acquire(context);
-    struct tls_expiry expiry = credentials->expiry;
-
-    release(credentials);
-    return expiry;
-}
-
-void tls_context_free(struct tls_context *context)
-{
-    if (context == NULL)
-        return;
-    release(context->credentials);
-    if (context->tickets.data != NULL)
-        gnutls_memset(context->tickets.data, 0, context->tickets.size);
-    gnutls_free(context->tickets.data);
-    gnutls_priority_deinit(context->priorities);
-    gnutls_priority_deinit(context->tls12_priorities);
-    pthread_mutex_destroy(&context->lock);
-    free(context);
-}
-
-// ---- A connection ------------------------------------------------------------------------------
 
 static ssize_t refuse(struct tls *tls)
 {
@@ -436,23 +174,23 @@ static bool accepts(const struct credentials *credentials, gnutls_session_t sess
     gnutls_certificate_get_trust_list(credentials->gnutls, &list);
     tls_files_verify_again(list, session, client_purpose,
                            flags | GNUTLS_VERIFY_DO_NOT_ALLOW_X509_V1_CA_CRT, &wrong);
-    if ((wrong & GNUTLS_CERT_SIGNER_NOT_CA) != 0)
+    if ((wrong & GNUTLS_CERT_SIGNER_NOT_CA) != 0 && credentials->old != NULL)
         tls_files_verify_again(credentials->old, session, client_purpose, flags, &wrong);
     return wrong == 0;
 }
 
-// Checks a client's certificate once after each change of the authority. Sets errno if it is
-// refused, and all later reads and writes fail too.
+// Checks the other side's certificate once after each change of the clients' authority or of the
+// cluster key. Sets errno if it is refused, and all later reads and writes fail too.
 static bool loses_trust(struct tls *tls)
 {
     size_t length;
 
     if (tls->trust == atomic_load(&tls->context->trust))
         return false;
-    struct credentials *newest = acquire(tls->context);
+    struct credentials *newest = tls_context_acquire(tls->context);
     bool loses = tls_peer_certificate(tls, &length) != NULL && !accepts(newest, tls->session);
     tls->trust = newest->trust;
-    release(newest);
+    tls_credentials_release(newest);
     if (loses)
         errno = tls->read_error = tls->write_error = EKEYREVOKED;
     return loses;
@@ -518,7 +256,7 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
     struct tls *tls = memory_zalloc(sizeof *tls);
     tls->fd = fd;
     tls->context = context;
-    tls->credentials = acquire(context);
+    tls->credentials = tls_context_acquire(context);
     tls->trust = tls->credentials->trust;
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);
@@ -542,7 +280,7 @@ void tls_free(struct tls *tls)
     if (tls == NULL)
         return;
     gnutls_deinit(tls->session);
-    release(tls->credentials);
+    tls_credentials_release(tls->credentials);
     buffer_deinit(&tls->unsent);
     free(tls);
 }
@@ -661,6 +399,14 @@ enum tls_step tls_handshake(struct tls *tls)
         send_alert(tls, code);
     errno = error;
     return TLS_FAILED;
+}
+
+bool tls_has_other_key(const struct tls *tls)
+{
+    unsigned status = gnutls_session_get_verify_cert_status(tls->session);
+
+    return tls->context->settings.names != NULL && status != (unsigned)-1 &&
+           (status & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE)) != 0;
 }
 
 enum tls_fault tls_fault(const struct tls *tls)

@@ -21,6 +21,9 @@ struct tls;         // one connection
 struct tls_settings {
     const char *certificate; // with its chain
     const char *key;
+    // Unless this is NULL, `certificate` is a cluster key (cluster_key.h), and `key` is not used.
+    // The context then signs its own certificate for these hosts, which end with NULL.
+    const char *const *names;
     const char *authority; // CA certificates; NULL: the other side is not asked for one
     // If a client presents a certificate, it must chain to the authority and allow client
     // authentication.
@@ -41,11 +44,17 @@ struct tls_settings {
 // thread may use the context. Errors: IO, with a message that names the file.
 enum error tls_context_open(const struct tls_settings *settings, struct loader *loader,
                             struct tls_context **context, struct failure *failure);
+// Makes a context between nodes from a cluster key in memory, for dialling only. Errors: IO, with a
+// message.
+enum error tls_context_from_key(const struct small_file *cluster_key, const char *protocol,
+                                struct tls_context **context, struct failure *failure);
+// Replaces a certificate from a cluster key if that is due. Thread: the loader's.
+void tls_context_renew(struct tls_context *context);
 // Returns when this side's certificate expires, in seconds since 1970.
 uint64_t tls_context_end_s(struct tls_context *context);
 
 // Reports between nodes contain these numbers.
-enum tls_part { TLS_OWN, TLS_INTERMEDIATE, TLS_AUTHORITY, TLS_PARTS };
+enum tls_part { TLS_OWN, TLS_INTERMEDIATE, TLS_AUTHORITY, TLS_CLUSTER_KEY, TLS_PARTS };
 
 struct tls_expiry {
     uint64_t end_s; // since 1970; 0: there is no certificate
@@ -84,13 +93,16 @@ enum tls_fault {
 
 // Returns why the handshake with a client has failed with EPROTO.
 enum tls_fault tls_fault(const struct tls *tls);
+// Returns whether a handshake between nodes has failed because this side has a cluster key, and
+// that has not signed the other side's certificate.
+bool tls_has_other_key(const struct tls *tls);
 // Returns whether the keys are ephemeral and the cipher is an AEAD, as HTTP/2 requires. Call it
 // after the handshake.
 bool tls_is_modern(const struct tls *tls);
 // Like recv and send on the descriptor. If errno is EPROTO, tls_problem describes the error.
 // ECONNRESET from a read may be a close without close_notify, after which the other side may still
-// read. EKEYREVOKED means that the authority's file has changed, and does not accept the client's
-// certificate.
+// read. EKEYREVOKED means that the authority's file has changed, and does not accept the other
+// side's certificate.
 //
 // A read needs a buffer of at least TLS_READ_LEAST bytes. It makes one system call, and leaves
 // nothing behind that poll would miss. After a write that did not take everything, the next one

@@ -30,12 +30,7 @@ static bool has(const struct small_file *file, const char *text)
 
 // ---- Parsing -----------------------------------------------------------------------------------
 
-struct chain {
-    gnutls_x509_crt_t *certificates;
-    unsigned count; // 0: the file has none, or a damaged one
-};
-
-static struct chain chain_read(const struct small_file *file, gnutls_x509_crt_fmt_t format)
+struct chain chain_read(const struct small_file *file, gnutls_x509_crt_fmt_t format)
 {
     const gnutls_datum_t bytes = bytes_of(file);
     struct chain chain = {0};
@@ -45,7 +40,7 @@ static struct chain chain_read(const struct small_file *file, gnutls_x509_crt_fm
     return chain;
 }
 
-static void chain_deinit(struct chain *chain)
+void chain_deinit(struct chain *chain)
 {
     for (unsigned i = 0; i < chain->count; i++)
         gnutls_x509_crt_deinit(chain->certificates[i]);
@@ -100,8 +95,7 @@ static bool is_same_key(struct key_id one, struct key_id other)
            memcmp(one.bytes, other.bytes, one.length) == 0;
 }
 
-// Returns the position of the key's certificate, or the length of the chain if it has none.
-static unsigned find_own(const struct chain *chain, const struct small_file *key)
+unsigned chain_find_own(const struct chain *chain, const struct small_file *key)
 {
     const struct key_id wanted = read_key(key, GNUTLS_X509_FMT_PEM);
 
@@ -191,6 +185,13 @@ static const char *key_problem(const struct small_file *file)
     return form != NULL ? form : DAMAGED;
 }
 
+const char *tls_files_problem_of_both(const struct small_file *file)
+{
+    const char *problem = key_problem(file);
+
+    return problem != NULL ? problem : certificate_problem(file);
+}
+
 // ---- Checks ------------------------------------------------------------------------------------
 
 static enum error check(const struct small_file *file, const char *role,
@@ -212,7 +213,7 @@ static enum error check_match(const struct small_file *certificate, const struct
                               struct failure *failure)
 {
     struct chain chain = chain_read(certificate, GNUTLS_X509_FMT_PEM);
-    unsigned own = find_own(&chain, key), count = chain.count;
+    unsigned own = chain_find_own(&chain, key), count = chain.count;
 
     chain_deinit(&chain);
     if (own == 0)
@@ -289,6 +290,21 @@ enum error tls_files_check_apart(const struct small_file *authority, const struc
                        authority->path, apart->path);
 }
 
+bool tls_files_share_key(const struct small_file *one, const struct small_file *other)
+{
+    struct chain ones = chain_read(one, GNUTLS_X509_FMT_PEM);
+    struct chain others = chain_read(other, GNUTLS_X509_FMT_PEM);
+    bool shared = false;
+
+    for (unsigned i = 0; i < ones.count; i++) {
+        for (unsigned k = 0; k < others.count; k++)
+            shared |= is_same_key(key_of(ones.certificates[i]), key_of(others.certificates[k]));
+    }
+    chain_deinit(&ones);
+    chain_deinit(&others);
+    return shared;
+}
+
 static void append_subject(struct buffer *text, gnutls_x509_crt_t certificate)
 {
     gnutls_datum_t subject;
@@ -346,7 +362,7 @@ void tls_files_reorder(const struct small_file *certificate, const struct small_
                        struct buffer *chain)
 {
     struct chain found = chain_read(certificate, GNUTLS_X509_FMT_PEM);
-    unsigned own = found.count > 1 ? find_own(&found, key) : 0;
+    unsigned own = found.count > 1 ? chain_find_own(&found, key) : 0;
 
     for (unsigned i = 0; own > 0 && own < found.count && i < found.count; i++)
         append(chain, found.certificates[(own + found.count - i) % found.count]);

@@ -9,6 +9,22 @@
 #include "base/credentials/small_file.h"
 #include "base/failure.h"
 
+struct chain {
+    gnutls_x509_crt_t *certificates;
+    unsigned count; // 0: the file has none, or a damaged one
+};
+
+// Returns the certificates of a file that has been read. Ownership: chain_deinit.
+struct chain chain_read(const struct small_file *file, gnutls_x509_crt_fmt_t format);
+// Returns the position of the certificate for the first key in `key`, or `count` if there is none.
+unsigned chain_find_own(const struct chain *chain, const struct small_file *key);
+void chain_deinit(struct chain *chain);
+
+// Returns why a file that has been read lacks a key or certificates that can be used, or NULL.
+const char *tls_files_problem_of_both(const struct small_file *file);
+// Returns whether two files that have been read have a certificate for the same key.
+bool tls_files_share_key(const struct small_file *one, const struct small_file *other);
+
 // These return OK if they find no fault. Errors: IO, with a message that names the file.
 enum error tls_files_check_pair(const struct small_file *certificate, const struct small_file *key,
                                 struct failure *failure);

@@ -267,6 +267,8 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
     else if (gone)
         lose(connection, LOSS_GONE,
              got == 0 ? "the other end closed the connection" : strerror(error));
+    else if (error == EPROTO && connection->tls != NULL && tls_has_other_key(connection->tls))
+        lose(connection, LOSS_FOREIGN, "its certificate is not from this node's --cluster-key");
     else if (error == EPROTO && connection->tls != NULL)
         lose(connection, LOSS_BROKEN, tls_problem(connection->tls));
     else

@@ -17,11 +17,12 @@
 #include "base/credentials/tls.h"
 
 enum loss {
-    LOSS_GONE,   // the other end has closed or reset it
-    LOSS_GOAWAY, // the same, after a GOAWAY: its process keeps running
-    LOSS_SILENT, // a network error or timeout
-    LOSS_BROKEN, // the other end violated the protocol
-    LOSS_LATE,   // the deadline has passed
+    LOSS_GONE,    // the other end has closed or reset it
+    LOSS_GOAWAY,  // the same, after a GOAWAY: its process keeps running
+    LOSS_SILENT,  // a network error or timeout
+    LOSS_BROKEN,  // the other end violated the protocol
+    LOSS_FOREIGN, // the other end has another cluster key
+    LOSS_LATE,    // the deadline has passed
 };
 
 // Called from the loop only.

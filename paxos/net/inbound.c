@@ -67,7 +67,7 @@ static void on_lost(void *context, enum loss how, const char *why)
     struct inbound *inbound = context;
     struct peer *peer = inbound->peer;
 
-    if (how == LOSS_BROKEN || how == LOSS_LATE)
+    if (how == LOSS_BROKEN || how == LOSS_FOREIGN || how == LOSS_LATE)
         log_trouble(inbound, why);
     if (forget(inbound) && how == LOSS_GONE)
         peer_gone(peer);

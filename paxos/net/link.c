@@ -71,6 +71,19 @@ static void pass_over(struct link *link)
     dialler_wait(&link->dialler, 0);
 }
 
+static void note_other_key(struct link *link)
+{
+    char sentence[SENTENCE_MAX];
+
+    snprintf(sentence, sizeof sentence,
+             "the node at %.100s has another cluster key than this one: give both the same file, "
+             "with curlewd setup or --cluster-key",
+             link->peer->address.host);
+    forget(link);
+    dialler_wait(&link->dialler, REFUSED_RETRY_MS);
+    peer_note_refusal(link->peer, sentence, true);
+}
+
 static void on_lost(void *context, enum loss how, const char *why)
 {
     struct link *link = context;
@@ -79,6 +92,10 @@ static void on_lost(void *context, enum loss how, const char *why)
 
     if (!link->up && link->dialler.is_guess) {
         pass_over(link);
+        return;
+    }
+    if (how == LOSS_FOREIGN) {
+        note_other_key(link);
         return;
     }
     bool was_up = forget(link);

@@ -175,7 +175,7 @@ static enum error check_tls(const struct options *options, struct failure *failu
                                           .key = to_open(options->tls_key),
                                           .authority = to_open(options->tls_authority),
                                           .for_clients = true,
-                                          .apart = to_open(options->peer_authority),
+                                          .apart = to_open(options_peer_authority(options)),
                                           .protocol = "http/1.1"};
     struct tls_context *context;
 

@@ -90,6 +90,21 @@ static enum error check_timeouts(const struct options *options, struct failure *
                        "--zookeeper-timeout-min is longer than --zookeeper-timeout-max");
 }
 
+bool options_serve_tls(const struct options *options)
+{
+    return options->tls_certificate[0] != '\0' || options->cluster_key[0] != '\0';
+}
+
+const char *options_peer_authority(const struct options *options)
+{
+    return options->cluster_key[0] != '\0' ? options->cluster_key : options->peer_authority;
+}
+
+bool options_guard_peers(const struct options *options)
+{
+    return options->peer_secret[0] != '\0' || options_peer_authority(options)[0] != '\0';
+}
+
 // An incomplete set of TLS options is an error, so that it cannot silently disable TLS.
 static enum error check_tls(const struct options *options, struct failure *failure)
 {
@@ -100,8 +115,12 @@ static enum error check_tls(const struct options *options, struct failure *failu
     if ((options->tls_certificate[0] != '\0') != (options->tls_key[0] != '\0'))
         return failure_set(failure, ERROR_USAGE,
                            "TLS for clients needs both --tls-certificate and --tls-key");
-    if (options->tls_authority[0] != '\0' && options->tls_certificate[0] == '\0')
+    if (options->tls_authority[0] != '\0' && !options_serve_tls(options))
         return failure_set(failure, ERROR_USAGE, "--tls-authority needs --tls-certificate");
+    if (options->cluster_key[0] != '\0' && (certificate || key || authority))
+        return failure_set(failure, ERROR_USAGE,
+                           "with --cluster-key, the node makes its own certificate: remove "
+                           "--peer-certificate, --peer-key and --peer-authority");
     if (certificate == key && key == authority)
         return ERROR_OK;
     return failure_set(failure, ERROR_USAGE,
@@ -143,7 +162,7 @@ static enum error check_client_tls(const struct options *options, struct failure
         return failure_set(failure, ERROR_USAGE, "--tls-client-auth needs --tls-authority");
     if (options->tls_listen[0] == '\0')
         return ERROR_OK;
-    if (options->tls_certificate[0] == '\0')
+    if (!options_serve_tls(options))
         return failure_set(failure, ERROR_USAGE, "--tls-listen needs --tls-certificate");
     if (port_of(options->tls_listen) != 0 &&
         port_of(options->tls_listen) == port_of(options->listen))

@@ -29,7 +29,7 @@ static const uint64_t small_memory = 512ull << 20;
 static uint64_t own_descriptors(const struct options *options)
 {
     uint64_t workers = 2 * options->http_workers + options->stream_workers; // HTTP and ZooKeeper
-    uint64_t handshakers = options->tls_certificate[0] != '\0' ? options->http_workers : 0;
+    uint64_t handshakers = options_serve_tls(options) ? options->http_workers : 0;
     uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + FILES_PER_WORKER * (workers + handshakers) +
                    FILES_PER_LIBRARY * (options->http_workers + options->stream_workers);
 
@@ -45,7 +45,7 @@ static uint64_t own_descriptors(const struct options *options)
 // If TLS is configured, any connection may use it.
 static uint64_t descriptors_of_a_client(const struct options *options)
 {
-    return options->tls_certificate[0] != '\0' ? DOOR_TLS_DESCRIPTORS : 1;
+    return options_serve_tls(options) ? DOOR_TLS_DESCRIPTORS : 1;
 }
 
 // Each HTTP worker has one daemon. More start with the connections, in both kinds of workers.
@@ -111,8 +111,7 @@ static enum error fit_memory(struct options *options, struct failure *failure)
     if (options->max_bodies_bytes == 0)
         options->max_bodies_bytes = memory_for_bodies(limit);
     if (options->max_connections == 0)
-        options->max_connections =
-            memory_for_connections(limit, options->tls_certificate[0] != '\0');
+        options->max_connections = memory_for_connections(limit, options_serve_tls(options));
     if (limit < small_memory)
         give_memory_back();
     log_write(LOG_INFO, "memory limit in bytes, and the limits that follow from it",

@@ -117,8 +117,12 @@ static const struct option_row rows[] = {
         "address at which other nodes reach this node; without PORT, 2190. A node that is not in "
         "--peers joins that cluster. Without --peers, other nodes can join only if this is set; "
         "default: this node's entry in --peers, or else the host name"),
+    ROW("cluster-key", OPTION_INPUT, cluster_key, "", 0, 0, "FILE",
+        "key from 'curlew new-cluster', with which the node signs and renews its own certificate, "
+        "for TLS between nodes and, without --tls-certificate, for clients; reloaded when it "
+        "changes"),
     ROW("peer-certificate", OPTION_INPUT, peer_certificate, "", 0, 0, "FILE",
-        "PEM certificate of this node, for TLS between nodes"),
+        "PEM certificate of this node, for TLS between nodes without --cluster-key"),
     ROW("peer-key", OPTION_INPUT, peer_key, "", 0, 0, "FILE",
         "PEM private key for --peer-certificate"),
     ROW("peer-authority", OPTION_INPUT, peer_authority, "", 0, 0, "FILE",

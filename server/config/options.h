@@ -42,11 +42,12 @@ struct options {
     const char *create_cluster; // "auto" or "never"
     const char *cluster_name;   // NAME or NAME:COLOUR; empty: none
     struct cluster_name name;   // `cluster_name`, parsed
+    const char *cluster_key;    // empty: none
     const char *peer_certificate;
     const char *peer_key;
     const char *peer_authority;
     const char *peer_secret;     // empty: none
-    const char *tls_certificate; // empty: no TLS for clients
+    const char *tls_certificate; // empty: see options_serve_tls
     const char *tls_key;
     const char *tls_authority;   // empty: clients are not asked for certificates
     const char *tls_listen;      // empty: no second port
@@ -132,6 +133,12 @@ enum error options_check_paths(const struct options *options, bool only_director
 // Logs the value and source of each option that was set, but nothing that may be a secret. Warns
 // about each unknown environment variable that begins with CURLEW_.
 void options_log(const struct options *options);
+// Returns whether the node has a certificate for clients: that of --tls-certificate, or its own.
+bool options_serve_tls(const struct options *options);
+// Returns whether other nodes must prove that they belong to the cluster.
+bool options_guard_peers(const struct options *options);
+// Returns the file with the authority of the nodes; it is empty if there is none.
+const char *options_peer_authority(const struct options *options);
 // Returns false if --create-cluster is "never".
 bool options_may_create_cluster(const struct options *options);
 // Returns whether ZooKeeper's clients can prove a name, by SASL or with a certificate. That needs

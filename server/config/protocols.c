@@ -55,8 +55,7 @@ struct zookeeper_settings options_zookeeper_settings(const struct options *optio
         .takes_certificates = options->tls_client_auth[0] != '\0',
         .login_user = or_null(options->zookeeper_login_user),
         .login_needs = options_login_needs(options),
-        .needs_tls =
-            options->tls_certificate[0] != '\0' && strcmp(options->zookeeper_plain, "all") != 0,
+        .needs_tls = options_serve_tls(options) && strcmp(options->zookeeper_plain, "all") != 0,
     };
 }
 

@@ -38,8 +38,7 @@ static bool is_switch(const char *text)
 
 void risks_log(const struct options *options)
 {
-    if (options->peer_secret[0] == '\0' && options->peer_certificate[0] == '\0' &&
-        has_reachable_peer_port(options))
+    if (!options_guard_peers(options) && has_reachable_peer_port(options))
         log_write(LOG_WARNING,
                   "the port for other nodes has neither secret nor certificate: any machine that "
                   "reaches it can act as a node",

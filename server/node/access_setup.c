@@ -133,8 +133,7 @@ static void decide(const struct options *options, const struct peer_list *list,
 static void warn(const struct options *options, const struct peer_list *list,
                  const struct access_mode *access_mode)
 {
-    if (access_mode->closed && options->tls_certificate[0] == '\0' &&
-        !access_setup_is_local(options, list))
+    if (access_mode->closed && !options_serve_tls(options) && !access_setup_is_local(options, list))
         log_write(LOG_WARNING, "tokens are sent unencrypted and can be read on the network",
                   "action=\"set --tls-certificate and --tls-key, or terminate TLS in a proxy\"");
     // Local clients need no --allowed-host, so the option suggests a proxy. Not every proxy

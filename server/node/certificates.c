@@ -4,14 +4,22 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/exposition.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "edge/door/listen_address.h"
 #include "paxos/net/peers.h"
+#include "server/config/client_url.h"
+#include "server/config/own_number.h"
+
+// Those of --allowed-host, six more from the options, three for loopback, and the final NULL.
+enum { NAMES_MAX = OPTION_VALUES_MAX + 10 };
 
 struct certificates {
+    char *names[NAMES_MAX];                         // for a certificate from the cluster key
     struct tls_context *contexts[CERTIFICATE_USES]; // NULL: the node has no such certificate
     struct expiry_reminder reminders[CERTIFICATE_USES];
 };
@@ -20,6 +28,54 @@ static const char *given(const char *file)
 {
     return file[0] != '\0' ? file : NULL;
 }
+
+// ---- The names of this node --------------------------------------------------------------------
+
+static void add_name(struct certificates *certificates, const char *host)
+{
+    char **name = certificates->names;
+
+    if (host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
+        return;
+    while (*name != NULL && strcasecmp(*name, host) != 0)
+        name++;
+    if (*name == NULL)
+        *name = memory_string(host);
+}
+
+static void add_listen_name(struct certificates *certificates, const char *text)
+{
+    struct listen_address address;
+
+    if (listen_address_parse(text, &address))
+        add_name(certificates, address.host);
+}
+
+// Other nodes dial an initial member by its entry in --peers, even if it announces another address.
+static void collect_names(struct certificates *certificates, const struct options *options,
+                          const struct host_port *self)
+{
+    struct peer_list list = {0};
+    struct host_port url;
+
+    add_name(certificates, self->host);
+    peer_list_parse(options->peers, &list, &(struct failure){0}); // options_parse has checked it
+    const struct peer_entry *entry = peer_list_find(&list, own_number(options, &list));
+    if (entry != NULL)
+        add_name(certificates, entry->host);
+    add_listen_name(certificates, options->published);
+    add_listen_name(certificates, options->listen);
+    add_listen_name(certificates, options->tls_listen);
+    if (client_url_parse(options->client_url, &url))
+        add_name(certificates, url.host);
+    for (const char *const *host = options->allowed_hosts.values; *host != NULL; host++)
+        add_name(certificates, *host);
+    add_name(certificates, "localhost");
+    add_name(certificates, "127.0.0.1");
+    add_name(certificates, "::1");
+}
+
+// ---- Renewal and warnings ----------------------------------------------------------------------
 
 static void remind(struct expiry_reminder *reminder, enum certificate_use use,
                    struct tls_expiry expiry)
@@ -36,9 +92,8 @@ static void remind(struct expiry_reminder *reminder, enum certificate_use use,
                   log_quote(quoted, warning));
 }
 
-static void remind_of_all(void *context)
+static void remind_of_all(struct certificates *certificates)
 {
-    struct certificates *certificates = context;
     struct tls_expiry expiries[CERTIFICATE_USES];
 
     certificates_expiries(certificates, expiries);
@@ -46,19 +101,32 @@ static void remind_of_all(void *context)
         remind(&certificates->reminders[use], use, expiries[use]);
 }
 
-enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
-                             struct certificates **certificates, struct failure *failure)
+static void on_tick(void *context)
+{
+    struct certificates *certificates = context;
+
+    for (size_t use = 0; use < CERTIFICATE_USES; use++) {
+        if (certificates->contexts[use] != NULL)
+            tls_context_renew(certificates->contexts[use]);
+    }
+    remind_of_all(certificates);
+}
+
+// ---- Public functions --------------------------------------------------------------------------
+
+enum error certificates_open(const struct options *options, const struct host_port *self,
+                             struct loader *loader, struct certificates **certificates,
+                             struct failure *failure)
 {
     static const char *const protocols[][3] = {[HTTP2_OFF] = {"http/1.1", "http/1.0"},
                                                [HTTP2_ALLOW] = {"http/1.1", "http/1.0", "h2"},
                                                [HTTP2_PREFER] = {"h2", "http/1.1", "http/1.0"}};
     const char *const *names = protocols[options_http2(options)];
     struct certificates *made = *certificates = memory_zalloc(sizeof *made);
-    const struct tls_settings settings[CERTIFICATE_USES] = {
-        [CERTIFICATE_FOR_PEERS] = {.certificate =
-                                       has_peers ? given(options->peer_certificate) : NULL,
+    struct tls_settings settings[CERTIFICATE_USES] = {
+        [CERTIFICATE_FOR_PEERS] = {.certificate = given(options->peer_certificate),
                                    .key = options->peer_key,
-                                   .authority = options->peer_authority,
+                                   .authority = options_peer_authority(options),
                                    .protocol = PEER_ALPN},
         [CERTIFICATE_FOR_CLIENTS] = {.certificate = given(options->tls_certificate),
                                      .key = options->tls_key,
@@ -67,19 +135,24 @@ enum error certificates_open(const struct options *options, bool has_peers, stru
                                      .needs_certificate =
                                          strcmp(options->tls_client_auth, "need") == 0,
                                      .strict = options->tls_client_auth[0] != '\0',
-                                     .apart = given(options->peer_authority),
+                                     .apart = given(options_peer_authority(options)),
                                      .protocol = names[0],
                                      .fallbacks = {names[1], names[2]}}};
 
+    collect_names(made, options, self);
     for (size_t use = 0; use < CERTIFICATE_USES; use++) {
-        if (settings[use].certificate == NULL)
+        if (settings[use].certificate == NULL) {
+            settings[use].certificate = given(options->cluster_key);
+            settings[use].names = (const char *const *)made->names;
+        }
+        if (settings[use].certificate == NULL || (use == CERTIFICATE_FOR_PEERS && self->port == 0))
             continue;
         enum error error = tls_context_open(&settings[use], loader, &made->contexts[use], failure);
         if (error != ERROR_OK)
             return error;
     }
     remind_of_all(made);
-    loader_set_tick(loader, remind_of_all, made);
+    loader_set_tick(loader, on_tick, made);
     return ERROR_OK;
 }
 
@@ -119,5 +192,7 @@ void certificates_close(struct certificates *certificates)
         return;
     for (size_t use = 0; use < CERTIFICATE_USES; use++)
         tls_context_free(certificates->contexts[use]);
+    for (char **name = certificates->names; *name != NULL; name++)
+        free(*name);
     free(certificates);
 }

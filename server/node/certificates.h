@@ -4,16 +4,19 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/host_port.h"
 #include "edge/expiry.h"
 #include "server/config/options.h"
 
 struct certificates;
 
-// Reads the files. From then on, the thread of `loader` replaces them and logs expiry warnings.
-// `has_peers`: the node listens for other nodes. `options` is borrowed. Errors: those of
-// tls_context_open. Ownership: certificates_close after loader_stop, even after an error.
-enum error certificates_open(const struct options *options, bool has_peers, struct loader *loader,
-                             struct certificates **certificates, struct failure *failure);
+// Reads the files. From then on, the thread of `loader` replaces them, renews a certificate from
+// the cluster key, and logs expiry warnings. `self` is the address for other nodes; port 0: there
+// is none. `options` is borrowed. Errors: those of tls_context_open. Ownership: certificates_close
+// after loader_stop, even after an error.
+enum error certificates_open(const struct options *options, const struct host_port *self,
+                             struct loader *loader, struct certificates **certificates,
+                             struct failure *failure);
 // Returns NULL if the node has no certificate for this use.
 struct tls_context *certificates_tls(const struct certificates *certificates,
                                      enum certificate_use use);

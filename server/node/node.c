@@ -310,7 +310,7 @@ static void note_client_url(struct node *node)
                                                .port = door_port(node->door),
                                                .published = options->published,
                                                .peer = &node->self,
-                                               .tls = options->tls_certificate[0] != '\0'};
+                                               .tls = options_serve_tls(options)};
 
     client_url_choose(&sources, node->client);
 }
@@ -367,7 +367,7 @@ static enum error start_api(struct node *node, struct failure *failure)
                                       .allowed_hosts = node->access_setup.hosts,
                                       .allowed_origins = options->allowed_origins.values,
                                       .token_origins = options->token_origins.values,
-                                      .needs_tls = options->tls_certificate[0] != '\0',
+                                      .needs_tls = options_serve_tls(options),
                                       .http2 = options_http2(options) != HTTP2_OFF,
                                       .console = options_console(options),
                                       .limits = options_api_limits(options)};
@@ -447,7 +447,7 @@ static enum error load_credentials(struct node *node, struct failure *failure)
     enum error error = access_setup_open(options, &node->list, node->identity.node, node->loader,
                                          &node->access_setup, failure);
     if (error == ERROR_OK)
-        error = certificates_open(options, has_peers, node->loader, &node->certificates, failure);
+        error = certificates_open(options, &node->self, node->loader, &node->certificates, failure);
     if (error == ERROR_OK && has_peers && options->peer_secret[0] != '\0')
         error = secret_read(options->peer_secret, node->loader, &node->peer_secret, failure);
     if (error == ERROR_OK)

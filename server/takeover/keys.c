@@ -74,8 +74,7 @@ static bool guards_peers(const struct keys_case *given, const char *value)
 {
     const struct options *options = given->options;
 
-    return is_off(given, value) || options->peer_secret[0] != '\0' ||
-           options->peer_certificate[0] != '\0' ||
+    return is_off(given, value) || options_guard_peers(options) ||
            (options->peers[0] == '\0' && options->peer_address[0] == '\0');
 }
 
@@ -274,7 +273,7 @@ static void judge_plain(struct verdict *verdict, const struct admission *admissi
     const struct host_port everywhere = {.port = cfg->client.port};
     bool is_all = strcmp(options->zookeeper_plain, "all") == 0;
 
-    if (options->tls_certificate[0] == '\0')
+    if (!options_serve_tls(options))
         return;
     if (!is_all && cfg->has_plain && !host_is_loopback(cfg->client.host))
         tell(verdict, "clientPort", "", true,

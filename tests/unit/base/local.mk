@@ -29,3 +29,6 @@ tests_unit_base_test_duration_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/base/test_java_subject
 tests_unit_base_test_java_subject_SOURCES = tests/unit/base/test_java_subject.c tests/lib/der.h
 tests_unit_base_test_java_subject_LDADD = $(BASE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/base/test_cluster_key
+tests_unit_base_test_cluster_key_LDADD = $(BASE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
