@@ -62,6 +62,7 @@ curlew_SOURCES = \
 	cli/subcommands/log.c \
 	cli/subcommands/ls.c \
 	cli/subcommands/members.c \
+	cli/subcommands/new_cluster.c \
 	cli/subcommands/put.c \
 	cli/subcommands/rm.c \
 	cli/subcommands/sessions.c \

@@ -19,7 +19,7 @@ static void print_subcommands(FILE *to)
 {
     fputs("Usage: curlew [@CLUSTER] SUBCOMMAND [OPTION]... [ARGUMENT]...\n\n", to);
     for (const struct subcommand *subcommand = subcommands; subcommand->name != NULL; subcommand++)
-        fprintf(to, "  %-10s %s\n", subcommand->name, subcommand->about);
+        fprintf(to, "  %-11s %s\n", subcommand->name, subcommand->about);
     fputs(
         "\n"
         "`curlew help SUBCOMMAND` explains a subcommand and its options.\n"

@@ -319,7 +319,7 @@ static const struct row {
 };
 enum { ROW_COUNT = sizeof rows / sizeof rows[0] };
 
-static void file_name(char into[PATH_MAX])
+void settings_file_name(char into[PATH_MAX])
 {
     const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
 
@@ -342,7 +342,7 @@ static char *resolve(const char *name, bool beside)
         return memory_format("%s%s", home, name + 1);
     if (!beside)
         return memory_string(name);
-    file_name(own);
+    settings_file_name(own);
     char *path = memory_format("%s/%s", dirname(own), name);
     if (secret_text_is_pasted(name) && access(path, F_OK) != 0)
         replace(&path, name); // so that messages can recognise it
@@ -429,7 +429,7 @@ static const char *config_read(struct config *config)
     char piece[4096];
 
     *config = (struct config){.line_end = "\n"};
-    file_name(config->path);
+    settings_file_name(config->path);
     FILE *file = fopen(config->path, "re");
     if (file == NULL)
         return strerror(errno);
@@ -608,6 +608,15 @@ bool settings_has(const char *name)
     }
     buffer_deinit(&config.text);
     return found;
+}
+
+const char *settings_file_problem(void)
+{
+    struct config config;
+    const char *problem = config_read(&config);
+
+    buffer_deinit(&config.text);
+    return access(config.path, F_OK) == 0 ? problem : NULL;
 }
 
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure)

@@ -3,6 +3,7 @@
 // that section of ~/.config/curlew/config. Secrets come only from files and commands.
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -38,6 +39,9 @@ bool settings_explain_tls(const struct settings *settings, char *into, size_t si
 bool settings_take_token(struct settings *settings);
 // Prints "@NAME", one per line, for each cluster whose name starts with `begin`.
 void settings_list(const char *begin);
+void settings_file_name(char into[PATH_MAX]);
+// Returns why the file cannot be used, or NULL if it can or does not exist.
+const char *settings_file_problem(void);
 // Returns whether the file has a section for the cluster `name`.
 bool settings_has(const char *name);
 void settings_deinit(struct settings *settings);

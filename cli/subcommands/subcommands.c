@@ -118,6 +118,11 @@ const struct subcommand subcommands[] = {
      "If FILE is -, writes to standard output. `curlewd restore` creates a new cluster\n"
      "from a backup.\n",
      subcommand_backup},
+    {"new-cluster", "NAME HOST...", "Make the key and the settings for a new cluster with TLS",
+     "Works offline, and overwrites nothing. Writes NAME.key, the secret for\n"
+     "`curlewd setup` on each HOST, and NAME.pem, the authority for applications.\n"
+     "Also adds NAME to your settings, so that `curlew @NAME` acts as root there.\n",
+     subcommand_new_cluster},
     {"members", "[add HOST[:PORT] | remove NODE | wish NODE ROLE]",
      "List or change the members of the cluster",
      "`add` invites a new node, and `remove` removes a member permanently. `wish` sets\n"

@@ -27,6 +27,7 @@ enum status subcommand_lock(struct call *call);
 enum status subcommand_log(struct call *call);
 enum status subcommand_ls(struct call *call);
 enum status subcommand_members(struct call *call);
+enum status subcommand_new_cluster(struct call *call);
 enum status subcommand_put(struct call *call);
 enum status subcommand_rm(struct call *call);
 enum status subcommand_sessions(struct call *call);
