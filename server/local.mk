@@ -127,9 +127,13 @@ server_libserver_a_SOURCES = \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_expiry.c server/sessions/session_expiry.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h \
+	server/service/defaults.c server/service/defaults.h \
+	server/service/key_store.c server/service/key_store.h \
+	server/service/systemctl.c server/service/systemctl.h \
+	server/service/unit.c server/service/unit.h \
+	server/service/vacate.c server/service/vacate.h \
 	server/takeover/armed.c server/takeover/armed.h \
 	server/takeover/command.c server/takeover/command.h \
-	server/takeover/defaults.c server/takeover/defaults.h \
 	server/takeover/host.c server/takeover/host.h \
 	server/takeover/key_files.c server/takeover/key_files.h \
 	server/takeover/keys.c server/takeover/keys.h \
@@ -139,9 +143,12 @@ server_libserver_a_SOURCES = \
 	server/takeover/service.c server/takeover/service.h \
 	server/takeover/serving.c server/takeover/serving.h \
 	server/takeover/settings.c server/takeover/settings.h \
-	server/takeover/systemctl.c server/takeover/systemctl.h \
 	server/takeover/target.c server/takeover/target.h \
+	server/tools/dial.c server/tools/dial.h \
 	server/tools/health.c server/tools/health.h \
+	server/tools/key_trial.c server/tools/key_trial.h \
+	server/tools/setup.c server/tools/setup.h \
+	server/tools/setup_settings.c server/tools/setup_settings.h \
 	server/tools/task.c server/tools/task.h
 
 bin_PROGRAMS += curlewd

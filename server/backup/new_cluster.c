@@ -165,23 +165,20 @@ enum error new_cluster_replace(struct new_cluster *cluster)
 
 // ---- Writing the durable files -----------------------------------------------------------------
 
-static enum error found(struct new_cluster *cluster, uint16_t node)
+enum error new_cluster_found(struct disk *disk, const struct options *options,
+                             struct identity *identity, struct failure *failure)
 {
-    struct identity *identity = &cluster->identity;
-    struct cluster_member self = {.node = node};
+    struct cluster_member self = {.node = new_cluster_members(options).node[0]};
     uint8_t id[16];
 
-    // An identity without a cluster stays until here, so that a refusal changes nothing.
-    enum error error = erase_node(cluster->disk, cluster->failure);
+    enum error error = identity_format(disk, self.node, identity, failure);
     if (error == ERROR_OK)
-        error = identity_format(cluster->disk, node, identity, cluster->failure);
-    if (error == ERROR_OK)
-        error = identity_boot(cluster->disk, node, identity, cluster->failure);
+        error = identity_boot(disk, self.node, identity, failure);
     if (error != ERROR_OK)
         return error;
     memcpy(self.incarnation, identity->incarnation, sizeof self.incarnation);
     random_bytes(id, sizeof id);
-    return identity_bootstrap(cluster->disk, identity, id, &self, 1, cluster->failure);
+    return identity_bootstrap(disk, identity, id, &self, 1, failure);
 }
 
 static enum error start_nothing(void *context, const struct paxos_scalars *scalars,
@@ -278,7 +275,11 @@ enum error new_cluster_fill(struct new_cluster *cluster)
     struct checkpoint_info info;
 
     remove_saved(cluster->options, PREPARED_STATE); // a restore does not use it
-    enum error error = found(cluster, new_cluster_members(cluster->options).node[0]);
+    // An identity without a cluster stays until here, so that a refusal changes nothing.
+    enum error error = erase_node(cluster->disk, cluster->failure);
+    if (error == ERROR_OK)
+        error = new_cluster_found(cluster->disk, cluster->options, &cluster->identity,
+                                  cluster->failure);
     if (error == ERROR_OK)
         error = write_checkpoint(cluster, &info);
     if (error == ERROR_OK)

@@ -47,6 +47,11 @@ enum error new_cluster_abandon(const struct options *options, struct failure *fa
 // options expects.
 struct paxos_members new_cluster_members(const struct options *options);
 
+// Gives a directory without an identity that of a new cluster of this one node. Without further
+// files, that is an unused cluster (unused_cluster.h). Errors: those of identity_format.
+enum error new_cluster_found(struct disk *disk, const struct options *options,
+                             struct identity *identity, struct failure *failure);
+
 // Opens options->data_dir, which must be empty or incomplete, or never have had a cluster. This
 // call and later ones write their error messages to `failure`. Ownership: call new_cluster_close,
 // even after an error.

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -51,6 +52,15 @@ bool path_may_be_shown(const char *path)
 
     return path[0] == '\0' ||
            (one_line && (has_usual_ending(path) || begins_with_directory(path))) || exists(path);
+}
+
+char *path_absolute(const char *path)
+{
+    char *here = path[0] != '/' ? getcwd(NULL, 0) : NULL;
+    char *whole = here != NULL ? memory_format("%s/%s", here, path) : memory_string(path);
+
+    free(here);
+    return whole;
 }
 
 enum error path_check_input(const char *setting, const char *path, struct failure *failure)

@@ -52,18 +52,17 @@ enum error text_file_read(const char *path, char **text, size_t *length, struct 
     return ERROR_OK;
 }
 
-static bool store(const char *path, const char *fresh, const void *text, size_t length)
+static bool store(const char *path, const char *fresh, const void *text, size_t length,
+                  const struct stat *like)
 {
-    struct stat old = {.st_mode = 0644, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1};
     int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 
     if (fd < 0)
         return false;
-    stat(path, &old);
     errno = ENOSPC; // a short write sets none
-    bool stored = write(fd, text, length) == (ssize_t)length &&
-                  fchown(fd, old.st_uid, old.st_gid) == 0 && fchmod(fd, old.st_mode & 0777) == 0 &&
-                  fsync(fd) == 0 && rename(fresh, path) == 0;
+    bool stored =
+        write(fd, text, length) == (ssize_t)length && fchown(fd, like->st_uid, like->st_gid) == 0 &&
+        fchmod(fd, like->st_mode & 0777) == 0 && fsync(fd) == 0 && rename(fresh, path) == 0;
     int saved = errno;
     close(fd);
     unlink(fresh);
@@ -71,8 +70,8 @@ static bool store(const char *path, const char *fresh, const void *text, size_t 
     return stored;
 }
 
-enum error text_file_replace(const char *path, const void *text, size_t length,
-                             struct failure *failure)
+enum error text_file_replace_as(const char *path, const void *text, size_t length,
+                                const struct stat *like, struct failure *failure)
 {
     char *real = realpath(path, NULL), *copy = memory_string(real != NULL ? real : path);
     char *fresh = memory_format("%s.curlew-new", copy);
@@ -82,7 +81,7 @@ enum error text_file_replace(const char *path, const void *text, size_t length,
     if (mkdir(parent, 0755) == 0)
         chmod(parent, 0755);
     int directory = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0 || !store(real != NULL ? real : path, fresh, text, length) ||
+    if (directory < 0 || !store(real != NULL ? real : path, fresh, text, length, like) ||
         fsync(directory) != 0)
         error = failure_set(failure, ERROR_IO, "cannot write %s: %s", path, strerror(errno));
     if (directory >= 0)
@@ -91,4 +90,13 @@ enum error text_file_replace(const char *path, const void *text, size_t length,
     free(copy);
     free(real);
     return error;
+}
+
+enum error text_file_replace(const char *path, const void *text, size_t length,
+                             struct failure *failure)
+{
+    struct stat old = {.st_mode = 0644, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1};
+
+    stat(path, &old);
+    return text_file_replace_as(path, text, length, &old, failure);
 }

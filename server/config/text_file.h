@@ -3,6 +3,7 @@
 #pragma once
 
 #include <stddef.h>
+#include <sys/stat.h>
 
 #include "base/failure.h"
 
@@ -13,3 +14,6 @@ enum error text_file_read(const char *path, char **text, size_t *length, struct 
 // its directory if that is missing, can be read by all. Errors: IO, with a message.
 enum error text_file_replace(const char *path, const void *text, size_t length,
                              struct failure *failure);
+// The same, but the file gets the owner, group and mode of `like`.
+enum error text_file_replace_as(const char *path, const void *text, size_t length,
+                                const struct stat *like, struct failure *failure);

@@ -6,6 +6,7 @@ void usage_print(FILE *to)
 {
     fputs(
         "Usage: curlewd [OPTION]...\n"
+        "   or: curlewd setup [--new] [OPTION]... <NAME.key\n"
         "   or: curlewd health [OPTION]...\n"
         "   or: curlewd token [OPTION]...\n"
         "   or: curlewd check BACKUP\n"
@@ -19,6 +20,12 @@ void usage_print(FILE *to)
         "                         [OPTION]...\n"
         "Run a node of Curlew, a coordination service for HTTP and ZooKeeper clients.\n\n"
         "Subcommands:\n"
+        "  setup    Make this machine a node of the cluster whose key, from 'curlew\n"
+        "           new-cluster', is on standard input or in --cluster-key. Stores the\n"
+        "           key and the options, and starts the service curlewd. A machine that\n"
+        "           is not among the key's hosts needs --peer-address. With --data-dir,\n"
+        "           prepare that directory and print the settings.\n"
+        "           --new             the first host of the key creates the cluster\n"
         "  health   Check whether the node at --listen is ready. Prints one line and\n"
         "           exits with status 0 if it is, or else 1.\n"
         "  token    Print the root token of the node that runs in --data-dir; without\n"

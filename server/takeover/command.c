@@ -7,12 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/memory.h"
 #include "server/adopt/adopt.h"
 #include "server/adopt/process.h"
 #include "server/backup/new_cluster.h"
 #include "server/config/debris.h"
 #include "server/config/paths.h"
+#include "server/service/key_store.h"
+#include "server/service/unit.h"
 #include "server/takeover/host.h"
 #include "server/takeover/keys.h"
 #include "server/takeover/reach.h"
@@ -35,57 +36,7 @@ struct takeover {
     struct failure failure;
 };
 
-// Keeps symbolic links, because their targets may change. Ownership: free.
-static char *absolute(const char *path)
-{
-    char *here = path[0] != '/' ? getcwd(NULL, 0) : NULL;
-    char *whole = here != NULL ? memory_format("%s/%s", here, path) : memory_string(path);
-
-    free(here);
-    return whole;
-}
-
-// systemd, Docker and the shell would each read some characters in their own way.
-static bool is_plain(const char *text)
-{
-    for (const char *at = text; *at != '\0'; at++) {
-        if ((unsigned char)*at < ' ' || strchr("\"'\\", *at) != NULL)
-            return false;
-    }
-    return true;
-}
-
 // ---- The settings ------------------------------------------------------------------------------
-
-static enum error take_option(struct takeover *takeover, const struct option_given *given)
-{
-    bool is_path = given->is_input || (given->is_output && strcmp(given->text, "-") != 0);
-
-    if (given->is_input && path_check_input(given->variable, given->text, &takeover->failure))
-        return ERROR_IO;
-    char *value =
-        is_path && given->text[0] != '\0' ? absolute(given->text) : memory_string(given->text);
-    const char *line = properties_get(&takeover->service.defaults.own, given->variable);
-    bool plain = is_plain(value), overridden = line != NULL && strcmp(line, value) != 0;
-    properties_set(&takeover->own, given->variable, value);
-    properties_set(&takeover->service.defaults.given, given->variable, value);
-    free(value);
-    if (overridden)
-        return failure_set(&takeover->failure, ERROR_IO,
-                           "%s has another value in " DEFAULTS_FILE ": change or remove that line",
-                           given->variable);
-    if (plain)
-        return ERROR_OK;
-    return failure_set(&takeover->failure, ERROR_IO,
-                       "%s cannot be stored with a quote, a backslash or a control character",
-                       given->variable);
-}
-
-static void export_all(const struct properties *variables)
-{
-    for (size_t i = 0; i < variables->count; i++)
-        setenv(variables->items[i].key, variables->items[i].value, 1);
-}
 
 // A repeated command keeps the working directory of a ZooKeeper that has stopped since.
 static enum error read_zookeeper(struct takeover *takeover)
@@ -113,29 +64,23 @@ static enum error translate(struct takeover *takeover, const struct options *opt
                                       .audit = takeover->is_service ? SERVICE_AUDIT : "-",
                                       .notes = stderr,
                                       .without = takeover->request->without};
-    struct option_given given = {0};
     enum error error = read_zookeeper(takeover);
 
-    while (error == ERROR_OK && options_next_given(options, &given))
-        error = take_option(takeover, &given);
+    if (error == ERROR_OK)
+        error = defaults_take_options(&takeover->service.defaults, options, &takeover->own,
+                                      &takeover->failure);
+    if (error == ERROR_OK && options->cluster_key[0] != '\0')
+        error = key_store_read(options->cluster_key, &takeover->service.key, &takeover->failure);
     if (error == ERROR_OK)
         error = settings_translate(&translation, &takeover->settings, &takeover->failure);
     if (error != ERROR_OK)
         return error;
-    export_all(&takeover->own);
-    export_all(&takeover->settings);
-    return options_parse(0, NULL, &takeover->node, &takeover->failure);
+    return defaults_parse(&takeover->own, &takeover->settings, &takeover->node, &takeover->failure);
 }
 
 static void print_settings(const struct takeover *takeover)
 {
-    struct buffer text = {0};
-
-    properties_print(&takeover->service.defaults.given, &text);
-    properties_print(&takeover->settings, &text);
-    fwrite(text.data, 1, text.length, stdout);
-    fflush(stdout);
-    buffer_deinit(&text);
+    defaults_print(&takeover->service.defaults, &takeover->settings);
 }
 
 // ---- The checks --------------------------------------------------------------------------------
@@ -196,11 +141,10 @@ static enum error judge(struct takeover *takeover)
                            &takeover->failure);
     if (error == ERROR_OK && takeover->is_service)
         error = service_check_files(node, &takeover->failure);
-    if (error == ERROR_OK && node->peers[0] != '\0' && node->peer_secret[0] == '\0' &&
-        node->peer_certificate[0] == '\0')
+    if (error == ERROR_OK && node->peers[0] != '\0' && !options_guard_peers(node))
         fputs(
             "curlewd: the peer port has no secret: open it only between the hosts, or give "
-            "--peer-secret\n",
+            "--cluster-key or --peer-secret\n",
             stderr);
     return error;
 }
@@ -271,8 +215,12 @@ static int arm_directory(struct takeover *takeover)
     return EXIT_SUCCESS;
 }
 
+// The root token of a cluster key is added only now, because it must not pass for the operator's
+// replacement of ZooKeeper's super user.
 static int arm_service(struct takeover *takeover)
 {
+    if (key_store_has_token(&takeover->service.key) && takeover->node.root_token_file[0] == '\0')
+        properties_set(&takeover->service.defaults.given, "CURLEW_ROOT_TOKEN_FILE", KEY_STORE_FILE);
     if (service_arm(&takeover->service, &takeover->node, &takeover->order, &takeover->settings,
                     &takeover->failure) != ERROR_OK)
         return refuse(takeover);
@@ -283,10 +231,12 @@ static int arm_service(struct takeover *takeover)
 
 static enum error open_service(struct takeover *takeover)
 {
-    enum error error = takeover->request->dry_run ? ERROR_OK : service_require(&takeover->failure);
+    enum error error =
+        takeover->request->dry_run ? ERROR_OK : unit_require("arming", &takeover->failure);
 
     if (error == ERROR_OK)
-        error = service_read(&takeover->service, &takeover->own, &takeover->failure);
+        error =
+            unit_read("take-over", &takeover->service.defaults, &takeover->own, &takeover->failure);
     properties_set(&takeover->own, "CURLEW_DATA_DIR", SERVICE_DATA_DIR);
     return error;
 }
@@ -333,7 +283,7 @@ int takeover_run(const struct options *options, const struct takeover_request *r
                                 .is_service = is_service,
                                 .data_dir = is_service ? SERVICE_DATA_DIR : options->data_dir,
                                 .order.leave_out = request->leave_out};
-    char *zoo_cfg = absolute(request->zoo_cfg);
+    char *zoo_cfg = path_absolute(request->zoo_cfg);
 
     snprintf(takeover.order.zoo_cfg, sizeof takeover.order.zoo_cfg, "%s", zoo_cfg);
     free(zoo_cfg);

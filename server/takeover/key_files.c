@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "server/adopt/admission.h"
 #include "server/config/text_file.h"
+#include "server/service/key_store.h"
 #include "server/takeover/reach.h"
 
 enum { GROUPS_MAX = 64 };
@@ -103,6 +104,9 @@ enum error key_files_check(const struct options *node, const char *units, struct
     enum error error = ERROR_OK;
 
     read_groups(units, &groups);
+    const struct group *keys = node->cluster_key[0] != '\0' ? getgrnam(KEY_STORE_GROUP) : NULL;
+    if (keys != NULL && groups.count < GROUPS_MAX) // it comes with the stored key
+        groups.ids[groups.count++] = keys->gr_gid;
     for (size_t i = 0;
          i < sizeof paths / sizeof *paths && error == ERROR_OK && !groups.is_uncertain; i++) {
         char *real = realpath(paths[i], NULL);

@@ -14,12 +14,12 @@
 #include "server/adopt/process.h"
 #include "server/backup/new_cluster.h"
 #include "server/config/text_file.h"
+#include "server/service/key_store.h"
+#include "server/service/systemctl.h"
 #include "server/takeover/key_files.h"
 #include "server/takeover/reach.h"
-#include "server/takeover/systemctl.h"
 #include "server/takeover/target.h"
 
-#define UNIT    "curlewd.service"
 #define DROP_IN "/etc/systemd/system/%s.d/" REACH_DROP_IN
 
 enum {
@@ -28,70 +28,6 @@ enum {
     CHECK_MS = 600000, // until it has read ZooKeeper's files
     MEETING_MS = 2000, // for the nodes to connect
 };
-
-static bool shows(const char *unit, const char *property, const char *expected)
-{
-    char *value = systemctl_show(unit, property);
-    bool same = strcmp(value, expected) == 0;
-
-    free(value);
-    return same;
-}
-
-enum error service_require(struct failure *failure)
-{
-    static const char way_out[] = "to run the node in another way, give --data-dir";
-    struct stat link;
-
-    if (geteuid() != 0 || !systemctl_is_usable())
-        return failure_set(failure, ERROR_IO, "arming the service needs root and systemd; %s",
-                           way_out);
-    if (!shows(UNIT, "LoadState", "loaded"))
-        return failure_set(failure, ERROR_IO,
-                           UNIT " is missing or masked: install or unmask it; %s", way_out);
-    if (lstat("/var/lib/curlew", &link) == 0 && !S_ISLNK(link.st_mode))
-        return failure_set(failure, ERROR_IO,
-                           "/var/lib/curlew must be a link to " SERVICE_DATA_DIR
-                           ", which systemd creates: move it away");
-    return ERROR_OK;
-}
-
-// systemctl puts quotes around an assignment with a blank.
-static void read_unit(struct properties *own)
-{
-    char *all = systemctl_show(UNIT, "Environment");
-
-    for (char *rest = all; rest != NULL;) {
-        bool quoted = rest[0] == '"';
-        rest += quoted;
-        defaults_take_assignment(strsep(&rest, quoted ? "\"" : " "), own);
-    }
-    free(all);
-}
-
-enum error service_read(struct service *service, struct properties *own, struct failure *failure)
-{
-    enum error error = defaults_read(&service->defaults, failure);
-
-    if (systemctl_is_usable())
-        read_unit(own);
-    properties_set_all(own, &service->defaults.given);
-    properties_set_all(own, &service->defaults.own);
-    return error;
-}
-
-void service_variables(struct properties *into)
-{
-    char *text;
-
-    if (systemctl_is_usable())
-        read_unit(into);
-    if (text_file_read(DEFAULTS_FILE, &text, NULL, &(struct failure){0}) != ERROR_OK)
-        return;
-    for (char *rest = text; rest != NULL;)
-        defaults_take_assignment(strsep(&rest, "\n"), into);
-    free(text);
-}
 
 // A unit in /etc is the operator's own, and may have another user.
 enum error service_check_files(const struct options *node, struct failure *failure)
@@ -111,6 +47,7 @@ void service_deinit(struct service *service)
 {
     defaults_deinit(&service->defaults);
     buffer_deinit(&service->reach);
+    small_file_deinit(&service->key);
     free(service->unit);
 }
 
@@ -124,10 +61,11 @@ static char *find_unit(long process)
     char *unit = process != 0 ? process_service(process) : NULL, number[32];
 
     snprintf(number, sizeof number, "%ld", process);
-    if (unit != NULL && (strcasestr(unit, "zookeeper") != NULL || shows(unit, "MainPID", number)))
+    if (unit != NULL &&
+        (strcasestr(unit, "zookeeper") != NULL || systemctl_shows(unit, "MainPID", number)))
         return unit;
     free(unit);
-    return shows(usual, "LoadState", "loaded") ? memory_string(usual) : NULL;
+    return systemctl_shows(usual, "LoadState", "loaded") ? memory_string(usual) : NULL;
 }
 
 static void name_bound(const char *unit, const char *property, const char *setting)
@@ -177,8 +115,8 @@ static enum error arm_directory(const struct options *node, const struct order *
 
     if (target_is_armed(node, order))
         return ERROR_OK;
-    bool was_enabled = shows(UNIT, "UnitFileState", "enabled");
-    bool was_active = shows(UNIT, "ActiveState", "active");
+    bool was_enabled = systemctl_shows(UNIT, "UnitFileState", "enabled");
+    bool was_active = unit_is_active();
     enum error error = systemctl_run("disable", UNIT, failure);
     if (error == ERROR_OK)
         error = systemctl_run("stop", UNIT, failure);
@@ -261,6 +199,8 @@ enum error service_arm(const struct service *service, const struct options *node
         error = fence_zookeeper(service->unit, failure);
     if (error == ERROR_OK)
         error = open_reach(&service->reach, service->unit, failure);
+    if (error == ERROR_OK && service->key.bytes != NULL)
+        error = key_store_write_for_service(&service->key, failure);
     if (error == ERROR_OK)
         error = defaults_write(&service->defaults, settings, failure);
     if (error == ERROR_OK)
@@ -289,7 +229,7 @@ static bool await_status(struct order_status *status)
         bool runs = order_status_read(SERVICE_DATA_DIR, status);
         uint64_t now = now_ms();
         if (order_is_fenced(SERVICE_DATA_DIR) || now - began > (runs ? CHECK_MS : START_MS) ||
-            (!runs && !shows(UNIT, "ActiveState", "active")))
+            (!runs && !unit_is_active()))
             return runs;
         if (!runs || status->stage == ORDER_CHECKING)
             checking = now;

@@ -2,27 +2,20 @@
 // Arms the systemd service of the package.
 #pragma once
 
-#include "server/config/options.h"
-#include "server/takeover/defaults.h"
+#include "base/credentials/small_file.h"
+#include "server/service/unit.h"
 #include "server/takeover/order.h"
 
-#define SERVICE_DATA_DIR "/var/lib/private/curlew"
-#define SERVICE_AUDIT    "/var/log/curlew/audit.log"
+#define SERVICE_AUDIT "/var/log/curlew/audit.log"
 
 struct service {
     struct defaults defaults;
-    struct buffer reach; // see reach_plan
-    long zookeeper;      // its process; 0: none is visible
-    char *unit;          // ZooKeeper's; NULL: none was found
+    struct small_file key; // the cluster key to store; zeroed: none
+    struct buffer reach;   // see reach_plan
+    long zookeeper;        // its process; 0: none is visible
+    char *unit;            // ZooKeeper's; NULL: none was found
 };
 
-// Checks that this user can arm the service. Errors: IO, with a message.
-enum error service_require(struct failure *failure);
-// Reads `defaults`, and adds the operator's variables in it and in the unit to `own`. Errors: those
-// of defaults_read.
-enum error service_read(struct service *service, struct properties *own, struct failure *failure);
-// Adds all variables that the service gives to its node. Skips what it cannot read.
-void service_variables(struct properties *into);
 // Sets `unit`, and names the services that cannot run without it.
 void service_find_zookeeper(struct service *service);
 // Errors: those of key_files_check.

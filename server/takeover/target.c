@@ -1,24 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The node may run as another user than this command, so nothing may stay that only root can open.
+// Only the server for which a directory is armed may be adopted there, because a copy can be stale.
 #include "server/takeover/target.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/memory.h"
 #include "server/adopt/ports.h"
 #include "server/adopt/zoo_cfg.h"
-#include "server/backup/erase.h"
 #include "server/backup/new_cluster.h"
-#include "server/backup/unused_cluster.h"
-#include "storage/durable/checkpoint.h"
-#include "storage/durable/disk_posix.h"
-#include "storage/durable/identity.h"
+#include "server/service/vacate.h"
 
 enum { ELECTION_PORTS_MS = 500 };
 
@@ -32,26 +24,9 @@ static enum error refuse_cluster(const struct options *node, struct failure *fai
 
 enum error target_check(const struct options *node, struct failure *failure)
 {
-    int here = open(".", O_PATH | O_CLOEXEC);
-    bool used = false;
-
-    if (here >= 0 && new_cluster_has_node(node->data_dir) && chdir(node->data_dir) == 0) {
-        struct disk *disk = disk_posix_anywhere(); // takes no lock
-        struct identity identity;
-        paxos_slot slot;
-        size_t count;
-        used = (identity_peek(disk, &identity) && identity.member_count > 1) ||
-               (checkpoint_list(disk, &slot, 1, &count) == ERROR_OK && count > 0);
-        disk_posix_close(disk);
-        used |= fchdir(here) != 0;
-    }
-    if (here >= 0)
-        close(here);
-    if (used)
+    if (vacate_peek(node->data_dir).is_used)
         return refuse_cluster(node, failure);
-    return access(node->data_dir, R_OK) == 0
-               ? disk_posix_refuse_other_files(node->data_dir, failure)
-               : ERROR_OK;
+    return vacate_check(node->data_dir, failure);
 }
 
 // Takes a directory of ZooKeeper, or its version-2.
@@ -156,85 +131,19 @@ bool target_is_armed(const struct options *node, const struct order *order)
            order_is_fenced(node->data_dir);
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+static enum error write_order(struct disk *disk, const struct options *node, const void *order,
+                              struct failure *failure)
 {
-    (void)status;
-    (void)type;
-    (void)place;
-    return remove(path);
-}
-
-// The proof needs a database, which must not be the node's.
-static enum error discard_if_unused(struct disk *disk, const struct options *node,
-                                    struct failure *failure)
-{
-    const char *temporary = getenv("TMPDIR");
-    char *live = memory_format("%s/curlewd-XXXXXX", temporary != NULL ? temporary : "/tmp");
-    struct options options = {
-        .data_dir = node->data_dir, .live_dir = live, .map_bytes = node->map_bytes};
-    bool discarded = false;
-    enum error error;
-
-    if (mkdtemp(live) != NULL) {
-        error = unused_cluster_discard(disk, &options, &discarded, failure);
-        nftw(live, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
-    } else {
-        error = failure_set(failure, ERROR_IO, "cannot create %s: %s", live, strerror(errno));
-    }
-    free(live);
-    if (discarded)
-        fprintf(stderr, "curlewd: discarded the cluster in %s, which was never used\n",
-                node->data_dir);
-    return error == ERROR_OK && !discarded ? refuse_cluster(node, failure) : error;
-}
-
-static enum error vacate(struct disk *disk, const struct options *node, struct failure *failure)
-{
-    struct identity identity;
-    struct failure ignored;
-    enum error error = erase_resume(disk, failure);
-
-    if (error != ERROR_OK)
-        return error;
-    if (new_cluster_require_complete(disk, &ignored) == ERROR_FOREIGN ||
-        (identity_peek(disk, &identity) && identity.member_count == 0 && !erase_finds_data(disk)))
-        return erase_node(disk, failure);
-    if (new_cluster_has_node(node->data_dir))
-        return discard_if_unused(disk, node, failure);
-    return identity_require_none(disk, failure);
-}
-
-static enum error hand_over(const char *data_dir, const char *lock, struct failure *failure)
-{
-    struct stat status;
-
-    if (geteuid() != 0 || stat(data_dir, &status) != 0 || status.st_uid == 0 ||
-        lchown(lock, status.st_uid, status.st_gid) == 0)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "cannot give %s to the owner of its directory: %s", lock,
-                       strerror(errno));
+    (void)disk;
+    return order_write(node->data_dir, order, failure);
 }
 
 enum error target_arm(const struct options *node, const struct order *order,
                       struct failure *failure)
 {
-    struct disk *disk = NULL;
-
     // An armed node may be running, and may remove the order at any moment.
     if (target_is_armed(node, order))
         return ERROR_OK;
-    char *lock = memory_format("%s/lock", node->data_dir);
-    bool had_lock = access(lock, F_OK) == 0;
-    enum error error = disk_posix_open(node->data_dir, &disk, failure);
-    if (error == ERROR_OK)
-        error = hand_over(node->data_dir, lock, failure);
-    if (error == ERROR_OK)
-        error = vacate(disk, node, failure);
-    if (error == ERROR_OK)
-        error = order_write(node->data_dir, order, failure);
-    if (error != ERROR_OK && disk != NULL && !had_lock)
-        unlink(lock);
-    disk_posix_close(disk);
-    free(lock);
-    return error;
+    enum error error = vacate_for(node, write_order, order, failure);
+    return error == ERROR_NODE_EXISTS ? refuse_cluster(node, failure) : error;
 }

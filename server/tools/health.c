@@ -3,17 +3,21 @@
 #include "server/tools/health.h"
 
 #include <ctype.h>
-#include <errno.h>
-#include <netdb.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "api/wire/json_reader.h"
+#include "base/memory.h"
 #include "edge/door/listen_address.h"
-#include "server/takeover/service.h"
+#include "server/service/unit.h"
+#include "server/takeover/order.h"
+#include "server/tools/dial.h"
+
+#define REQUEST_LINES " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 
 enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
 
@@ -48,47 +52,12 @@ static enum error find_endpoint(const char *listen, struct health_check *health_
     return ERROR_OK;
 }
 
-static int connect_to(const struct addrinfo *info)
-{
-    int fd = socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    if (fd < 0 || connect(fd, info->ai_addr, info->ai_addrlen) == 0)
-        return fd;
-    int saved = errno;
-    close(fd);
-    errno = saved;
-    return -1;
-}
-
-// Connects to the node, trying every address of the host name.
-static enum error reach(const struct health_check *health_check, int *fd, struct failure *failure)
-{
-    const struct listen_address *endpoint = &health_check->endpoint;
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *info = NULL;
-
-    int wrong = getaddrinfo(endpoint->host, endpoint->port, &hints, &info);
-    if (wrong != 0)
-        return failure_set(failure, ERROR_IO, "%s: %s", endpoint->host, gai_strerror(wrong));
-    *fd = -1;
-    for (struct addrinfo *at = info; at != NULL && *fd < 0; at = at->ai_next)
-        *fd = connect_to(at);
-    int saved = errno;
-    freeaddrinfo(info);
-    if (*fd >= 0)
-        return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "nothing answers at %s port %s: %s", endpoint->host,
-                       endpoint->port, strerror(saved));
-}
-
-static enum error exchange_request(int fd, struct health_check *health_check,
+static enum error exchange_request(int fd, const char *request, struct health_check *health_check,
                                    struct failure *failure)
 {
-    static const char request[] =
-        "GET /readyz?verbose HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     ssize_t got = 0;
 
-    if (send(fd, request, sizeof request - 1, MSG_NOSIGNAL) != sizeof request - 1)
+    if (send(fd, request, strlen(request), MSG_NOSIGNAL) != (ssize_t)strlen(request))
         return failure_set(failure, ERROR_IO,
                            "the connection was closed before the request was sent");
     do {
@@ -129,22 +98,41 @@ static void explain(const struct health_check *health_check, struct failure *fai
     json_free(document);
 }
 
-static enum error ask(const char *listen, struct health_check *health_check,
+static enum error ask(const char *listen, const char *request, struct health_check *health_check,
                       struct failure *failure)
 {
     int fd = -1;
     enum error error = find_endpoint(listen, health_check, failure);
 
     if (error == ERROR_OK)
-        error = reach(health_check, &fd, failure);
+        error = dial(health_check->endpoint.host, health_check->endpoint.port, &fd, failure);
     if (error != ERROR_OK)
         return error;
-    error = exchange_request(fd, health_check, failure);
+    error = exchange_request(fd, request, health_check, failure);
     close(fd);
     if (error != ERROR_OK || strncmp(health_check->reply, "HTTP/1.1 200 ", 13) == 0)
         return error;
     explain(health_check, failure);
     return ERROR_STARTING;
+}
+
+enum error health_ask(const char *listen, struct failure *failure)
+{
+    return ask(listen, "GET /readyz?verbose" REQUEST_LINES "\r\n", &(struct health_check){0},
+               failure);
+}
+
+long health_tolerates(const char *listen, const char *token)
+{
+    static const char member[] = "\"tolerates\":";
+    char *request =
+        memory_format("GET /v1/cluster" REQUEST_LINES "Authorization: Bearer %s\r\n\r\n", token);
+    struct health_check answer = {0};
+
+    ask(listen, request, &answer, &(struct failure){0});
+    free(request);
+    const char *found = strstr(answer.reply, member);
+    return found != NULL ? strtol(found + strlen(member), NULL, 10) : -1;
 }
 
 static bool may_mean_service(const struct options *options)
@@ -163,13 +151,13 @@ static bool is_armed(const struct options *options, struct order_status *status)
 static enum error ask_node(const struct options *options, struct failure *failure)
 {
     struct properties variables = {0};
-    enum error error = ask(options->listen, &(struct health_check){0}, failure);
+    enum error error = health_ask(options->listen, failure);
 
     if (error == ERROR_IO && may_mean_service(options))
-        service_variables(&variables);
+        unit_variables(&variables);
     const char *listen = properties_get(&variables, "CURLEW_LISTEN");
     if (listen != NULL && listen[0] != '\0')
-        error = ask(listen, &(struct health_check){0}, failure);
+        error = health_ask(listen, failure);
     properties_deinit(&variables);
     return error;
 }

@@ -8,3 +8,9 @@
 // Prints one line on standard output and returns the exit status: 0 if the node at options->listen
 // is ready, otherwise 1. Exits with status 1 if there is no answer within 2 s.
 int health_run(const struct options *options);
+
+// Asks the node at `listen` whether it is ready. Errors, with a message: STARTING if it is not; IO
+// if nothing answers; USAGE.
+enum error health_ask(const char *listen, struct failure *failure);
+// Returns how many voters may still fail according to the node, or -1 if it does not say.
+long health_tolerates(const char *listen, const char *token);

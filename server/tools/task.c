@@ -15,10 +15,11 @@
 #include "server/backup/export.h"
 #include "server/config/debris.h"
 #include "server/config/own_number.h"
+#include "server/service/unit.h"
 #include "server/takeover/order.h"
-#include "server/takeover/service.h"
 #include "server/takeover/target.h"
 #include "server/tools/health.h"
+#include "server/tools/setup.h"
 
 struct task_kind {
     const char *name;
@@ -38,7 +39,7 @@ static char *installed_live_dir(void)
 {
     struct properties variables = {0};
 
-    service_variables(&variables);
+    unit_variables(&variables);
     const char *own = properties_get(&variables, "CURLEW_LIVE_DIR");
     char *directory = memory_string(own != NULL && own[0] == '/' ? own : "/var/lib/curlew/live");
     properties_deinit(&variables);
@@ -106,7 +107,7 @@ static uint16_t installed_number(void)
     struct properties variables = {0};
     struct peer_list list = {0};
 
-    service_variables(&variables);
+    unit_variables(&variables);
     const char *id = properties_get(&variables, "CURLEW_ID");
     const char *peers = properties_get(&variables, "CURLEW_PEERS");
     const char *address = properties_get(&variables, "CURLEW_PEER_ADDRESS");
@@ -143,11 +144,16 @@ static int run_takeover(const struct task *task, const struct options *options)
     return takeover_run(options, &task->takeover);
 }
 
+static int run_setup(const struct task *task, const struct options *options)
+{
+    return setup_run(options, task->is_new);
+}
+
 static const struct task_kind kinds[] = {
     {"health", false, false, run_health},     {"token", false, false, run_token},
     {"check", true, false, run_check},        {"export", true, false, run_export},
     {"restore", true, true, run_restore},     {"adopt", false, true, run_adopt},
-    {"take-over", false, true, run_takeover},
+    {"take-over", false, true, run_takeover}, {"setup", false, true, run_setup},
 };
 
 static const struct task_kind *find_kind(const char *name)
@@ -301,6 +307,15 @@ static enum error take_takeover(int *argc, char ***argv, struct takeover_request
     return ERROR_OK;
 }
 
+static enum error take_setup(int *argc, char **argv, struct task *task, struct failure *failure)
+{
+    task->is_new = take_flag(argc, argv, "--new");
+    if (*argc < 2 || argv[1][0] == '-')
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "setup reads the cluster key from standard input: curlewd setup <NAME.key");
+}
+
 enum error task_take(int *argc, char ***argv, struct task *task, struct failure *failure)
 {
     *task = (struct task){.kind = *argc > 1 ? find_kind((*argv)[1]) : NULL};
@@ -313,6 +328,8 @@ enum error task_take(int *argc, char ***argv, struct task *task, struct failure 
         return take_adoption(argc, argv, &task->adopt, failure);
     if (task->kind->run == run_takeover)
         return take_takeover(argc, argv, &task->takeover, failure);
+    if (task->kind->run == run_setup)
+        return take_setup(argc, *argv, task, failure);
     if (!task->kind->reads_backup)
         return ERROR_OK;
     task->source = (struct restore_source){.names = {take(argc, argv)}, .count = 1};

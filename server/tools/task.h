@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The subcommands of curlewd, which it runs instead of a node: `health`, `token`, `check BACKUP`,
 // `export BACKUP [PATH]`, `restore SOURCE... [--lost LIST] [--up-to-damage] [--without-tokens]`,
-// `adopt DIR...` and `take-over ZOO_CFG`.
+// `adopt DIR...`, `take-over ZOO_CFG` and `setup [--new]`.
 #pragma once
 
 #include "server/adopt/adopt.h"
@@ -16,6 +16,7 @@ struct task {
     const char *path;             // subtree to export; NULL: not given
     struct adopt_request adopt;
     struct takeover_request takeover;
+    bool is_new; // for `setup`
 };
 
 // Removes the subcommand, its operands and its own options from the arguments. Afterwards argv[0]

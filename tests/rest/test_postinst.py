@@ -95,3 +95,13 @@ def test_a_purge_keeps_the_only_copy_of_the_writes_since_a_takeover(tmp_path, si
     kept = list(tmp_path.glob(f'{DATA}.*/identity'))
     assert len(kept) == is_kept and (str(kept[0].parent) in done.stdout if is_kept else done.stdout == '')
     assert not any((tmp_path / name).exists() for name in (DATA, FENCE, DROP_IN.format('zookeeper')))
+
+
+@pytest.mark.parametrize('is_stored', [True, False])
+def test_a_purge_deletes_only_a_cluster_key_that_curlewd_has_stored(tmp_path, is_stored):
+    key, drop_in = tmp_path / 'etc/curlew/cluster.key', tmp_path / 'etc/systemd/system/curlewd.service.d/curlew-cluster-key.conf'
+    for file in [key, drop_in][:1 + is_stored]:
+        file.parent.mkdir(parents=True)
+        file.touch()
+    subprocess.run(['sh', SCRIPT.with_suffix('.postrm'), 'purge'], check=True, env={'DPKG_ROOT': str(tmp_path), 'PATH': os.defpath})
+    assert key.exists() != is_stored and not drop_in.parent.exists()

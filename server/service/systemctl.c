@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The output goes into a file in memory, so the child never waits for a reader.
-#include "server/takeover/systemctl.h"
+#include "server/service/systemctl.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -38,6 +38,13 @@ static bool succeeds(const char *const arguments[], int output)
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
+bool systemctl_add_group(const char *name)
+{
+    return succeeds((const char *const[]){"groupadd", "-f", "-r", name, NULL}, STDERR_FILENO) ||
+           succeeds((const char *const[]){"/usr/sbin/groupadd", "-f", "-r", name, NULL},
+                    STDERR_FILENO);
+}
+
 enum error systemctl_run(const char *verb, const char *unit, struct failure *failure)
 {
     if (succeeds((const char *const[]){"systemctl", "--quiet", verb, unit, NULL}, STDERR_FILENO))
@@ -61,4 +68,13 @@ char *systemctl_show(const char *unit, const char *property)
         value[strcspn(value, "\n")] = '\0';
     close(output);
     return value;
+}
+
+bool systemctl_shows(const char *unit, const char *property, const char *expected)
+{
+    char *value = systemctl_show(unit, property);
+    bool same = strcmp(value, expected) == 0;
+
+    free(value);
+    return same;
 }

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+// Connects a subcommand to a node.
+#pragma once
+
+#include "base/failure.h"
+
+// Tries every address of the host. The socket blocks, but the attempt and each later call on it end
+// after 3 s. Errors: IO, with a message. Ownership: close.
+enum error dial(const char *host, const char *port, int *fd, struct failure *failure);
