@@ -6,6 +6,7 @@ import re
 import pytest
 
 from harness.examples import PAGES, examples, page, section
+from harness.released import SOURCE, commit_of
 from .lib import engine
 from .lib.machines import Machines
 from .lib.reader import WORKSTATION, Reader, blocks
@@ -66,26 +67,26 @@ def follow_backups(reader):
     reader.follow(BACKUPS, 'Restore a backup')
 
 
-def follow_renewal(reader):
-    """The same processes show the new certificates. Users outside the group cannot read the keys."""
-    processes = 'for host in $hosts; do ssh -n $host systemctl show -p MainPID curlewd; done'
-    reader.follow(TLS)
+def follow_new_key(reader):
+    """The same processes show the new certificates. Users outside the group cannot read the key."""
+    processes = 'for host in a b c; do ssh -n $host.example systemctl show -p MainPID curlewd; done'
     before = reader.shell.run(processes)
-    reader.follow(FIRST, '3. Give each node a certificate')
-    for host in 'a.example', 'b.example', 'c.example':
-        shown = f'gnutls-cli --x509cafile authority.pem --save-cert shown.pem -p 2181 {host} </dev/null >/dev/null'
-        reader.type(f'until {shown} && cmp -s shown.pem {host}.pem; do sleep 0.1; done')
-        reader.type(f'ssh {host} "test -e /etc/curlew/node.key && ! runuser -u nobody cat /etc/curlew/node.key"')
+    reader.follow(TLS, 'Replace the key')
+    reader.type('! curlew @prod status; mv prod2.key prod.key; mv prod2.pem prod.pem')
+    reader.type('ssh a.example "test -e /etc/curlew/cluster.key && ! runuser -u nobody cat /etc/curlew/cluster.key"')
     assert reader.shell.run(processes) == before
+
+
+def install(reader, *names):
+    loop = blocks(FIRST, '1. Install Curlew')[0][0].partition('for host in a.example b.example c.example')[2]
+    reader.type(f'for host in {" ".join(f"{name}.example" for name in names)}{loop}')
 
 
 def follow_members(reader):
     reader.machines.boot('d', 'e')
-    reader.type(re.search("`(hosts=.*?)`", section(page(OPERATIONS), 'Add nodes'))[1])
-    reader.follow(FIRST, '3. Give each node a certificate')
-    reader.follow(FIRST, '4. Configure and install the nodes')
-    reader.await_voters(5)
+    install(reader, 'd', 'e')
     reader.follow(OPERATIONS, 'Add nodes')
+    reader.await_voters(5)
     reader.follow(OPERATIONS, 'Remove nodes')
     reader.await_voters(3)
 
@@ -105,11 +106,45 @@ def test_examples_for_operating_a_cluster_work(reader):
     reader.follow(FIRST)
     reader.follow(OPERATIONS, 'Move the leadership')
     reader.follow(BACKUPS, 'Upgrade a cluster')
-    follow_renewal(reader)
+    follow_new_key(reader)
     follow_members(reader)
     follow_failures(reader)
     reader.follow(TROUBLE, 'The other nodes have lost writes')
     reader.follow(TROUBLE, 'A data directory is lost')
     reader.type('curlew get /web/colour', ['green'])
     follow_backups(reader)
-    assert reader.untyped(FIRST, OPERATIONS, BACKUPS, TLS, TROUBLE) == [command for command, _ in blocks(TROUBLE, 'Files are damaged')]
+    assert reader.untyped(FIRST, OPERATIONS, BACKUPS, TLS, TROUBLE) == [
+        command for command, _ in blocks(TLS, 'Move from certificates to a key') + blocks(TROUBLE, 'Files are damaged')]
+
+
+@pytest.mark.long
+def test_the_five_lines_work_in_any_order_when_repeated_and_after_a_reinstallation(reader):
+    reader.machines.boot('a', 'b', 'c')
+    reader.follow(FIRST, '1. Install Curlew')
+    (lines, well), = blocks(FIRST, '2. Create the cluster')
+    new, a, b, c, status = lines.splitlines()
+    reader.type('\n'.join([new, c, b, a, status]), well)
+    reader.type('curlew @prod put /kept yes')
+    processes = 'for host in a b c; do ssh -n $host.example systemctl show -p MainPID curlewd; done'
+    before = reader.shell.run(processes)
+    reader.type('\n'.join([f'! {new}', a, b, c, status]), well)
+    assert reader.shell.run(processes) == before
+
+    reader.type('ssh a.example "apt-get purge curlewd && test ! -e /etc/curlew/cluster.key"')
+    install(reader, 'a')
+    reader.type(a, ['ready'])
+    reader.await_voters(3, '@prod')
+    reader.machines.reboot('b')
+    reader.await_voters(3, '@prod')
+    reader.type('curlew @prod get /kept', ['yes'])
+
+
+@pytest.mark.long
+def test_a_cluster_from_the_guide_of_the_last_release_moves_to_a_key(reader):
+    reader.machines.boot('a', 'b', 'c')
+    for example in examples(engine.run('git', '-C', str(SOURCE), 'show', f'{commit_of(SOURCE / "tests/upgrades/20")}:{FIRST}'), 'bash'):
+        reader.type(*example)
+    reader.follow(TLS, 'Move from certificates to a key')
+    reader.await_voters(3)
+    reader.type('curlew get /web/colour', ['green'])
+    reader.type('for host in a b c; do gnutls-cli --x509cafile authority.pem -p 2181 $host.example | grep -q "CN=Curlew node"; done')

@@ -246,8 +246,6 @@ def test_a_service_that_requires_zookeeper_outlives_takeover_tls_and_restore(sit
     site.await_servers('curlewd')
     reader.follow(GUIDE, 'Check the cluster')
     reader.follow(GUIDE, 'Restrict access')
-    for step in '1. Build the packages', '2. Create a certificate authority', '3. Give each node a certificate':
-        reader.follow(FIRST, step)
     reader.follow(GUIDE, 'Add TLS')
     reader.type(*blocks(FIRST, '5. Create an administrator')[1])
     site.check_program('encrypted')

@@ -41,10 +41,10 @@ class Reader:
         for command, expected in blocks(name, title):
             self.type(command, expected)
 
-    def await_voters(self, count):
+    def await_voters(self, count, cluster=''):
         """Waits until there are `count` voters and all are ready. After a change of voters, nodes are briefly not
         ready."""
-        states = 'curlew status >/dev/null && curlew members | cut -f 5,7 || true'
+        states = f'curlew {cluster} status >/dev/null && curlew {cluster} members | cut -f 5,7 || true'
         wait_until(lambda: self.shell.run(states).splitlines() == ['voting\t-'] * count, 60, f'{count} nodes vote and are ready')
 
     def untyped(self, *names):
