@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "api/wire/json_reader.h"
-#include "base/memory.h"
+#include "edge/access/root_token.h"
 #include "edge/door/listen_address.h"
 #include "server/service/unit.h"
 #include "server/takeover/order.h"
@@ -122,17 +122,20 @@ enum error health_ask(const char *listen, struct failure *failure)
                failure);
 }
 
-long health_tolerates(const char *listen, const char *token)
+long long health_figure(const char *listen, const char *live_dir, const char *name)
 {
-    static const char member[] = "\"tolerates\":";
-    char *request =
-        memory_format("GET /v1/cluster" REQUEST_LINES "Authorization: Bearer %s\r\n\r\n", token);
+    char token[TOKEN_TEXT_MAX + 1], request[TOKEN_TEXT_MAX + 128], member[32];
     struct health_check answer = {0};
+    struct failure ignored;
 
-    ask(listen, request, &answer, &(struct failure){0});
-    free(request);
+    if (root_token_read(live_dir, token, &ignored) != ERROR_OK)
+        return -1;
+    snprintf(request, sizeof request,
+             "GET /v1/cluster" REQUEST_LINES "Authorization: Bearer %s\r\n\r\n", token);
+    snprintf(member, sizeof member, "\"%s\":", name);
+    ask(listen, request, &answer, &ignored);
     const char *found = strstr(answer.reply, member);
-    return found != NULL ? strtol(found + strlen(member), NULL, 10) : -1;
+    return found != NULL ? strtoll(found + strlen(member), NULL, 10) : -1;
 }
 
 static bool may_mean_service(const struct options *options)

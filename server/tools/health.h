@@ -12,5 +12,5 @@ int health_run(const struct options *options);
 // Asks the node at `listen` whether it is ready. Errors, with a message: STARTING if it is not; IO
 // if nothing answers; USAGE.
 enum error health_ask(const char *listen, struct failure *failure);
-// Returns how many voters may still fail according to the node, or -1 if it does not say.
-long health_tolerates(const char *listen, const char *token);
+// Returns the first number with this name in the node's /v1/cluster, or -1 if it gives none.
+long long health_figure(const char *listen, const char *live_dir, const char *name);

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/credentials/tls_files.h"
 #include "base/log.h"
-#include "edge/access/root_token.h"
 #include "edge/door/listen_address.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/ownership.h"
@@ -166,19 +165,38 @@ static enum error check_machine(struct setup *setup)
 }
 
 // A node that was off while the key was replaced has none of its authorities, but the others do.
-static enum error check_key(struct setup *setup)
+static bool is_foreign(const struct setup *setup)
 {
-    enum error error = key_trial_run(&setup->key, &setup->list, setup->number, &setup->accepted,
-                                     &setup->silent, &setup->failure);
+    return setup->has_authority && !setup->is_known && setup->accepted == 0;
+}
 
-    if (error != ERROR_OK || !setup->occupant.has_others || !setup->has_authority ||
-        setup->is_known || setup->accepted != 0)
-        return error;
+// Decides whether a cluster that was used can go on with this key. A cluster of one must be this
+// node of the list, or have had the key before.
+static enum error judge_used_cluster(struct setup *setup)
+{
+    if (is_foreign(setup))
+        return failure_set(&setup->failure, ERROR_FOREIGN,
+                           "this node belongs to a cluster with another key. To replace that key, "
+                           "give the old one followed by the new one. To leave that cluster, stop "
+                           "the node and move %s away",
+                           setup->node.data_dir);
+    if (setup->occupant.has_others || setup->is_known ||
+        (setup->number != 0 && setup->occupant.node == setup->number))
+        return ERROR_OK;
     return failure_set(&setup->failure, ERROR_FOREIGN,
-                       "this node belongs to a cluster with another key. To replace that key, give "
-                       "the old one followed by the new one. To leave that cluster, stop the node "
-                       "and move %s away",
+                       "%s holds a cluster that has been used. To keep its data, make a key that "
+                       "names this host first. Otherwise stop the node, move that directory away, "
+                       "and repeat this command",
                        setup->node.data_dir);
+}
+
+// A running node shows its writes, which spares it a stop that could only end in a refusal.
+static bool service_has_writes(const struct setup *setup)
+{
+    const char *listen = properties_get(&setup->present, "CURLEW_LISTEN");
+
+    return health_figure(had(setup, "CURLEW_LISTEN") ? listen : "127.0.0.1:2181",
+                         SERVICE_DATA_DIR "/live", "zxid") > 0;
 }
 
 static enum error plan(struct setup *setup, bool is_new)
@@ -193,6 +211,7 @@ static enum error plan(struct setup *setup, bool is_new)
     if (error != ERROR_OK)
         return error;
     setup->occupant = vacate_peek(setup->is_service ? SERVICE_DATA_DIR : options->data_dir);
+    setup->occupant.is_used |= setup->is_service && service_has_writes(setup);
     compare_authorities(setup);
     error = derive(setup);
     if (error != ERROR_OK)
@@ -202,7 +221,10 @@ static enum error plan(struct setup *setup, bool is_new)
     setup->founds = is_new && setup->number == setup->list.entries[0].node;
     error = check_machine(setup);
     if (error == ERROR_OK)
-        error = check_key(setup);
+        error = key_trial_run(&setup->key, &setup->list, setup->number, &setup->accepted,
+                              &setup->silent, &setup->failure);
+    if (error == ERROR_OK && setup->occupant.is_used)
+        error = judge_used_cluster(setup);
     if (error == ERROR_OK)
         keep_plain_clients(setup);
     return error;
@@ -222,7 +244,8 @@ static bool is_unsettled(const struct setup *setup)
 
     if (!occupant->has_cluster)
         return setup->founds;
-    return !occupant->has_others && !(setup->founds && occupant->node == setup->number);
+    return !occupant->is_used &&
+           (!setup->founds || occupant->node != setup->number || is_foreign(setup));
 }
 
 static enum error found(struct disk *disk, const struct options *node, const void *context,
@@ -235,23 +258,15 @@ static enum error found(struct disk *disk, const struct options *node, const voi
     return error;
 }
 
-// A used cluster of one stays if it can be this node of the list, or has had this key before.
+// Looks again, because the node may have made or joined a cluster before it stopped.
 static enum error settle_directory(struct setup *setup)
 {
+    enum error error = ERROR_OK;
+
     setup->occupant = vacate_peek(setup->node.data_dir);
-    if (!is_unsettled(setup))
-        return ERROR_OK;
-    enum error error =
-        vacate_for(&setup->node, setup->founds ? found : NULL, NULL, &setup->failure);
-    if (error != ERROR_NODE_EXISTS)
-        return error;
-    if (setup->is_known || (setup->number != 0 && setup->occupant.node == setup->number))
-        return ERROR_OK;
-    return failure_set(&setup->failure, ERROR_FOREIGN,
-                       "%s holds a cluster that has been used. To keep its data, make a key that "
-                       "names this host first. Otherwise stop the node, move that directory away, "
-                       "and repeat this command",
-                       setup->node.data_dir);
+    if (is_unsettled(setup))
+        error = vacate_for(&setup->node, setup->founds ? found : NULL, NULL, &setup->failure);
+    return error == ERROR_NODE_EXISTS ? judge_used_cluster(setup) : error;
 }
 
 static enum error prepare_directory(struct setup *setup)
@@ -293,12 +308,14 @@ static enum error start_service(struct setup *setup)
     mkdir("/var/lib/private", 0700);
     if (error == ERROR_OK && stops)
         error = settle_directory(setup);
-    // With its former settings and an emptied directory, the service might create a cluster.
-    if (error != ERROR_OK && was_active && new_cluster_has_node(SERVICE_DATA_DIR))
-        systemctl_run("start", UNIT, &(struct failure){0});
     if (error == ERROR_OK)
         error = write_service(setup);
-    return error == ERROR_OK ? systemctl_run("start", UNIT, &setup->failure) : error;
+    if (error == ERROR_OK)
+        return systemctl_run("start", UNIT, &setup->failure);
+    // With its former settings and an emptied directory, the service might create a cluster.
+    if (was_active && new_cluster_has_node(SERVICE_DATA_DIR))
+        systemctl_run("start", UNIT, &(struct failure){0});
+    return error;
 }
 
 // Returns whether enough nodes run with the key for this one to become ready.
@@ -315,11 +332,10 @@ static bool can_serve(const struct setup *setup)
 // only a few seconds after they have caught up.
 static bool is_complete(const struct setup *setup)
 {
-    char token[TOKEN_TEXT_MAX + 1], *live = options_live_dir(&setup->node);
+    char *live = options_live_dir(&setup->node);
+    long long tolerates = health_figure(setup->node.listen, live, "tolerates");
 
-    enum error error = root_token_read(live, token, &(struct failure){0});
     free(live);
-    long tolerates = error == ERROR_OK ? health_tolerates(setup->node.listen, token) : -1;
     return tolerates < 0 || tolerates >= __builtin_popcount(setup->accepted) / 2;
 }
 

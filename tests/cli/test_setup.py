@@ -145,8 +145,9 @@ def test_the_first_host_keeps_its_data_and_rejoins_after_a_reinstallation(machin
     a, b, c, _ = machines
     for machine in a, b:
         expect(machine.install().put('/mine', machine.host), 201)
-    settings = b.state().keys()
-    assert 'holds a cluster that has been used' in b.setup(key.text, status=1) and b.state().keys() == settings
+    assert 'holds a cluster that has been used' in b.refused(key.text)
+    b.stop()
+    assert 'holds a cluster that has been used' in b.refused(key.text)
     assert b.install().data('/mine') == b.host.encode()
     b.stop()
     shutil.rmtree(b.data)
@@ -188,6 +189,18 @@ def test_refusals_change_nothing(tmp_path, machines, key):
     assert 'from standard input' in a.run(binary(), 'setup', key.file, status=64)
     (a.root / 'etc/default/curlewd').write_text('CURLEW_PEERS=x,y,z\n')
     assert 'but this node has CURLEW_PEERS=x,y,z' in a.refused(key.text)
+
+
+def test_a_single_node_takes_another_key_only_until_it_is_used(tmp_path, machines):
+    a = machines[0]
+    first, second = (Key(tmp_path, name, a.host) for name in ('first', 'second'))
+    for key in first, second:
+        assert a.setup(key.text, '--new').startswith('ready')
+    second.curlew('@second', 'put', '/mine', 'x')
+    assert 'belongs to a cluster with another key' in a.refused(first.text, '--new')
+    a.stop()
+    assert 'belongs to a cluster with another key' in a.refused(first.text, '--new')
+    assert a.setup(second.text) == 'ready\n' and second.curlew('@second', 'get', '/mine') == 'x'
 
 
 def test_an_interrupted_command_can_be_repeated(machines, key):
