@@ -21,14 +21,16 @@ EXTRA_DIST = README.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md dev pack
 TESTS =
 
 include $(srcdir)/base/local.mk
+include $(srcdir)/storage/local.mk
+if SERVER
 include $(srcdir)/paxos/local.mk
 include $(srcdir)/paxos/net/local.mk
-include $(srcdir)/storage/local.mk
 include $(srcdir)/edge/local.mk
 include $(srcdir)/api/local.mk
 include $(srcdir)/openapi/local.mk
 include $(srcdir)/zookeeper/local.mk
 include $(srcdir)/server/local.mk
+endif
 include $(srcdir)/cli/local.mk
 include $(srcdir)/tests/local.mk
 include $(srcdir)/bench/local.mk

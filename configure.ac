@@ -16,6 +16,11 @@ m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: docs/install.
 PKG_PROG_PKG_CONFIG
 AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config is missing: docs/install.md lists the packages to install])])
 
+AC_ARG_ENABLE([server],
+  [AS_HELP_STRING([--disable-server], [build only the command curlew, which needs fewer libraries])],
+  [], [enable_server=yes])
+AM_CONDITIONAL([SERVER], [test "x$enable_server" != xno])
+
 # CURLEW_LIBRARY(PREFIX, MODULE, PACKAGE) notes a missing or old library, so that one message can name them all.
 # ./dev reads these lines too.
 AC_DEFUN([CURLEW_LIBRARY], [PKG_CHECK_MODULES([$1], [$2], [],
@@ -23,17 +28,19 @@ AC_DEFUN([CURLEW_LIBRARY], [PKG_CHECK_MODULES([$1], [$2], [],
     [old_libraries="${old_libraries:+$old_libraries, }$2 (found $found)"],
     [missing_libraries="${missing_libraries:+$missing_libraries, }$2" missing_packages="$missing_packages $3"])])])
 old_libraries= missing_libraries= missing_packages=
-CURLEW_LIBRARY([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 CURLEW_LIBRARY([JSON], [json-c >= 0.15], [libjson-c-dev])
-CURLEW_LIBRARY([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
-CURLEW_LIBRARY([UV], [libuv >= 1.44], [libuv1-dev])
 CURLEW_LIBRARY([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
-CURLEW_LIBRARY([ZLIB], [zlib >= 1.2.11], [zlib1g-dev])
-CURLEW_LIBRARY([NGHTTP2], [libnghttp2 >= 1.52], [libnghttp2-dev])
 CURLEW_LIBRARY([GNUTLS], [gnutls >= 3.7], [libgnutls28-dev])
 CURLEW_LIBRARY([CURL], [libcurl >= 7.74], [libcurl4-gnutls-dev])
+AS_IF([test "x$enable_server" = xno], [with_gssapi=no with_gsasl=no], [
+CURLEW_LIBRARY([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
+CURLEW_LIBRARY([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
+CURLEW_LIBRARY([UV], [libuv >= 1.44], [libuv1-dev])
+CURLEW_LIBRARY([ZLIB], [zlib >= 1.2.11], [zlib1g-dev])
+CURLEW_LIBRARY([NGHTTP2], [libnghttp2 >= 1.52], [libnghttp2-dev])
+])
 AS_IF([test -n "$old_libraries"], [AC_MSG_ERROR([newer libraries are needed: $old_libraries
-Use a newer system, or run Curlew in a container: see docs/install.md])])
+Use the tarball for any Linux, or a container. --disable-server needs fewer libraries. See docs/install.md])])
 AS_IF([test -n "$missing_packages"], [AC_MSG_ERROR([libraries are missing: $missing_libraries
 On Debian and Ubuntu: sudo apt install$missing_packages])])
 
@@ -69,12 +76,12 @@ AC_CHECK_FUNCS([nghttp2_option_set_stream_reset_rate_limit])
 LIBS=$saved_libs
 
 # openapi/embed.py converts the contract to JSON. The first python3 in PATH may lack the system's modules, so try all.
-AC_CACHE_CHECK([for python3 with the module yaml], [ac_cv_path_PYTHON_WITH_YAML],
+AS_IF([test "x$enable_server" != xno], [AC_CACHE_CHECK([for python3 with the module yaml], [ac_cv_path_PYTHON_WITH_YAML],
   [AC_PATH_PROGS_FEATURE_CHECK([PYTHON_WITH_YAML], [python3],
     [AS_IF(["$ac_path_PYTHON_WITH_YAML" -c 'import yaml' 2>/dev/null],
       [ac_cv_path_PYTHON_WITH_YAML=$ac_path_PYTHON_WITH_YAML ac_path_PYTHON_WITH_YAML_found=:])],
     [AC_MSG_ERROR([the build needs python3 with the module yaml (PyYAML)
-On Debian and Ubuntu: sudo apt install python3-yaml])])])
+On Debian and Ubuntu: sudo apt install python3-yaml])])])])
 AC_SUBST([PYTHON_WITH_YAML], [$ac_cv_path_PYTHON_WITH_YAML])
 
 # Only `make check` needs cmocka.

@@ -15,8 +15,7 @@ storage_libstorage_a_SOURCES = \
 	storage/command/sum.c storage/command/sum.h \
 	storage/db/front.c storage/db/front.h \
 	storage/db/room.h \
-	storage/db/tables.c storage/db/tables.h storage/db/tables_internal.h \
-	storage/db/tables_room.c \
+	storage/db/tables.h \
 	storage/db/undo.c storage/db/undo.h \
 	storage/durable/backup_check.c storage/durable/backup_check.h \
 	storage/durable/checkpoint.c storage/durable/checkpoint.h \
@@ -82,3 +81,7 @@ storage_libstorage_a_SOURCES = \
 	storage/view/tree.c \
 	storage/view/view.c storage/view/view.h \
 	storage/view/view_internal.h
+# `curlew` links a few files of this archive, and builds without LMDB.
+if SERVER
+storage_libstorage_a_SOURCES += storage/db/tables.c storage/db/tables_internal.h storage/db/tables_room.c
+endif

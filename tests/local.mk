@@ -47,12 +47,18 @@ TESTS += $(check_PROGRAMS) $(QUICK_TESTS)
 TEST_EXTENSIONS = .py
 PY_LOG_COMPILER = $(srcdir)/tools/quick.sh
 $(QUICK_TESTS:.py=.log): $(bin_PROGRAMS) $(UPGRADE_TOOLS)
-if !CMOCKA
 # The variable hides the target from automake, which would drop its own rule.
-NEEDS_CMOCKA = check-am
-$(NEEDS_CMOCKA): no-cmocka
+CHECK_TARGET = check-am
+if !SERVER
+$(CHECK_TARGET): no-server
+no-server:
+	@echo 'The tests need the server: run configure again without --disable-server.' >&2; exit 1
+else
+if !CMOCKA
+$(CHECK_TARGET): no-cmocka
 no-cmocka:
 	@echo 'The tests need cmocka 1.1.5: install it (libcmocka-dev), and run configure again.' >&2; exit 1
+endif
 endif
 
 include $(srcdir)/tests/unit/base/local.mk

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Building without GNU SASL and GSSAPI."""
+"""Building without GNU SASL and GSSAPI, and without the server."""
 import json
 import re
 import shlex
@@ -67,3 +67,33 @@ def test_configure_refuses_a_gnu_sasl_that_crashes(tmp_path):
                                       '((length) > 0 ? __builtin_trap() : (void)0, gsasl_step(session, token, length, __VA_ARGS__))\n')
     done = run(SOURCE / 'configure', '-q', cwd=tmp_path, CPPFLAGS=f'-I{tmp_path}')
     assert done.returncode != 0 and 'crashes at a malformed token: update it, or use --without-gsasl' in done.stderr
+
+
+@pytest.fixture
+def without_server(tmp_path):
+    """A build directory of --disable-server. pkg-config knows no library of the server, and their headers fail."""
+    hidden = tmp_path / 'hidden'
+    (hidden / 'nghttp2').mkdir(parents=True)
+    for header in 'microhttpd.h', 'lmdb.h', 'uv.h', 'zlib.h', 'nghttp2/nghttp2.h', 'gsasl.h', 'gssapi.h':
+        (hidden / header).write_text('#error\n')
+    for module in 'json-c', 'libxxhash', 'gnutls', 'libcurl':
+        flags = {kind: succeed('pkg-config', f'--{kind.lower()}', module) for kind in ('Cflags', 'Libs')}
+        (hidden / f'{module}.pc').write_text(f'Name: x\nDescription: x\nVersion: 99\nCflags: {flags["Cflags"]}Libs: {flags["Libs"]}')
+    done = run(SOURCE / 'configure', '-q', '--disable-server', '--disable-dependency-tracking', f'--prefix={tmp_path}/installed', 'CFLAGS=-O0',
+               f'CPPFLAGS=-I{hidden}', cwd=tmp_path, PKG_CONFIG_LIBDIR=str(hidden))
+    assert (done.returncode, done.stderr) == (0, '')
+    return tmp_path
+
+
+def test_configure_needs_no_library_of_the_server_for_curlew_alone(without_server):
+    planned = succeed('make', '-C', without_server, '-n', 'V=1', 'install')
+    assert ' -o curlew ' in planned and not re.search(r'curlewd|\b(server|paxos|api|edge)/|db/tables', planned)
+
+
+@pytest.mark.long
+def test_curlew_builds_and_installs_without_the_libraries_of_the_server(without_server):
+    succeed('make', '-C', without_server, '-j2', 'install')
+    installed = without_server / 'installed'
+    assert {file.name for file in installed.rglob('*') if not file.is_dir()} == {'curlew', 'curlew.1', '_curlew', 'curlew.fish'}
+    assert succeed(installed / 'bin/curlew', '--version').startswith('curlew ')
+    assert 'The tests need the server' in run('make', '-C', without_server, 'check').stderr
