@@ -12,7 +12,7 @@ long_jobs=(mutants machines release) # these have only long tests
 long=no # yes: run the long tests too, and many tests for longer
 api_suites=(tests/rest tests/cli tests/zookeeper)
 machine_files=(tests/containers/test_{machines,newcomer,packages,takeover}.py)
-release_file=tests/containers/test_release.py
+release_files=(tests/containers/test_{release,tarball}.py)
 
 # ---- Builds and style ----------------------------------------------------------------------------
 
@@ -213,7 +213,7 @@ job_timed() {
 
 job_containers() {
     local elsewhere=()
-    [ $long = no ] || elsewhere=("${machine_files[@]}" "$release_file")
+    [ $long = no ] || elsewhere=("${machine_files[@]}" "${release_files[@]}")
     stage 'the image, Compose, Kubernetes' pytest_with build '' -n 0 tests/containers "${elsewhere[@]/#/--ignore=}"
 }
 
@@ -240,7 +240,7 @@ job_machines() { long=yes stage 'packages and ./dev on whole machines' pytest_wi
 
 job_release() {
     stage 'distcheck' build_tree build distcheck
-    long=yes stage 'the files of a release' pytest_with build '' -n 0 $release_file
+    long=yes stage 'the files of a release' pytest_with build '' -n 0 "${release_files[@]}"
 }
 
 # ---- The commands --------------------------------------------------------------------------------

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # `dev`, which sources this file, has the lists of packages
-# `./dev package` and `./dev release`. Both build in a temporary directory, so that no local file gets into the result.
+# `./dev package`, `tarball`, `release` and `sources`. They build in a temporary directory, so that no local file gets
+# into the result.
+source tools/tarball.sh
 
 scratch=
 
@@ -71,9 +73,9 @@ print_changes() {
         sed -E "s,\]\(([^):#]+(#[^)]*)?)\),](${home%/issues}/blob/$(git rev-parse HEAD)/\1),g"
 }
 
-# make_tarball SOURCE OUT: all files get the time of the commit and no owner, so the same commit gives the same bytes.
+# make_source_tarball SOURCE OUT: all files get the time of the commit and no owner, so the same commit gives the same bytes.
 # With equal times, make does not try to run autotools.
-make_tarball() {
+make_source_tarball() {
     local options
     options="--owner=0 --group=0 --numeric-owner --sort=name --mode=u+w,go=rX --mtime=@$(git log -1 --format=%ct)"
     options+=' --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime'
@@ -98,10 +100,12 @@ make_image() {
     docker save "curlew:$version" | gzip -n >"$2/curlew-image_${version}_$(dpkg --print-architecture).tar.gz"
 }
 
-# Builds the packages and the image from the tarball, which shows that it is complete. The files appear in
+write_checksums() { (cd "$1" && sha256sum -- *curlew* >SHA256SUMS); }
+
+# Builds everything else from the source tarball, which shows that it is complete. The files appear in
 # build/release only when all of them are made.
 run_release() {
-    local out tree
+    local out tree architecture
     require_git
     begin_scratch
     copy_source "$scratch/commit"
@@ -112,13 +116,15 @@ run_release() {
     docker version >/dev/null 2>&1 ||
         { echo './dev release: Docker does not answer; install docker.io, and run this as root or in the group docker' >&2; exit 69; }
     require_packages "${build_packages[@]}" "${test_packages[@]}" "${package_packages[@]}" mmdebstrap
-    echo "./dev: building $tree from commit $(git rev-parse --short HEAD), which takes about eight minutes"
-    make_tarball "$scratch/commit" "$out"
+    require_tarball_packages "${tarball_architectures[@]}"
+    echo "./dev: building $tree from commit $(git rev-parse --short HEAD), which takes about twelve minutes"
+    make_source_tarball "$scratch/commit" "$out"
     tar x -C "$scratch" -f "$out/$tree.tar.xz"
     make_npm_tarball "$scratch/$tree" "$out"
+    for architecture in "${tarball_architectures[@]}"; do make_linux_tarball "$scratch/$tree" "$architecture" "$out"; done
     make_image "$scratch/$tree" "$out"
     make_packages "$scratch/$tree" "$out"
-    (cd "$out" && sha256sum -- *curlew* >SHA256SUMS)
+    write_checksums "$out"
     rm -rf build/release
     mkdir -p build
     mv "$out" build/release

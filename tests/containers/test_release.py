@@ -77,6 +77,7 @@ def download(machines, files, directory):
 @pytest.mark.long
 def test_the_packages_and_the_source_install_on_a_bare_machine(machines, files, tmp_path):
     check_complete(files)
+    assert [file.name.partition('_linux_')[2] for file in sorted(files.glob('curlew_*_linux_*'))] == ['amd64.tar.gz', 'arm64.tar.gz']
     reader = download(machines, files, tmp_path)
     remove_packages, remove_source = blocks(INSTALL, 'Uninstall')
     reader.follow(INSTALL, 'The packages of a release')
