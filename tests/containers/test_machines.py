@@ -50,7 +50,8 @@ def test_each_way_to_install_works(reader):
     reader.follow(INSTALL, 'From source')
     reader.type(*remove_source)
     reader.type('hash -r; ! command -v curlew curlewd && test -e /var/lib/private/curlew/identity')
-    assert reader.untyped(INSTALL) == [command for command, _ in blocks(INSTALL, 'From a release')]  # see test_release.py
+    assert reader.untyped(INSTALL) == [  # see test_tarball.py and test_release.py
+        command for title in ('The tarball for any Linux', 'From a release') for command, _ in blocks(INSTALL, title) if command not in reader.typed]
 
     reader.type('! command -v curl; ./dev run >run.log 2>&1 &\nuntil grep -q "Curlew answers" run.log; do sleep 1; done')
     reader.type(*examples(page('README.md'))[0])
