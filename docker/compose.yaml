@@ -6,11 +6,14 @@
 # only to this machine, so clients need no token. CURLEW_ADDRESS=0.0.0.0 publishes them to other machines too. Then
 # every client needs a token. To print the first one, run:
 #   docker compose -f docker/compose.yaml exec -T n1 curlewd token
-# Port 2190, for connections between nodes, is not published.
+# Port 2190, for connections between nodes, is not published. docs/compose.md covers TLS, upgrades and backups.
 x-settings: &settings
   CURLEW_PEERS: n1,n2,n3
   CURLEW_CREATE_CLUSTER: ${CURLEW_CREATE_CLUSTER:-auto} # once the cluster exists: never
   CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
+  CURLEW_TOKEN_FILE: /data/live/root-token # for `curlew` in the containers
+  # Unset, unless .env asks for TLS. Then a command that leaves out tls.yaml cannot start the nodes without TLS.
+  CURLEW_CLUSTER_KEY:
   # The page of the profile `dashboard`.
   CURLEW_CORS_TOKEN_ORIGIN: http://${CURLEW_ADDRESS:-127.0.0.1}:2180,http://localhost:2180
 
@@ -67,7 +70,7 @@ services:
     environment: {<<: *settings, CURLEW_CLIENT_URL: "http://${CURLEW_ADDRESS:-127.0.0.1}:2183"}
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2183:2181"]
     volumes: ["n3:/data"]
-  # Two more nodes, which must be invited to join: see "Five containers" in docs/deployment.md.
+  # Two more nodes, which must be invited to join: see "Five containers" in docs/compose.md.
   n4:
     <<: *node
     hostname: n4
@@ -82,6 +85,27 @@ services:
     profiles: [five]
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2185:2181"]
     volumes: ["n5:/data"]
+  # Restores into n1, and moves the old data of all nodes aside: see "Restore a backup" in docs/compose.md.
+  restore:
+    profiles: [restore]
+    image: ${CURLEW_IMAGE:-curlew}
+    pull_policy: never
+    entrypoint: [bash, /restore-volumes.sh]
+    environment: {OTHERS: n2 n3 n4 n5}
+    working_dir: /volumes
+    volumes:
+      - ./restore-volumes.sh:/restore-volumes.sh:ro
+      - n1:/data # only here does a new volume get the right owner
+      - n1:/volumes/n1
+      - n2:/volumes/n2
+      - n3:/volumes/n3
+      - n4:/volumes/n4
+      - n5:/volumes/n5
+    healthcheck: {disable: true}
+    network_mode: none
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
   # A dashboard at http://127.0.0.1:2180, and workers that it shows: see examples/README.md.
   dashboard:
     <<: *example

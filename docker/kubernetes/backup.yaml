@@ -24,33 +24,31 @@ spec:
         spec:
           restartPolicy: Never # a retry runs in a new pod, which downloads the backup again
           automountServiceAccountToken: false
+          enableServiceLinks: false
           securityContext:
             runAsNonRoot: true
             runAsUser: 2180
             runAsGroup: 2180
             fsGroup: 2180
             seccompProfile: {type: RuntimeDefault}
-          initContainers:
-            - name: fetch
-              image: curlimages/curl
-              command: [curl, -sSf, -u, "root:$(ROOT_TOKEN)", -o, /backup/new, "http://curlew:2181/v1/snapshot"]
+          containers:
+            - name: backup
+              image: curlew
+              imagePullPolicy: IfNotPresent
+              command: [sh, -c, "curlew backup /backup/curlew-$(date +%u)"]
               env:
-                - name: ROOT_TOKEN
-                  valueFrom: {secretKeyRef: {name: curlew-root, key: token}}
-              securityContext: &harmless
+                - {name: CURLEW_URL, value: "http://curlew:2181"}
+                - {name: CURLEW_TOKEN_FILE, value: /run/secrets/root/token}
+                # with TLS: - {name: CURLEW_AUTHORITY, value: /run/secrets/root/key}
+              securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
                 capabilities: {drop: [ALL]}
-              volumeMounts: &backup
+              volumeMounts:
                 - {name: backup, mountPath: /backup}
-          containers:
-            - name: keep
-              image: curlew
-              imagePullPolicy: IfNotPresent
-              workingDir: /backup
-              command: [sh, -c, "curlewd check new && mv new curlew-$(date +%u)"]
-              securityContext: *harmless
-              volumeMounts: *backup
+                - {name: root, mountPath: /run/secrets/root}
           volumes:
             - name: backup
               persistentVolumeClaim: {claimName: curlew-backup}
+            - name: root
+              secret: {secretName: curlew-root, defaultMode: 0440}

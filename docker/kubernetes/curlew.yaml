@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes in Kubernetes, each with its own volume. For the commands, see "Kubernetes" in docs/deployment.md.
+# Three nodes in Kubernetes, each with its own volume. For the commands, see docs/kubernetes.md.
 #
 # All pods have the same settings. CURLEW_PEERS lists the initial members. Do not change it when you add replicas:
 # further pods join the cluster. A member is not removed when its pod terminates, because the pod comes back.
@@ -37,7 +37,7 @@ spec:
     matchLabels: {app: curlew}
 ---
 # Only pods of this namespace may connect to the client port. Add other clients here, such as Prometheus. Clients also
-# need a token; `kubectl exec curlew-0 -- curlewd token` prints the first one.
+# need a token; the first one is in a secret, as docs/kubernetes.md shows.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -56,7 +56,7 @@ kind: StatefulSet
 metadata:
   name: curlew
 spec:
-  replicas: 3
+  replicas: 3 # change it here: after `kubectl scale` alone, the next `apply` stops the added pods together
   serviceName: curlew-nodes
   podManagementPolicy: Parallel # the first pod becomes ready only when the others run
   # A new pod has a new address, and DNS caches can keep the old one for 30 s. Two pods that have both moved within that
@@ -82,6 +82,8 @@ spec:
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
+          # With three machines or more, enable the next line, so that a drain cannot put two of three pods on one.
+          # minDomains: 3
           labelSelector:
             matchLabels: {app: curlew}
       containers:
@@ -104,6 +106,9 @@ spec:
               value: /run/secrets/nodes/secret
             - name: CURLEW_ROOT_TOKEN_FILE
               value: /run/secrets/root/token
+            - name: CURLEW_TOKEN_FILE # for `curlew` in the pod
+              value: /run/secrets/root/token
+            # with TLS: - {name: CURLEW_AUTHORITY, value: /run/secrets/root/key}
           livenessProbe:
             httpGet: {path: /livez, port: client}
             periodSeconds: 10

@@ -7,11 +7,10 @@ import threading
 
 import pytest
 
-from harness import debian13
 from harness.examples import examples, page, section
 from harness.node import environment
 from .lib import engine
-from .lib.project import FILE, Project
+from .lib.project import FILE, Project, current_compose
 
 
 class EmptyRegistry(http.server.BaseHTTPRequestHandler):
@@ -44,11 +43,7 @@ def project(image, registry, tmp_path):
 @pytest.fixture
 def compose(project, tmp_path):
     """Runs a line that begins with `docker compose`, and returns all its output."""
-    command, unpacked = engine.compose_command(), engine.SOURCE / 'build/compose'
-    if command == ['docker-compose']:
-        if reason := debian13.fetch(unpacked, ['docker-compose'], ['usr/bin/docker-compose']):
-            pytest.skip(reason)
-        command = [unpacked / 'docker-compose']
+    command = current_compose()
 
     def run(line):
         done = subprocess.run([*command, '-p', project.name, *line.split()[2:]], cwd=tmp_path, text=True, check=False, timeout=engine.TIMEOUT_S,

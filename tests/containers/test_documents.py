@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The container examples in the manual print what the manual shows (see tests/harness/examples.py). They run with
 unique names, their own address and the image built for the tests. A loop replaces `--wait`, which the older
-docker-compose lacks."""
+docker-compose lacks. test_compose_manual.py covers compose.md."""
 import re
 
 import pytest
@@ -37,17 +37,15 @@ def follow(project, directory, found, on_project, last):
         shell.close()
 
 
-@pytest.mark.parametrize('name, title', [('README.md', 'In containers'), ('docs/deployment.md', 'Containers')])
-def test_the_examples_with_compose_work(project, tmp_path, name, title):
+def test_the_example_of_the_readme_works(project, tmp_path):
     compose = ' '.join([*engine.compose_command(), '-f', str(FILE), '-p', project.name])
     wait = f"until [ \"$({compose} ps -q | xargs docker inspect -f '{{{{.State.Health.Status}}}}' | grep -c '^healthy')\" = 3 ]; do sleep 0.1; done"
 
     def on_project(command):
-        return command.replace(' --build --wait', f'; {wait}').replace(COMPOSE, compose) \
-            .replace('tag curlew curlew:', f'tag {project.image} {project.name}:')
+        return command.replace(' --build --wait', f'; {wait}').replace(COMPOSE, compose)
 
-    found = examples(section(page(name), title))
-    follow(project, tmp_path, found, on_project, f'{COMPOSE} down -v; docker image rm {project.name}:before')
+    found = examples(section(page('README.md'), 'In containers'))
+    follow(project, tmp_path, found, on_project, f'{COMPOSE} down -v')
 
 
 def test_the_examples_with_one_container_work(project, tmp_path):

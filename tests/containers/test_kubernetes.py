@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests docker/kubernetes/ as far as possible without Kubernetes. Every field must exist in its API. Containers that
-are configured like the pods must create a cluster, grow, shrink and survive the loss of a volume."""
+are configured like the pods must create a cluster and back it up. test_kubernetes_manual.py has the other tasks."""
 import re
-import shutil
 
 import pytest
 
-from harness.client import Client, expect
-from harness.examples import section
-from harness.needs import needs
+from harness.client import Client
+from harness.examples import page
 from harness.wait import wait_until
 from .lib import engine
-from .lib.kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
+from .lib.kubelet import DEADLINE_S, MANIFESTS, ROOT_TOKEN, Pods, expand, objects
 
 # ---- The fields of the Kubernetes API that the manifests use ----
 
@@ -21,21 +19,22 @@ SELECTOR = {'matchLabels': LABELS}
 PROBE = {'httpGet': {'path': str, 'port': str}, 'periodSeconds': int, 'timeoutSeconds': int, 'failureThreshold': int}
 CLAIM = {'accessModes': [str], 'resources': {'requests': {'storage': str}}}
 CONTAINER = {
-    'name': str, 'image': str, 'imagePullPolicy': str, 'command': [str], 'workingDir': str,
+    'name': str, 'image': str, 'imagePullPolicy': str, 'command': [str],
     'ports': [{'name': str, 'containerPort': int}],
-    'env': [{'name': str, 'value': str, 'valueFrom': {'fieldRef': {'fieldPath': str}, 'secretKeyRef': {'name': str, 'key': str}}}],
+    'env': [{'name': str, 'value': str, 'valueFrom': {'fieldRef': {'fieldPath': str}}}],
     'livenessProbe': PROBE, 'readinessProbe': PROBE, 'lifecycle': {'preStop': {'exec': {'command': [str]}}},
     'resources': {'requests': {'cpu': str, 'memory': str}},
     'securityContext': {'allowPrivilegeEscalation': bool, 'readOnlyRootFilesystem': bool, 'capabilities': {'drop': [str]}},
     'volumeMounts': [{'name': str, 'mountPath': str}]}
 POD = {
-    'automountServiceAccountToken': bool, 'enableServiceLinks': bool, 'restartPolicy': str,
+    'automountServiceAccountToken': bool, 'enableServiceLinks': bool, 'restartPolicy': str, 'terminationGracePeriodSeconds': int,
     'securityContext': {'runAsNonRoot': bool, 'runAsUser': int, 'runAsGroup': int, 'fsGroup': int,
                         'fsGroupChangePolicy': str, 'seccompProfile': {'type': str}},
     'topologySpreadConstraints': [{'maxSkew': int, 'topologyKey': str, 'whenUnsatisfiable': str, 'nodeTaintsPolicy': str,
-                                   'labelSelector': SELECTOR}],
-    'initContainers': [CONTAINER], 'containers': [CONTAINER],
+                                   'minDomains': int, 'labelSelector': SELECTOR}],
+    'containers': [CONTAINER],
     'volumes': [{'name': str, 'persistentVolumeClaim': {'claimName': str}, 'secret': {'secretName': str, 'defaultMode': int}}]}
+JOB = {'backoffLimit': int, 'template': {'spec': POD}}
 SPECS = {
     ('v1', 'Service'): {'clusterIP': str, 'publishNotReadyAddresses': bool, 'selector': LABELS,
                         'ports': [{'name': str, 'port': int, 'targetPort': str}]},
@@ -46,8 +45,8 @@ SPECS = {
     ('apps/v1', 'StatefulSet'): {
         'replicas': int, 'serviceName': str, 'podManagementPolicy': str, 'minReadySeconds': int, 'selector': SELECTOR,
         'template': {'metadata': {'labels': LABELS}, 'spec': POD}, 'volumeClaimTemplates': [{'metadata': META, 'spec': CLAIM}]},
-    ('batch/v1', 'CronJob'): {'schedule': str, 'concurrencyPolicy': str,
-                              'jobTemplate': {'spec': {'backoffLimit': int, 'template': {'spec': POD}}}}}
+    ('batch/v1', 'Job'): JOB,
+    ('batch/v1', 'CronJob'): {'schedule': str, 'concurrencyPolicy': str, 'jobTemplate': {'spec': JOB}}}
 
 
 def strange(value, wanted, place):
@@ -68,8 +67,9 @@ def found():
     return objects()
 
 
-def test_every_field_exists_in_the_kubernetes_api(found):
-    for (kind, name), each in found.items():
+@pytest.mark.parametrize('edit', ['-e ""', '-f tls.sed', '-e "s/# minDomains/minDomains/"'])
+def test_every_field_exists_in_the_kubernetes_api(edit):
+    for (kind, name), each in objects(engine.run('sh', '-c', f'cd {MANIFESTS} && sed {edit} *.yaml restore/*.yaml')).items():
         whole = {'apiVersion': str, 'kind': str, 'metadata': META, 'spec': SPECS[each['apiVersion'], kind]}
         assert strange(each, whole, name) == []
 
@@ -93,11 +93,15 @@ def test_variables_are_expanded_as_in_a_pod():
     assert expand('$(A).b $$(A) $(date +%u)', {'A': 'a'}) == 'a.b $(A) $(date +%u)'
 
 
-def test_documented_sed_command_sets_the_image_of_a_registry():
-    shown = section((engine.SOURCE / 'docs/deployment.md').read_text(), 'Kubernetes')
-    put_in = re.search(r'^(sed .*) \| kubectl apply', shown, re.M)[1]
-    images = re.findall(r'image: (\S+)', engine.run('sh', '-c', f'cd {engine.SOURCE} && {put_in}'))
-    assert sorted(images) == ['curlimages/curl', *['registry.example/curlew:stable'] * 2]
+def test_documented_sed_commands_set_the_image_of_a_registry():
+    commands = re.findall(r'^(sed .*) >~/curlew.yaml', page('docs/kubernetes.md'), re.M)
+    assert len(commands) == 2
+    for command in commands:
+        assert re.findall(r'image: (\S+)', engine.run('sh', '-c', f'cd {engine.SOURCE} && {command}')) == ['registry.example/curlew:stable'] * 2
+
+
+def test_the_installation_starts_no_restore(found):
+    assert 'Job' not in {kind for kind, _ in found}
 
 
 # ---- The pods as containers ----
@@ -117,38 +121,11 @@ def pods(image, tmp_path_factory):
         made.close()
 
 
-def members(pods):
-    return expect(pods.client(0).request('GET', '/v1/cluster/members'), 200).json['members']
-
-
-def await_voters(pods, count):
-    wait_until(lambda: [each['role'] for each in members(pods)] == ['voter'] * count, DEADLINE_S, f'{members(pods)}')
-
-
-def remove(pods, member):
-    """Removes the member. Retries, because the request is refused until a new voter has caught up."""
-    wait_until(lambda: pods.client(0).request('DELETE', member).status == 404, DEADLINE_S, f'{member} is removed')
-
-
 @pytest.mark.long
-def test_the_cluster_grows_and_shrinks_with_its_replicas(pods):
+def test_a_pod_that_starts_alone_is_alive_but_not_ready(pods):
     pods.scale(1)
     wait_until(lambda: pods.passes(0, 'livenessProbe'), DEADLINE_S, 'the first pod is alive')
     assert not pods.passes(0, 'readinessProbe')
-    pods.scale(pods.set['replicas'])
-    pods.wait_ready()
-    expect(pods.client(0).put('/kept', 'x'), 201)
-
-    pods.scale(5)
-    pods.wait_ready()
-    await_voters(pods, 5)
-
-    for each in members(pods):
-        if re.match('curlew-[34]', each['peer']):
-            remove(pods, f'/v1/cluster/members/n{each["id"]}')
-    pods.scale(3)
-    pods.wait_ready()
-    assert [pods.client(ordinal).data('/kept') for ordinal in range(3)] == [b'x'] * 3
 
 
 def test_client_without_a_token_is_refused(pods):
@@ -158,32 +135,11 @@ def test_client_without_a_token_is_refused(pods):
     assert pods.client(0).get('/').status == 200
 
 
-@pytest.mark.long
-def test_a_pod_whose_claim_was_deleted_comes_back(pods):
+def test_the_nightly_job_keeps_a_whole_backup(pods):
     pods.scale(3)
     pods.wait_ready()
-    pods.delete(1)
-    shutil.rmtree(pods.claim(1))
-    pods.scale(3)
-    pods.wait_ready()
-    await_voters(pods, 3)
-
-
-@needs('curl')
-def test_the_backup_is_fetched_checked_and_kept(pods, found, tmp_path):
-    pods.scale(3)
-    pods.wait_ready()
-    job = found['CronJob', 'curlew-backup']['spec']['jobTemplate']['spec']['template']['spec']
-    fetch, = job['initContainers']
-    keep, = job['containers']
-    place = keep['volumeMounts'][0]['mountPath']
-    tmp_path.chmod(0o777)
-    secret = fetch['env'][0]
-    assert secret['valueFrom']['secretKeyRef'] == {'name': 'curlew-root', 'key': 'token'}
-    command = [expand(part, {secret['name']: ROOT_TOKEN}).replace(place, str(tmp_path)) for part in fetch['command']]
-    engine.run(*command, '--connect-to', f'::{pods.host(1)}:')
-    command = [expand(part, {}) for part in keep['command']]
-    printed = engine.docker('run', '--rm', '--user', str(job['securityContext']['runAsUser']), '-v', f'{tmp_path}:{place}',
-                            '-w', keep['workingDir'], '--entrypoint', command[0], pods.image, *command[1:])
-    assert printed.startswith('whole: ')
-    assert re.fullmatch('curlew-[1-7]', ' '.join(each.name for each in tmp_path.iterdir()))
+    status, log = pods.back_up()
+    assert status == 0, log
+    kept, = (each.name for each in pods.create_claim('curlew-backup').iterdir() if each.is_file())
+    assert re.fullmatch('curlew-[1-7]', kept)
+    assert engine.docker('run', '--rm', '-v', f'{pods.directory}/curlew-backup:/data', pods.image, 'check', f'/data/{kept}').startswith('whole: ')

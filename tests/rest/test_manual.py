@@ -16,7 +16,7 @@ HERE = ['README.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'do
         'docs/tls.md', 'docs/upgrades-and-backups.md']
 ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/security.md': 'tests/rest/test_security.py',
              'docs/from-zookeeper.md': 'tests/zookeeper/test_zk_guide.py', 'docs/install.md': 'tests/containers/test_documents.py',
-             'docs/deployment.md': 'tests/containers/test_documents.py', 'docs/clients.md': 'tests/clients/test_js.py',
+             'docs/compose.md': 'tests/containers/test_compose_manual.py', 'docs/clients.md': 'tests/clients/test_js.py',
              'examples/README.md': 'tests/containers/test_dashboard.py', 'docs/secured-zookeeper.md': 'tests/zookeeper/test_zk_take_over_logins.py',
              'docs/frameworks.md': 'tests/browsers/test_frameworks.py'}
 README_END = '\n## Install\n'  # test_readme.py and tests/containers test the rest

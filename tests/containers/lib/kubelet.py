@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the pods of docker/kubernetes/ as containers, with the environment, names, volumes, permissions and probes
-that Kubernetes would give them. It does not simulate the scheduler or the Service for clients."""
+that Kubernetes would give them. It does not simulate the scheduler, and the Service for clients is only a name of
+all pods."""
 import os
 import re
+import shutil
 import uuid
 
 import yaml
@@ -19,10 +21,10 @@ DEADLINE_S = 40
 ROOT_TOKEN = 'the-token-of-the-secret-curlew-root'
 
 
-def objects():
-    """Returns all objects of the manifests, by (kind, name)."""
-    found = [each for file in sorted(MANIFESTS.glob('*.yaml')) for each in yaml.safe_load_all(file.read_text()) if each]
-    return {(each['kind'], each['metadata']['name']): each for each in found}
+def objects(text=None):
+    """Returns all objects of the text, or else of the manifests, by (kind, name)."""
+    text = text or ''.join(file.read_text() for file in sorted(MANIFESTS.glob('*.yaml')))
+    return {(each['kind'], each['metadata']['name']): each for each in yaml.safe_load_all(text) if each}
 
 
 def expand(text, known):
@@ -48,68 +50,94 @@ class Pods:
         """`directory` holds the volumes. It must already contain each secret, as a subdirectory with one file per
         key."""
         self.image, self.network, self.directory = image, f'curlewtest{uuid.uuid4().hex[:8]}', directory
-        self.objects = objects()
-        self.set = self.objects['StatefulSet', 'curlew']['spec']
-        self.spec = self.set['template']['spec']
-        self.container, = self.spec['containers']
+        self.define(objects())
         self.address = loopback_address().rpartition('.')[0]
         self.running, self.printed = {}, []  # containers by ordinal; logs of deleted containers
+        self.jobs = {}  # containers by the name of their Job
         engine.docker('network', 'create', self.network)
+
+    def define(self, found):
+        """Uses these objects for the pods that start from now on."""
+        self.objects = found
+        self.set = found['StatefulSet', 'curlew']['spec']
+        self.spec = self.set['template']['spec']
+        self.container, = self.spec['containers']
 
     def name(self, ordinal):
         return f'curlew-{ordinal}'
 
-    def environment(self, ordinal):
+    def environment(self, spec, name):
         services = [each for (kind, _), each in self.objects.items() if kind == 'Service']
-        known = service_links(services) if self.spec.get('enableServiceLinks', True) else {}
-        fields = {'metadata.name': self.name(ordinal), 'metadata.namespace': NAMESPACE}
-        for variable in self.container['env']:
+        known = service_links(services) if spec.get('enableServiceLinks', True) else {}
+        fields = {'metadata.name': name, 'metadata.namespace': NAMESPACE}
+        for variable in spec['containers'][0].get('env', []):
             known[variable['name']] = expand(variable['value'], known) if 'value' in variable else \
                 fields[variable['valueFrom']['fieldRef']['fieldPath']]
         return known
 
     # ---- Volumes ----
 
-    def claim(self, ordinal):
-        """Returns the pod's volume. A new one looks like a fresh file system that the pod's group may write to."""
-        template, = self.set['volumeClaimTemplates']
-        volume = self.directory / f'{template["metadata"]["name"]}-{self.name(ordinal)}'
+    def claims(self):
+        return sorted(each.parent.name for each in self.directory.glob('*/lost+found'))
+
+    def create_claim(self, name):
+        """Returns the claim's volume. A new one looks like a fresh file system that the pod's group may write to."""
+        volume = self.directory / name
         if not volume.exists():
             (volume / 'lost+found').mkdir(mode=0o700, parents=True)
-            os.chown(volume, 0, int(self.rights('fsGroup')))
+            os.chown(volume, 0, self.spec['securityContext']['fsGroup'])
             volume.chmod(0o2775)
         return volume
 
-    def rights(self, name):
-        return str(self.spec['securityContext'][name])
+    def claim(self, ordinal):
+        template, = self.set['volumeClaimTemplates']
+        return self.create_claim(f'{template["metadata"]["name"]}-{self.name(ordinal)}')
 
-    def secret(self, source):
-        """Gives the secret's files to root and the pod's group, and returns their directory."""
-        directory = self.directory / source['secretName']
+    def lose(self, ordinal):
+        """Deletes the pod and its volume."""
+        self.delete(ordinal)
+        shutil.rmtree(self.claim(ordinal))
+
+    def volume(self, source, group):
+        """Returns the directory of a claim or secret, which must exist. A secret's files belong to root and `group`."""
+        if 'persistentVolumeClaim' in source:
+            assert source['persistentVolumeClaim']['claimName'] in self.claims(), source
+            return self.directory / source['persistentVolumeClaim']['claimName']
+        directory = self.directory / source['secret']['secretName']
         for file in directory.iterdir():
-            os.chown(file, 0, int(self.rights('fsGroup')))
-            file.chmod(source['defaultMode'])
+            os.chown(file, 0, group)
+            file.chmod(source['secret']['defaultMode'])
         return directory
-
-    def mounts(self, ordinal):
-        secrets = {each['name']: each['secret'] for each in self.spec['volumes']}
-        for mount in self.container['volumeMounts']:
-            name = mount['name']
-            source = self.secret(secrets[name]) if name in secrets else self.claim(ordinal)
-            yield from ('-v', f'{source}:{mount["mountPath"]}')
 
     # ---- Pods ----
 
+    def run(self, spec, name, *options, **claims):
+        """Starts a pod, and returns its container. `claims` has the volumes of a StatefulSet's templates."""
+        (container,), rights = spec['containers'], spec['securityContext']
+        assert container['securityContext']['readOnlyRootFilesystem'] and container['securityContext']['capabilities'] == {'drop': ['ALL']}
+        known = self.environment(spec, name)
+        volumes = {**claims, **{each['name']: self.volume(each, rights['fsGroup']) for each in spec['volumes']}}
+        mounts = [f'--volume={volumes[each["name"]]}:{each["mountPath"]}' for each in container['volumeMounts']]
+        command = [expand(part, known) for part in container.get('command', [])]
+        return engine.docker(
+            'run', '-d', '--hostname', name, '--network', self.network, '--read-only', '--cap-drop', 'ALL', '--security-opt',
+            'no-new-privileges', '--user', f'{rights["runAsUser"]}:{rights["runAsGroup"]}', '--group-add', str(rights['fsGroup']),
+            *options, *mounts, *(f'--env={key}={value}' for key, value in known.items()),
+            *(f'--entrypoint={program}' for program in command[:1]), self.image, *command[1:])
+
     def start(self, ordinal):
-        context = self.container['securityContext']
-        assert context['readOnlyRootFilesystem'] and context['capabilities'] == {'drop': ['ALL']}
-        variables = [part for pair in self.environment(ordinal).items() for part in ('-e', '='.join(pair))]
-        self.running[ordinal] = engine.docker(
-            'run', '-d', '--hostname', self.name(ordinal), '--network', self.network, '--network-alias',
-            f'{self.name(ordinal)}.{self.set["serviceName"]}', '--read-only', '--cap-drop', 'ALL', '--security-opt',
-            'no-new-privileges', '--user', f'{self.rights("runAsUser")}:{self.rights("runAsGroup")}', '--group-add',
-            self.rights('fsGroup'), '-p', f'{self.host(ordinal)}:2181:{self.port("client")}', *self.mounts(ordinal),
-            *variables, self.image)
+        self.running[ordinal] = self.run(
+            self.spec, self.name(ordinal), '--network-alias', f'{self.name(ordinal)}.{self.set["serviceName"]}', '--network-alias', 'curlew',
+            '-p', f'{self.host(ordinal)}:2181:{self.port("client")}', data=self.claim(ordinal))
+
+    def back_up(self):
+        """Runs the nightly job once. Returns its exit status and log."""
+        self.create_claim('curlew-backup')
+        container = self.run(self.objects['CronJob', 'curlew-backup']['spec']['jobTemplate']['spec']['template']['spec'], 'curlew-backup')
+        try:
+            return int(engine.docker('wait', container)), engine.logs(container)
+        finally:
+            engine.docker('rm', '-fv', container)
 
     def delete(self, ordinal):
         container = self.running.pop(ordinal)
@@ -120,15 +148,16 @@ class Pods:
     def scale(self, replicas):
         """Starts all missing pods without waiting for them. Deletes surplus pods, highest ordinal first."""
         assert self.set['podManagementPolicy'] == 'Parallel'
-        for ordinal in sorted(self.running, reverse=True)[:-replicas]:
-            self.delete(ordinal)
+        for ordinal in sorted(self.running, reverse=True):
+            if ordinal >= replicas:
+                self.delete(ordinal)
         for ordinal in range(replicas):
             if ordinal not in self.running:
                 self.start(ordinal)
 
     def close(self):
-        for container in self.running.values():
-            engine.docker('rm', '-f', container, check=False)
+        for container in [*self.running.values(), *self.jobs.values()]:
+            engine.docker('rm', '-fv', container, check=False)
         engine.docker('network', 'rm', self.network, check=False)
 
     # ---- Inspection ----
@@ -146,7 +175,7 @@ class Pods:
         """Sends the probe's request as a kubelet would, and returns whether it succeeds."""
         wanted = self.container[probe]['httpGet']
         assert self.port(wanted['port']) == 2181
-        client = self.client(ordinal)
+        client = Client(2181, host=self.host(ordinal))
         try:
             return client.request('GET', wanted['path']).status == 200
         except OSError:
@@ -160,7 +189,7 @@ class Pods:
                        f'{self.name(ordinal)} is ready; log:\n{engine.logs(container)}')
 
     def check_logs(self):
-        """Checks that no node has logged a fault, except that it was removed from the cluster."""
+        """Checks that no node has logged a fault, except that it was removed, or that a peer's name resolved to another node."""
         for text in [*self.printed, *map(engine.logs, self.running.values())]:
             for line in text.splitlines():
-                assert not FAULTS.search(line) or 'was removed from the cluster' in line, f'{line}\n{text[-4000:]}'
+                assert not FAULTS.search(line) or re.search("was removed from the cluster|'s address for node", line), f'{line}\n{text[-4000:]}'

@@ -2,6 +2,9 @@
 """Runs the cluster of docker/compose.yaml with a unique project name and address."""
 import uuid
 
+import pytest
+
+from harness import debian13
 from harness.client import Client
 from harness.loopback import loopback_address
 from harness.node import FAULTS
@@ -11,6 +14,16 @@ from . import engine
 FILE = engine.SOURCE / 'docker/compose.yaml'
 NODES = (1, 2, 3)
 DEADLINE_S = 30
+
+
+def current_compose():
+    """Returns the command of a Compose that is newer than Debian 12's. Skips the test if there is none."""
+    command, unpacked = engine.compose_command(), engine.SOURCE / 'build/compose'
+    if command != ['docker-compose']:
+        return command
+    if reason := debian13.fetch(unpacked, ['docker-compose'], ['usr/bin/docker-compose']):
+        pytest.skip(reason)
+    return [str(unpacked / 'docker-compose')]
 
 
 class Project:

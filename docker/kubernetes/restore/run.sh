@@ -1,0 +1,98 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Restores the StatefulSet `curlew` in the namespace of kubectl's context: see docs/kubernetes.md.
+# It stops all pods, restores into one claim, empties the others, and starts the pods. The old data stays in the claims.
+set -euo pipefail
+
+here=$(dirname "$0")
+job=job/curlew-restore
+patience_s=300
+refused=3 # the status of restore-volumes.sh if nothing has changed
+
+usage() {
+    cat >&2 <<USAGE
+usage: $0 FILE [OPTION]...                     restore a backup on this machine
+       $0 --nightly DAY [OPTION]...            restore the nightly backup of a day, from 1 (Monday) to 7
+       $0 --from POD --lost LIST [OPTION]...   restore from the volume of curlew-0, curlew-1 or curlew-2
+The options are those of 'curlewd restore'.
+USAGE
+    exit 64
+}
+
+fail() { echo "$0: $1" >&2; exit 1; }
+
+await() {
+    local deadline=$((SECONDS + patience_s))
+    until "$@"; do
+        [ $SECONDS -lt $deadline ] || return 1
+        sleep 1
+    done
+}
+
+job_runs() { kubectl exec $job -- true >/dev/null 2>&1; }
+pods_are_gone() { local pods && pods=$(kubectl get pods -l app=curlew -o name) && [ -z "$pods" ]; }
+delete_job() { kubectl delete $job --cascade=foreground --ignore-not-found >/dev/null; }
+scale() { kubectl scale statefulset/curlew --replicas="$1"; }
+restore_volume() { kubectl exec -i $job -- bash -c "$script" restore-volumes.sh "$@"; }
+
+mount_claim() {
+    delete_job
+    sed "s,image: curlew\$,image: $image,; s,CLAIM,$1," "$here/job.yaml" | kubectl create -f - >/dev/null
+    await job_runs || fail "no pod could mount $1: see 'kubectl get events'. If the volume is lost, delete the claim, and repeat the command"
+}
+
+clean_up() {
+    local status=$?
+    rm -f "$fetched"
+    delete_job
+    [ $stopped = no ] || echo "$0: the pods stay stopped, because the restore is not complete: repeat the command" >&2
+    exit $status
+}
+
+backup=/dev/null source=- day='' target='' stopped=no
+case ${1:-}:${2:-} in
+--nightly:[1-7]) day=$2; shift 2 ;;
+--from:curlew-[012]) source=/data target=${2#curlew-}; shift 2 ;;
+-* | :*) usage ;;
+*) backup=$1; shift; [ -r "$backup" ] || fail "cannot read $backup" ;;
+esac
+
+script=$(cat "$here/../../restore-volumes.sh")
+image=$(kubectl get statefulset/curlew -o 'jsonpath={.spec.template.spec.containers[0].image}')
+replicas=$(kubectl get statefulset/curlew -o 'jsonpath={.spec.replicas}')
+ordinals=$(kubectl get pvc --no-headers | sed -n '/ Terminating /d; s/^data-curlew-\([0-9][0-9]*\) .*/\1/p')
+# The restored node must be in CURLEW_PEERS, where the others look for it.
+target=$(grep -x -m 1 "${target:-[012]}" <<<"$ordinals") ||
+    fail "there is no claim data-curlew-${target:-0}; its pod creates an empty one, which is enough for a backup"
+
+fetched=$(mktemp)
+trap clean_up EXIT
+if [ -n "$day" ]; then
+    mount_claim curlew-backup
+    kubectl exec $job -- curlewd check "/data/curlew-$day"
+    kubectl exec $job -- cat "/data/curlew-$day" >"$fetched"
+    backup=$fetched
+fi
+
+scale 0
+stopped=yes
+await pods_are_gone || fail "some pods do not end: see 'kubectl get pods -l app=curlew'"
+kubectl set env statefulset/curlew CURLEW_CREATE_CLUSTER=never
+
+mount_claim "data-curlew-$target"
+restore_volume $source --id $((target + 1)) "$@" <"$backup" || {
+    # After any other failure, the claim may be restored already, and its node would yield to the old ones.
+    [ $? = $refused ] || exit 1
+    delete_job
+    scale "$replicas"
+    stopped=no
+    exit $refused
+}
+for ordinal in $ordinals; do
+    [ "$ordinal" != "$target" ] || continue
+    mount_claim "data-curlew-$ordinal"
+    restore_volume --empty </dev/null
+done
+delete_job
+scale $((replicas > 0 ? replicas : 3))
+stopped=no
