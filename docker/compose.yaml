@@ -11,7 +11,7 @@ x-settings: &settings
   CURLEW_PEERS: n1,n2,n3
   CURLEW_CREATE_CLUSTER: ${CURLEW_CREATE_CLUSTER:-auto} # once the cluster exists: never
   CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
-  CURLEW_TOKEN_FILE: /data/live/root-token # for `curlew` in the containers
+  CURLEW_TOKEN_FILE: ${CURLEW_CONTAINER_TOKEN_FILE:-} # for `curlew` in the containers
   # Unset, unless .env asks for TLS. Then a command that leaves out tls.yaml cannot start the nodes without TLS.
   CURLEW_CLUSTER_KEY:
   # The page of the profile `dashboard`.

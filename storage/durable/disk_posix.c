@@ -418,7 +418,7 @@ static enum error open_data_directory(const char *directory, int *descriptor,
 }
 
 // Returns whether this name shows that the directory is a data directory. Comparing prefixes also
-// covers names such as "identity.copy".
+// covers names such as "identity.copy", and the "checkpoint-archive" of docker/restore-volumes.sh.
 static bool is_ours(const char *name)
 {
     static const char *const ours[] = {"identity",   "restoring", "journal",

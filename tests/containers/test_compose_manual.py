@@ -180,3 +180,13 @@ def test_one_key_gives_tls_and_the_other_lines_keep_working(site):
 
     site.type('docker compose stop')
     assert '/key/cluster.key' in site.refused('docker compose -f compose.yaml run --rm -T n1')
+
+
+@pytest.mark.long
+def test_curlew_in_the_containers_has_a_token_only_on_request(site):
+    """A node's own root token would be refused by the other nodes."""
+    site.serves('blue')
+    assert site.output('docker compose exec -T -e CURLEW_URL=n2 n1 curlew get /colour') == 'blue'
+    site.type('echo CURLEW_CONTAINER_TOKEN_FILE=/data/live/root-token >>.env && docker compose up -d')
+    site.serves('blue')
+    assert site.curlew('whoami').startswith('root')
