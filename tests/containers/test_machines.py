@@ -6,10 +6,9 @@ import re
 import pytest
 
 from harness.examples import PAGES, examples, page, section
-from harness.released import SOURCE, commit_of
 from .lib import engine
 from .lib.machines import Machines
-from .lib.reader import WORKSTATION, Reader, blocks
+from .lib.reader import WORKSTATION, Reader, blocks, guide_with_certificates
 
 INSTALL, FIRST, OPERATIONS = 'docs/install.md', 'docs/first-cluster.md', 'docs/operations.md'
 BACKUPS, TROUBLE, TLS = 'docs/upgrades-and-backups.md', 'docs/troubleshooting.md', 'docs/tls.md'
@@ -142,7 +141,7 @@ def test_the_five_lines_work_in_any_order_when_repeated_and_after_a_reinstallati
 @pytest.mark.long
 def test_a_cluster_from_the_guide_of_the_last_release_moves_to_a_key(reader):
     reader.machines.boot('a', 'b', 'c')
-    for example in examples(engine.run('git', '-C', str(SOURCE), 'show', f'{commit_of(SOURCE / "tests/upgrades/20")}:{FIRST}'), 'bash'):
+    for example in guide_with_certificates():
         reader.type(*example)
     reader.follow(TLS, 'Move from certificates to a key')
     reader.await_voters(3)

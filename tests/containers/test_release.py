@@ -13,9 +13,9 @@ from harness.node import environment
 from .lib import engine
 from .lib.machines import Machines
 from .lib.project import Project
-from .lib.reader import WORKSTATION, Reader, blocks
+from .lib.reader import WORKSTATION, Reader, blocks, guide_with_certificates
 
-INSTALL, FIRST, UPGRADES = 'docs/install.md', 'docs/first-cluster.md', 'docs/upgrades-and-backups.md'
+INSTALL, UPGRADES = 'docs/install.md', 'docs/upgrades-and-backups.md'
 HOSTS = ('a', 'b', 'c')
 # A writer, a reader of all changes and the holder of a lock. They run until the file `stop` exists.
 LOAD = '''curlew put /load ''
@@ -140,7 +140,7 @@ def check_load(reader):
 def test_a_cluster_of_each_release_is_upgraded_under_load(machines, files, release, old_packages, tmp_path):
     reader = Reader(machines, old_packages, tmp_path)
     machines.boot(*HOSTS)
-    for command, _ in blocks(FIRST):
+    for command, _ in guide_with_certificates():
         reader.type(in_first_release(command))  # without the expected output, because 0.2.0 prints other words
     reader.type(LOAD)
     reader.type(MORE_WRITES)

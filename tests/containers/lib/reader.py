@@ -3,6 +3,7 @@
 from harness.examples import Shell, examples, execute, page, section
 from harness.node import environment
 from harness.pace import patience
+from harness.released import commit_of
 from harness.wait import wait_until
 from . import engine
 
@@ -13,6 +14,12 @@ def blocks(name, title=None):
     found = examples(section(page(name), title) if title else page(name), 'bash')
     assert found, f'{name} has no example in "{title}"'
     return found
+
+
+def guide_with_certificates():
+    """Returns the examples of "Your first cluster" in 0.4.0, the last release without cluster keys."""
+    commit = commit_of(engine.SOURCE / 'tests/upgrades/20')
+    return examples(engine.run('git', '-C', str(engine.SOURCE), 'show', f'{commit}:docs/first-cluster.md'), 'bash')
 
 
 class Reader:
