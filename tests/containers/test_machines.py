@@ -84,8 +84,10 @@ def install(reader, *names):
 def follow_members(reader):
     reader.machines.boot('d', 'e')
     install(reader, 'd', 'e')
-    reader.follow(OPERATIONS, 'Add nodes')
+    add, listing = blocks(OPERATIONS, 'Add nodes')
+    reader.type(*add)
     reader.await_voters(5)
+    reader.type(*listing)
     reader.follow(OPERATIONS, 'Remove nodes')
     reader.await_voters(3)
 
