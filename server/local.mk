@@ -148,6 +148,7 @@ server_libserver_a_SOURCES = \
 	server/tools/health.c server/tools/health.h \
 	server/tools/key_trial.c server/tools/key_trial.h \
 	server/tools/setup.c server/tools/setup.h \
+	server/tools/setup_plan.c server/tools/setup_plan.h \
 	server/tools/setup_settings.c server/tools/setup_settings.h \
 	server/tools/task.c server/tools/task.h
 

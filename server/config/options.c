@@ -141,7 +141,8 @@ static const struct option_row rows[] = {
     ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
         "name that an open node accepts in the Host header, in addition to IP addresses, "
         "localhost, this host's name and the names in --listen, --published, --client-url and "
-        "--peers; a closed node accepts any name (repeatable)"),
+        "--peers; a closed node accepts any name. A certificate from --cluster-key has it too "
+        "(repeatable)"),
     ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
         "origin whose web pages may read and write, even with the console's login (CORS; "
         "repeatable)"),

@@ -14,8 +14,6 @@
 #include "paxos/net/peers.h"
 #include "server/config/peer_list.h"
 
-#define RIVALS_YIELDING "this node yields to another cluster with the same --peers" // its status
-
 // In the sets of this file, bit i stands for entry i of the list.
 struct rivals {
     const struct peer_list *list; // borrowed

@@ -69,6 +69,10 @@ static const char *why_only_joins(const struct options *options)
     if (order_is_fenced(options->data_dir))
         return "another node may have taken over, but does not answer: start curlewd there, and "
                "leave ZooKeeper stopped";
+    if (options->cluster_key[0] != '\0')
+        return "this node has no cluster, and --create-cluster is never: start a member that can "
+               "admit it, stop it and restore a backup here, or for a new cluster run curlewd "
+               "setup --new on the first host";
     return "this node has no cluster, and --create-cluster is never: start a member that can admit "
            "it, stop it and restore a backup here, or remove the setting to create an empty "
            "cluster";

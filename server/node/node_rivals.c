@@ -277,7 +277,10 @@ static void show_wait(struct node *node)
     }
     name_first(node, holders != 0 ? holders : found != 0 ? found : guarded, address);
     if (holders != 0)
-        start_status_set(&node->start, RIVALS_YIELDING ", found at %s: " WAYS_OUT, address);
+        start_status_set(&node->start,
+                         "this node yields to another cluster with the same --peers, found at "
+                         "%s: " WAYS_OUT,
+                         address);
     else if (found == 0)
         start_status_set(&node->start,
                          "this node has no --peer-secret, so it cannot ask the node at %s whether "
@@ -303,7 +306,8 @@ void node_rivals_wait(struct node *node)
             pthread_mutex_unlock(&rivalry->lock);
             store(node, holders);
             if (holders != 0 && !was_held)
-                log_rival(node, RIVALS_YIELDING, holders);
+                log_rival(node, "this node yields to another cluster with the same --peers",
+                          holders);
             else if (holders == 0 && was_held)
                 log_event(LOG_INFO, "the cluster to which this node yielded is gone");
             was_held = holders != 0;

@@ -114,6 +114,11 @@ enum error defaults_write(const struct defaults *defaults, const struct properti
     return error;
 }
 
+enum error defaults_restore(const struct defaults *defaults, struct failure *failure)
+{
+    return text_file_replace(DEFAULTS_FILE, defaults->whole.data, defaults->whole.length, failure);
+}
+
 void defaults_print(const struct defaults *defaults, const struct properties *derived)
 {
     struct buffer text = {0};

@@ -35,6 +35,8 @@ bool defaults_would_change(const struct defaults *defaults, const struct propert
 // Replaces the block by `derived` and `given`. Errors: IO, with a message.
 enum error defaults_write(const struct defaults *defaults, const struct properties *derived,
                           struct failure *failure);
+// Puts back the text that defaults_read has found. Errors: IO, with a message.
+enum error defaults_restore(const struct defaults *defaults, struct failure *failure);
 // Prints the variables of that block on standard output.
 void defaults_print(const struct defaults *defaults, const struct properties *derived);
 void defaults_deinit(struct defaults *defaults);

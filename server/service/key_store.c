@@ -6,6 +6,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,13 +22,16 @@
 #define DIRECTORY "/etc/curlew"
 #define DROP_IN   "/etc/systemd/system/curlewd.service.d/curlew-cluster-key.conf"
 
-enum { BYTES_MAX = 256 << 10 };
+enum { BYTES_MAX = 256 << 10, HINT_MS = 2000 };
 
 // Unlike small_file_read, this reads pipes too.
 static void read_all(int fd, struct small_file *key)
 {
     ssize_t got = 0;
 
+    if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, HINT_MS) == 0)
+        fprintf(stderr, "curlewd: waiting for the cluster key in %s; is <NAME.key missing?\n",
+                key->path);
     key->bytes = memory_zalloc(BYTES_MAX + 1);
     while (key->length < BYTES_MAX &&
            (got = read(fd, key->bytes + key->length, BYTES_MAX - key->length)) > 0)

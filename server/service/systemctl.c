@@ -3,6 +3,7 @@
 #include "server/service/systemctl.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -55,19 +56,36 @@ enum error systemctl_run(const char *verb, const char *unit, struct failure *fai
                        verb, unit != NULL ? " " : "", unit != NULL ? unit : "");
 }
 
-char *systemctl_show(const char *unit, const char *property)
+// Returns an empty text if the program fails. Ownership: free.
+static char *output_of(const char *const arguments[])
 {
-    const char *const arguments[] = {"systemctl", "show", "--value", "-p",
-                                     property,    "--",   unit,      NULL};
-    char *value = memory_zalloc(OUTPUT_MAX);
+    char *text = memory_zalloc(OUTPUT_MAX);
     int output = memfd_create("systemctl", MFD_CLOEXEC);
 
     if (output < 0)
-        return value;
-    if (succeeds(arguments, output) && pread(output, value, OUTPUT_MAX - 1, 0) > 0)
-        value[strcspn(value, "\n")] = '\0';
+        return text;
+    if (succeeds(arguments, output) && pread(output, text, OUTPUT_MAX - 1, 0) < 0)
+        text[0] = '\0';
     close(output);
+    return text;
+}
+
+char *systemctl_show(const char *unit, const char *property)
+{
+    char *value = output_of(
+        (const char *const[]){"systemctl", "show", "--value", "-p", property, "--", unit, NULL});
+
+    value[strcspn(value, "\n")] = '\0';
     return value;
+}
+
+void systemctl_print_log(const char *unit)
+{
+    char *text = output_of((const char *const[]){"journalctl", "--quiet", "--output=cat",
+                                                 "--lines=5", "--unit", unit, NULL});
+
+    fputs(text, stderr);
+    free(text);
 }
 
 bool systemctl_shows(const char *unit, const char *property, const char *expected)

@@ -18,6 +18,18 @@
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
 
+static void describe(const struct identity *identity, struct occupant *occupant)
+{
+    occupant->has_cluster = identity->member_count > 0;
+    occupant->has_others = identity->member_count > 1;
+    occupant->node = identity->node;
+    for (size_t i = 0; i < identity->member_count; i++) {
+        const struct cluster_member *member = &identity->members[i];
+        if (member->node != identity->node && member->address.port != 0)
+            occupant->others[occupant->other_count++] = member->address;
+    }
+}
+
 struct occupant vacate_peek(const char *data_dir)
 {
     int here = open(".", O_PATH | O_CLOEXEC);
@@ -29,9 +41,7 @@ struct occupant vacate_peek(const char *data_dir)
         paxos_slot slot;
         size_t count;
         if (identity_peek(disk, &identity))
-            occupant = (struct occupant){.has_cluster = identity.member_count > 0,
-                                         .has_others = identity.member_count > 1,
-                                         .node = identity.node};
+            describe(&identity, &occupant);
         occupant.is_used = occupant.has_others ||
                            (checkpoint_list(disk, &slot, 1, &count) == ERROR_OK && count > 0);
         disk_posix_close(disk);

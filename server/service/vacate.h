@@ -2,6 +2,7 @@
 // Frees a data directory for another cluster, if nothing is lost by that.
 #pragma once
 
+#include "paxos/types.h"
 #include "server/config/options.h"
 #include "storage/durable/disk.h"
 
@@ -10,6 +11,8 @@ struct occupant {
     bool has_others;  // that cluster has more members than this node
     bool is_used;     // plainly; only vacate_for can tell that a cluster is unused
     uint16_t node;    // 0: not known
+    size_t other_count;
+    struct host_port others[PAXOS_NODES_MAX]; // the known addresses of the other members
 };
 
 // These two only read, so a node may run in the directory.

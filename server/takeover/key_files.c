@@ -90,7 +90,8 @@ static enum error check_path(const struct groups *groups, const char *path, stru
         error = failure_set(failure, ERROR_IO,
                             "the service could not read %s. Run: groupadd -rf curlew-keys && chgrp "
                             "curlew-keys %s && chmod g+rX %s. Then add "
-                            "SupplementaryGroups=curlew-keys with systemctl edit curlewd",
+                            "SupplementaryGroups=curlew-keys with systemctl edit curlewd, unless "
+                            "it has a cluster key",
                             path, part, part);
     free(part);
     return error;

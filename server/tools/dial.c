@@ -34,12 +34,24 @@ enum error dial(const char *host, const char *port, int *fd, struct failure *fai
     if (wrong != 0)
         return failure_set(failure, ERROR_IO, "%s: %s", host, gai_strerror(wrong));
     *fd = -1;
-    for (struct addrinfo *at = info; at != NULL && *fd < 0; at = at->ai_next)
+    int saved = 0; // a refusal says more than the lack of IPv6
+    for (struct addrinfo *at = info; at != NULL && *fd < 0; at = at->ai_next) {
         *fd = connect_to(at);
-    int saved = errno;
+        saved = saved == ECONNREFUSED ? saved : errno;
+    }
     freeaddrinfo(info);
     if (*fd >= 0)
         return ERROR_OK;
     return failure_set(failure, ERROR_IO, "nothing answers at %s port %s: %s", host, port,
                        strerror(saved));
+}
+
+bool dial_resolves(const char *host)
+{
+    struct addrinfo *info;
+
+    if (getaddrinfo(host, NULL, NULL, &info) != 0)
+        return false;
+    freeaddrinfo(info);
+    return true;
 }

@@ -5,28 +5,19 @@
 #include "server/tools/setup.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/credentials/tls_files.h"
 #include "base/log.h"
-#include "edge/door/listen_address.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/ownership.h"
 #include "server/config/debris.h"
-#include "server/config/own_number.h"
-#include "server/members/rivals.h"
 #include "server/service/key_store.h"
 #include "server/service/systemctl.h"
-#include "server/service/vacate.h"
-#include "server/takeover/host.h"
-#include "server/takeover/service.h"
-#include "server/tools/dial.h"
+#include "server/service/unit.h"
 #include "server/tools/health.h"
-#include "server/tools/key_trial.h"
-#include "server/tools/setup_settings.h"
+#include "server/tools/setup_plan.h"
 
 enum {
     POLL_US = 100000,
@@ -34,218 +25,21 @@ enum {
     READY_MS = 30000, // for a node that can get a quorum
 };
 
-struct setup {
-    const struct options *options; // of the command
-    bool is_service;               // there is no --data-dir
-    struct small_file key;
-    struct defaults defaults;
-    struct properties present;  // the service's variables before this command
-    struct properties own;      // the operator's variables, including defaults.given
-    struct properties settings; // the derived ones
-    struct options node;        // what the node will get
-    struct peer_list list;
-    uint16_t number; // of this host in the list; 0: it is not listed
-    bool founds;     // it is the first host, and --new is given
-    struct occupant occupant;
-    bool has_authority; // the node has one already
-    bool is_known;      // the key contains that authority
-    unsigned accepted;  // the entries of the list whose nodes accept the key
-    struct failure silent, failure;
-};
-
-// ---- The checks --------------------------------------------------------------------------------
-
-static enum error read_service(struct setup *setup)
-{
-    enum error error = unit_require("setting up", &setup->failure);
-
-    if (error == ERROR_OK)
-        error = unit_read("setup", &setup->defaults, &setup->own, &setup->failure);
-    properties_set(&setup->own, "CURLEW_DATA_DIR", SERVICE_DATA_DIR);
-    unit_variables(&setup->present);
-    return error;
-}
-
-static bool had(const struct setup *setup, const char *variable)
-{
-    const char *value = properties_get(&setup->present, variable);
-
-    return value != NULL && value[0] != '\0';
-}
-
-static void compare_authorities(struct setup *setup)
-{
-    const char *path = properties_get(&setup->present, KEY_STORE_VARIABLE);
-
-    if (!had(setup, KEY_STORE_VARIABLE))
-        path = properties_get(&setup->present, "CURLEW_PEER_AUTHORITY");
-    if (!setup->is_service && setup->options->cluster_key[0] == '\0')
-        path = KEY_STORE_FILE;
-    struct small_file file = small_file_read(path != NULL ? path : "");
-    setup->has_authority = file.problem == NULL && tls_files_has_chain(&file);
-    setup->is_known = setup->has_authority && tls_files_share_key(&file, &setup->key);
-    small_file_deinit(&file);
-}
-
-// A first certificate would end the sessions of ZooKeeper's clients on other machines.
-static void keep_plain_clients(struct setup *setup)
-{
-    static const char variable[] = "CURLEW_ZOOKEEPER_PLAIN";
-
-    if (!setup->occupant.is_used || !had(setup, "CURLEW_LISTEN") ||
-        had(setup, "CURLEW_TLS_CERTIFICATE") || had(setup, KEY_STORE_VARIABLE) ||
-        properties_get(&setup->own, variable) != NULL)
-        return;
-    properties_set(&setup->defaults.given, variable, "all");
-    fputs(
-        "curlewd: this cluster has run without TLS, so ZooKeeper's clients may go on without it; "
-        "to require it, repeat this command with --zookeeper-plain local\n",
-        stderr);
-}
-
-// The operator's lines override the block, so the node must be able to start with them.
-static enum error derive(struct setup *setup)
-{
-    const struct properties none = {0};
-    const struct setup_sources sources = {.key = &setup->key,
-                                          .own = &setup->own,
-                                          .kept =
-                                              setup->occupant.has_others ? &setup->present : &none,
-                                          .is_known = setup->is_known};
-
-    enum error error = setup_settings_derive(&sources, &setup->settings, &setup->failure);
-    for (size_t i = 0; i < setup->settings.count && error == ERROR_OK; i++) {
-        if (properties_get(&setup->defaults.own, setup->settings.items[i].key) != NULL)
-            error = failure_set(&setup->failure, ERROR_USAGE,
-                                "the cluster key replaces the node's certificate: remove the lines "
-                                "for that certificate, such as %s, from " DEFAULTS_FILE,
-                                setup->settings.items[i].key);
-    }
-    if (error == ERROR_OK)
-        error = defaults_parse(&setup->own, &setup->settings, &setup->node, &setup->failure);
-    if (error == ERROR_OK && setup->is_service &&
-        strcmp(setup->node.cluster_key, KEY_STORE_FILE) != 0)
-        return failure_set(&setup->failure, ERROR_USAGE,
-                           "the service has another " KEY_STORE_VARIABLE " than " KEY_STORE_FILE
-                           ": remove that setting");
-    return error;
-}
-
-// An enabled service would get the port of a ZooKeeper when that restarts.
-static enum error require_free_port(struct setup *setup)
-{
-    struct listen_address address;
-    int fd;
-
-    listen_address_parse(setup->node.listen, &address);
-    if (unit_is_active() || dial(address.host[0] != '\0' ? address.host : "localhost", address.port,
-                                 &fd, &(struct failure){0}) != ERROR_OK)
-        return ERROR_OK;
-    close(fd);
-    return failure_set(&setup->failure, ERROR_LOCKED,
-                       "another program listens on %s. Stop it, or give another --listen. To "
-                       "replace a ZooKeeper, use curlewd take-over with --cluster-key",
-                       setup->node.listen);
-}
-
-static enum error check_machine(struct setup *setup)
-{
-    struct order order;
-
-    if (order_read(setup->node.data_dir, &order, &(struct failure){0}) == ERROR_OK)
-        return failure_set(&setup->failure, ERROR_FOREIGN,
-                           "this node waits to take over ZooKeeper: repeat curlewd take-over with "
-                           "--cluster-key, or run this command after the switch");
-    enum error error = vacate_check(setup->node.data_dir, &setup->failure);
-    if (error == ERROR_OK)
-        error = host_check_addresses(&setup->node, &setup->failure);
-    if (error == ERROR_OK && setup->is_service)
-        error = service_check_files(&setup->node, &setup->failure);
-    return error == ERROR_OK && setup->is_service ? require_free_port(setup) : error;
-}
-
-// A node that was off while the key was replaced has none of its authorities, but the others do.
-static bool is_foreign(const struct setup *setup)
-{
-    return setup->has_authority && !setup->is_known && setup->accepted == 0;
-}
-
-// Decides whether a cluster that was used can go on with this key. A cluster of one must be this
-// node of the list, or have had the key before.
-static enum error judge_used_cluster(struct setup *setup)
-{
-    if (is_foreign(setup))
-        return failure_set(&setup->failure, ERROR_FOREIGN,
-                           "this node belongs to a cluster with another key. To replace that key, "
-                           "give the old one followed by the new one. To leave that cluster, stop "
-                           "the node and move %s away",
-                           setup->node.data_dir);
-    if (setup->occupant.has_others || setup->is_known ||
-        (setup->number != 0 && setup->occupant.node == setup->number))
-        return ERROR_OK;
-    return failure_set(&setup->failure, ERROR_FOREIGN,
-                       "%s holds a cluster that has been used. To keep its data, make a key that "
-                       "names this host first. Otherwise stop the node, move that directory away, "
-                       "and repeat this command",
-                       setup->node.data_dir);
-}
-
-// A running node shows its writes, which spares it a stop that could only end in a refusal.
-static bool service_has_writes(const struct setup *setup)
-{
-    const char *listen = properties_get(&setup->present, "CURLEW_LISTEN");
-
-    return health_figure(had(setup, "CURLEW_LISTEN") ? listen : "127.0.0.1:2181",
-                         SERVICE_DATA_DIR "/live", "zxid") > 0;
-}
-
-static enum error plan(struct setup *setup, bool is_new)
-{
-    const struct options *options = setup->options;
-    enum error error = setup->is_service ? read_service(setup) : ERROR_OK;
-
-    if (error == ERROR_OK)
-        error = defaults_take_options(&setup->defaults, options, &setup->own, &setup->failure);
-    if (error == ERROR_OK)
-        error = key_store_read(options->cluster_key, &setup->key, &setup->failure);
-    if (error != ERROR_OK)
-        return error;
-    setup->occupant = vacate_peek(setup->is_service ? SERVICE_DATA_DIR : options->data_dir);
-    setup->occupant.is_used |= setup->is_service && service_has_writes(setup);
-    compare_authorities(setup);
-    error = derive(setup);
-    if (error != ERROR_OK)
-        return error;
-    peer_list_parse(setup->node.peers, &setup->list, &setup->failure); // derive has checked it
-    setup->number = own_number(&setup->node, &setup->list);
-    setup->founds = is_new && setup->number == setup->list.entries[0].node;
-    error = check_machine(setup);
-    if (error == ERROR_OK)
-        error = key_trial_run(&setup->key, &setup->list, setup->number, &setup->accepted,
-                              &setup->silent, &setup->failure);
-    if (error == ERROR_OK && setup->occupant.is_used)
-        error = judge_used_cluster(setup);
-    if (error == ERROR_OK)
-        keep_plain_clients(setup);
-    return error;
-}
-
 // ---- The data directory ------------------------------------------------------------------------
 
-static bool is_ready(const struct setup *setup)
-{
-    return health_ask(setup->node.listen, &(struct failure){0}) == ERROR_OK;
-}
-
-// Returns whether the directory needs a new cluster, or has one that may have to give way.
+// Returns whether the directory needs a new cluster, or has one that may have to give way. That of
+// an earlier --new stays, unless another node has a cluster too.
 static bool is_unsettled(const struct setup *setup)
 {
     const struct occupant *occupant = &setup->occupant;
 
     if (!occupant->has_cluster)
         return setup->founds;
-    return !occupant->is_used &&
-           (!setup->founds || occupant->node != setup->number || is_foreign(setup));
+    if (occupant->is_used)
+        return false;
+    if (setup->founds)
+        return occupant->node != setup->number || setup_has_other_key(setup);
+    return !setup->is_known || setup->joins;
 }
 
 static enum error found(struct disk *disk, const struct options *node, const void *context,
@@ -266,20 +60,25 @@ static enum error settle_directory(struct setup *setup)
     setup->occupant = vacate_peek(setup->node.data_dir);
     if (is_unsettled(setup))
         error = vacate_for(&setup->node, setup->founds ? found : NULL, NULL, &setup->failure);
-    return error == ERROR_NODE_EXISTS ? judge_used_cluster(setup) : error;
+    setup->occupant = vacate_peek(setup->node.data_dir);
+    return error == ERROR_NODE_EXISTS ? setup_judge_used_cluster(setup) : error;
 }
 
 static enum error prepare_directory(struct setup *setup)
 {
-    enum error error = settle_directory(setup);
+    bool stores = setup->options->cluster_key[0] == '\0';
 
-    if (error == ERROR_OK && setup->options->cluster_key[0] == '\0')
+    mkdir(setup->node.data_dir, 0700);
+    enum error error = settle_directory(setup);
+    if (error == ERROR_OK && stores)
         error = key_store_write_for(setup->node.data_dir, &setup->key, &setup->failure);
     if (error != ERROR_OK)
         return error;
     defaults_print(&setup->defaults, &setup->settings);
-    fprintf(stderr, "curlewd: %s is prepared: start curlewd with these settings\n",
-            setup->node.data_dir);
+    fprintf(
+        stderr,
+        "curlewd: %s is prepared, and no service was changed: start curlewd with these settings\n",
+        setup->node.data_dir);
     return ERROR_OK;
 }
 
@@ -296,13 +95,11 @@ static enum error write_service(struct setup *setup)
     return error == ERROR_OK ? systemctl_run("enable", UNIT, &setup->failure) : error;
 }
 
-// A running node takes a new key by itself. If it serves with this key, it has no rival.
-static enum error start_service(struct setup *setup)
+// A running node takes a new key by itself.
+static enum error start_service(struct setup *setup, bool was_active)
 {
-    bool was_active = unit_is_active();
     bool stops = !was_active || !setup->is_known ||
-                 defaults_would_change(&setup->defaults, &setup->settings) ||
-                 (is_unsettled(setup) && !is_ready(setup));
+                 defaults_would_change(&setup->defaults, &setup->settings) || is_unsettled(setup);
     enum error error = stops ? systemctl_run("stop", UNIT, &setup->failure) : ERROR_OK;
 
     mkdir("/var/lib/private", 0700);
@@ -321,11 +118,11 @@ static enum error start_service(struct setup *setup)
 // Returns whether enough nodes run with the key for this one to become ready.
 static bool can_serve(const struct setup *setup)
 {
-    size_t others = (size_t)__builtin_popcount(setup->accepted);
+    size_t running = 1 + (size_t)__builtin_popcount(setup->trial.accepted);
 
-    if (setup->occupant.has_cluster)
-        return !setup->occupant.has_others || others >= setup->list.count / 2;
-    return (setup->accepted & 1) != 0 || others > setup->list.count / 2;
+    if (setup->occupant.has_others)
+        return 2 * running > setup->trial.count + 1;
+    return setup->joins || setup->occupant.has_cluster;
 }
 
 // Returns whether the cluster survives as many failures as its running nodes allow. New nodes vote
@@ -336,30 +133,35 @@ static bool is_complete(const struct setup *setup)
     long long tolerates = health_figure(setup->node.listen, live, "tolerates");
 
     free(live);
-    return tolerates < 0 || tolerates >= __builtin_popcount(setup->accepted) / 2;
+    return setup->occupant.has_others || tolerates < 0 ||
+           tolerates >= __builtin_popcount(setup->trial.accepted) / 2;
 }
 
-static bool yields(const struct failure *status)
-{
-    return strstr(status->text, RIVALS_YIELDING) != NULL;
-}
-
-// Returns the last result of health_ask.
-static enum error await_node(struct setup *setup, struct failure *status)
+// Returns the last result of health_ask, or MISSING if the node does not run.
+static enum error await_node(const struct setup *setup, struct failure *status)
 {
     uint64_t deadline_ns = clock_monotonic_ns() + READY_MS * 1000000ull;
 
-    setup->occupant = vacate_peek(SERVICE_DATA_DIR);
     for (unsigned steady = 0;; usleep(POLL_US)) {
-        *status = (struct failure){0};
         enum error error = health_ask(setup->node.listen, status);
         if (error == ERROR_IO && !unit_is_active())
-            return failure_set(status, error, "the node does not run");
+            return failure_set(status, ERROR_MISSING, "the node does not run");
         steady = error == ERROR_OK && is_complete(setup) ? steady + 1 : 0;
         if (clock_monotonic_ns() > deadline_ns || steady == STEADY_POLLS ||
-            (error == ERROR_STARTING && (!can_serve(setup) || yields(status))))
+            (error == ERROR_STARTING && !can_serve(setup)))
             return error;
     }
+}
+
+// A loop over the hosts must not stop one node after the other with a wrong option.
+static void go_back(struct setup *setup)
+{
+    if (systemctl_run("stop", UNIT, &setup->failure) == ERROR_OK &&
+        defaults_restore(&setup->defaults, &setup->failure) == ERROR_OK &&
+        systemctl_run("start", UNIT, &setup->failure) == ERROR_OK)
+        fputs("curlewd: the node was started again with its former settings\n", stderr);
+    else
+        debris_print(&setup->failure);
 }
 
 static int report(const struct setup *setup, enum error error, const struct failure *status)
@@ -373,9 +175,11 @@ static int report(const struct setup *setup, enum error error, const struct fail
     fflush(stdout);
     if (error == ERROR_OK)
         return EXIT_SUCCESS;
-    if (error == ERROR_STARTING && setup->silent.text[0] != '\0')
-        fprintf(stderr, "curlewd: %s\n", setup->silent.text);
-    if (error == ERROR_STARTING && !setup->occupant.has_cluster)
+    if (error == ERROR_STARTING && setup->trial.silent.text[0] != '\0')
+        fprintf(stderr, "curlewd: %s\n", setup->trial.silent.text);
+    if (error == ERROR_MISSING)
+        systemctl_print_log(UNIT);
+    if (waits && !setup->occupant.has_cluster && setup->number != 0)
         fprintf(stderr, "curlewd: if the cluster is new, run curlewd setup --new on %s\n",
                 setup->list.entries[0].host);
     fputs("curlewd: curlewd health shows the status later, and journalctl -u curlewd the log\n",
@@ -391,22 +195,22 @@ static int refuse(const struct setup *setup)
     return EXIT_FAILURE;
 }
 
-// If --new meets a cluster that exists, the node yields to it. The second round lets it join.
 static int run(struct setup *setup, bool is_new)
 {
     struct failure status;
 
-    if (plan(setup, is_new) != ERROR_OK)
+    if (setup_plan(setup, is_new) != ERROR_OK)
         return refuse(setup);
     if (!setup->is_service)
         return prepare_directory(setup) == ERROR_OK ? EXIT_SUCCESS : refuse(setup);
-    for (;; setup->founds = false) {
-        if (start_service(setup) != ERROR_OK)
-            return refuse(setup);
-        enum error error = await_node(setup, &status);
-        if (!setup->founds || !yields(&status))
-            return report(setup, error, &status);
-    }
+    bool was_active = unit_is_active();
+    if (start_service(setup, was_active) != ERROR_OK)
+        return refuse(setup);
+    enum error error = await_node(setup, &status);
+    int result = report(setup, error, &status);
+    if (error == ERROR_MISSING && was_active)
+        go_back(setup);
+    return result;
 }
 
 int setup_run(const struct options *options, bool is_new)
@@ -415,10 +219,6 @@ int setup_run(const struct options *options, bool is_new)
 
     log_set_level(LOG_WARNING);
     int status = run(&setup, is_new);
-    small_file_deinit(&setup.key);
-    defaults_deinit(&setup.defaults);
-    properties_deinit(&setup.present);
-    properties_deinit(&setup.own);
-    properties_deinit(&setup.settings);
+    setup_deinit(&setup);
     return status;
 }

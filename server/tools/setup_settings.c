@@ -150,6 +150,15 @@ static void publish(const struct work *work, const struct peer_list *of_key)
 
 // ---- The other settings ------------------------------------------------------------------------
 
+// Returns whether the operator gives a variable another value than the service has.
+static bool differs(const struct setup_sources *from, const char *variable)
+{
+    const char *own = properties_get(from->own, variable);
+    const char *kept = properties_get(from->kept, variable);
+
+    return own != NULL && kept != NULL && strcmp(own, kept) != 0;
+}
+
 // A certificate for both ports would expire unnoticed if it stayed in use for clients.
 static void retire_certificate(const struct work *work)
 {
@@ -170,14 +179,16 @@ enum error setup_settings_derive(const struct setup_sources *from, struct proper
                                  struct failure *failure)
 {
     // In the order in which they are derived, so that a repeated command writes the same block.
+    // The last two follow from --listen and --peer-address, if those change.
     static const char *const addresses[] = {PEERS, PEER_ADDRESS, CLIENT_URL, PUBLISHED};
     const struct work work = {.from = from, .into = into, .failure = failure};
     struct secret_span line =
         secret_text_setting(from->key->bytes, from->key->length, CLUSTER_KEY_PEERS);
     char *named = memory_format("%.*s", (int)line.length, line.text != NULL ? line.text : "");
+    bool has_moved = differs(from, "CURLEW_LISTEN") || differs(from, PEER_ADDRESS);
     struct peer_list of_key, list;
 
-    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++)
+    for (size_t i = 0; i < (has_moved ? 2 : sizeof addresses / sizeof addresses[0]); i++)
         set(&work, addresses[i], properties_get(from->kept, addresses[i]));
     enum error error = choose_peers(&work, named, &of_key, &list);
     free(named);

@@ -54,6 +54,7 @@ class Machine:
         for place in 'etc/default', 'etc/systemd/system', 'var/lib/private', 'run/systemd/system', 'bin':
             (root / place).mkdir(parents=True)
         for name, text in {'bin/systemctl': SYSTEMCTL, 'bin/groupadd': f'#!/bin/sh\necho $3:x:{GROUP}: >>/etc/group\n', 'etc/group': 'root:x:0:\n',
+                           'bin/journalctl': '#!/bin/sh\ntail -n 5 /run/log\n', 'etc/nsswitch.conf': 'hosts: files\n',
                            'run/environment': f'CURLEW_LISTEN={host}:2181', 'run/log': '', 'run/pid': '', 'run/held': ''}.items():
             (root / name).write_text(text)
             (root / name).chmod(0o755)
@@ -62,7 +63,7 @@ class Machine:
         script = ''.join(f'mount -n --bind "$0/{place}" /{place}; ' for place in ('var/lib', 'run', 'etc')) + 'umask 077; exec "$@"'
         done = subprocess.run(['unshare', '--mount', 'sh', '-ec', script, self.root, *words], input=text, capture_output=True, text=True, check=False,
                               timeout=patience(90), env=environment(PATH=f'{self.root}/bin:{os.environ["PATH"]}', NODE=binary(), **variables))
-        assert done.returncode == status and not FAULTS.search(done.stderr), (done, self.log())
+        assert done.returncode == status and not FAULTS.search(done.stderr.replace('level=error', '')), (done, self.log())
         return done.stdout + done.stderr
 
     def setup(self, text, *options, **more):
@@ -121,19 +122,24 @@ def test_a_cluster_is_set_up_in_any_order_and_then_repeated_grown_and_given_a_ne
 
     before = [machine.state() for machine in machines]
     for machine, options in (a, ['--new']), (a, []), (b, []), (c, ['--new']):
-        assert machine.setup(key.text, *options) == 'ready\n'
+        assert machine.setup(key.text, *options).startswith('ready\n')
+    assert 'CURLEW_MAX_CONNECTIONS=500 stays' in a.setup(key.text)
     assert [machine.state() for machine in machines] == before
 
     new = Key(tmp_path, 'new', c.host, b.host, a.host)
     assert 'has another cluster key' in d.refused(new.text) and 'has another cluster key' in a.refused(new.text)
     assert 'does not accept this cluster key' in a.refused(new.text + key.text)
     assert d.setup(key.text) == 'ready\n' and f'n8\t{d.host}:2190\tspare' in key.curlew('@prod', 'members')
+    assert f'{b.host} is another node' in d.refused(key.text, '--peer-address', b.host)
 
+    for machine in a, b, c:
+        machine.setup(key.text + new.text)
+    assert f'the node at {d.host} does not accept' in a.refused(new.text + key.text)  # a member that no key names
     d.stop()
     assert 'has another cluster key' in d.refused(new.text)
-    for text in key.text + new.text, new.text + key.text, new.text:
+    for text in new.text + key.text, new.text:
         for machine in a, b, c:
-            assert machine.setup(text) == 'ready\n'
+            assert machine.setup(text).startswith('ready\n')
     assert all(machine.log().count('msg="starting"') == starts for machine, starts in ((a, 1), (b, 2), (c, 2)))
     assert d.setup(new.text) == 'ready\n' and new.curlew('@new', 'whoami').startswith('root\n')
     for machine in machines:
@@ -162,6 +168,30 @@ def test_the_first_host_keeps_its_data_and_rejoins_after_a_reinstallation(machin
     assert Client(2181, host=a.host, token=key.token).data('/mine') == a.host.encode()
 
 
+def test_new_creates_no_cluster_beside_one_that_lacks_its_quorum(machines, key):
+    a, b, c, _ = machines
+    for machine in a, b, c:
+        machine.setup(key.text, '--new')
+    key.curlew('@prod', 'put', '/mine', 'x')
+    for machine in a, c:
+        machine.stop()
+    shutil.rmtree(a.data)
+    a.setup(key.text, '--new', status=-signal.SIGKILL, KILL_AT='start')
+    assert not (a.data / 'identity').exists()
+    assert c.setup(key.text) == 'ready\n' and a.setup(key.text, '--new') == 'ready\n'
+    assert Client(2181, host=a.host, token=key.token).data('/mine') == b'x'
+
+
+def test_a_node_that_does_not_start_gets_its_former_settings(machines, key):
+    a = machines[0]
+    a.setup(key.text, '--new')
+    before = (a.root / 'etc/default/curlewd').read_text()
+    said = a.setup(key.text, '--audit', '/proc/audit.log', status=1)
+    assert 'msg="cannot start"' in said and 'its former settings' in said
+    assert (a.root / 'etc/default/curlewd').read_text() == before and a.setup(key.text) == 'ready\n'
+    assert 'does not move its data' in a.refused(key.text, '--data-dir', a.root / 'other')
+
+
 def test_a_cluster_without_tls_gets_it_node_by_node_and_keeps_its_plain_zookeeper_clients(machines, key):
     hosts = ','.join(machine.host for machine in machines[:3])
     for machine in machines[:3]:
@@ -185,6 +215,7 @@ def test_refusals_change_nothing(tmp_path, machines, key):
         said = a.refused(text)
         assert reason in said and key.token not in said
     assert 'no such address' in a.refused(key.text, '--peer-address', '192.0.2.1')
+    assert 'd.example has no address' in a.refused(key.text, '--peer-address', 'd.example')
     assert 'give --peer-address' in a.run(binary(), 'setup', text=key.text, status=1)
     assert 'from standard input' in a.run(binary(), 'setup', key.file, status=64)
     (a.root / 'etc/default/curlewd').write_text('CURLEW_PEERS=x,y,z\n')
