@@ -104,6 +104,10 @@ def test_a_backup_replaces_the_data_of_all_pods_unless_it_is_damaged(site):
     assert site.pods.running == before
     damage(site.home / 'monday')
     assert 'nothing has changed' in site.refused(from_file)
+    assert site.pods.running == before
+    site.kubectl.failing = '^exec -i curlew-0'  # as if that pod were down
+    assert 'the restore was refused; nothing has changed' in site.refused(from_file)
+    site.kubectl.failing = None
     site.serves('red')
     assert site.archives() == []
 

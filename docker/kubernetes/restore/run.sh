@@ -7,6 +7,7 @@ set -euo pipefail
 here=$(dirname "$0")
 job=job/curlew-restore
 patience_s=300
+damaged=65 # the status of `curlewd check`
 refused=3 # the status of restore-volumes.sh if nothing has changed
 
 usage() {
@@ -73,6 +74,11 @@ if [ -n "$day" ]; then
     kubectl exec $job -- cat "/data/curlew-$day" >"$fetched"
     backup=$fetched
 fi
+# A pod that runs can check the backup, so that a damaged one costs no outage.
+if [ $source = - ]; then
+    kubectl exec -i curlew-0 -- env TMPDIR=/data/live curlewd check - <"$backup" || [ $? != $damaged ] ||
+        fail 'the backup is damaged; nothing has changed'
+fi
 
 scale 0
 stopped=yes
@@ -83,6 +89,7 @@ mount_claim "data-curlew-$target"
 restore_volume $source --id $((target + 1)) "$@" <"$backup" || {
     # After any other failure, the claim may be restored already, and its node would yield to the old ones.
     [ $? = $refused ] || exit 1
+    [ "$replicas" != 0 ] || exit $refused # an earlier run may have changed the claims
     delete_job
     scale "$replicas"
     stopped=no
