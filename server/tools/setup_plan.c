@@ -199,9 +199,9 @@ static enum error check_own_address(struct setup *setup)
     const char *before = properties_get(&setup->present, "CURLEW_PEER_ADDRESS");
     struct host_port own;
 
-    if (before != NULL && strcmp(before, text) == 0)
+    if ((before != NULL && strcmp(before, text) == 0) ||
+        !host_port_parse(text, strlen(text), PEER_PORT_DEFAULT, &own))
         return ERROR_OK;
-    host_port_parse(text, strlen(text), PEER_PORT_DEFAULT, &own); // options_parse has checked it
     for (size_t i = 0; i < setup->trial.count; i++) {
         const struct host_port *other = &setup->trial.nodes[i];
         if (other->port == own.port && strcmp(other->host, own.host) == 0)
