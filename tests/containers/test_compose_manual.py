@@ -93,7 +93,7 @@ def test_the_cluster_grows_and_shrinks(site):
 @pytest.mark.long
 def test_nothing_is_restarted_while_a_node_is_down(site):
     site.type('docker compose stop n3')
-    wait_until(lambda: 'All is well' not in site.curlew('status || true'), DEADLINE_S, 'the loss is noticed')
+    wait_until(lambda: 'is not well' in site.curlew('status || true'), DEADLINE_S, 'the loss is noticed')
     before = site.project.container(1)
     assert 'is not well' in site.output(site.blocks('Upgrade the containers')[0][0])
     assert site.project.container(1) == before

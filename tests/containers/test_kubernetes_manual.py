@@ -82,7 +82,7 @@ def test_the_cluster_is_upgraded_grows_shrinks_and_replaces_a_volume(site):
 def test_nothing_is_restarted_while_a_pod_is_down(site):
     site.install()
     site.pods.delete(1)
-    wait_until(lambda: 'All is well' not in site.curlew('status || true'), DEADLINE_S, 'the loss is noticed')
+    wait_until(lambda: 'is not well' in site.curlew('status || true'), DEADLINE_S, 'the loss is noticed')
     before = dict(site.pods.running)
     site.type('sed -i s/curlew:stable/curlew:next/ ~/curlew.yaml')
     for title in 'Upgrade, or change settings', 'Add nodes':
