@@ -63,7 +63,7 @@ class Machine:
         script = ''.join(f'mount -n --bind "$0/{place}" /{place}; ' for place in ('var/lib', 'run', 'etc')) + 'umask 077; exec "$@"'
         done = subprocess.run(['unshare', '--mount', 'sh', '-ec', script, self.root, *words], input=text, capture_output=True, text=True, check=False,
                               timeout=patience(90), env=environment(PATH=f'{self.root}/bin:{os.environ["PATH"]}', NODE=binary(), **variables))
-        assert done.returncode == status and not FAULTS.search(done.stderr.replace('level=error', '')), (done, self.log())
+        assert done.returncode == status and not FAULTS.search((done.stderr + self.log()).replace('level=error', '')), (done, self.log())
         return done.stdout + done.stderr
 
     def setup(self, text, *options, **more):
