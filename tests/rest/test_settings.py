@@ -15,7 +15,7 @@ DEBRIS = [('"{}"', 'has quotes'), ("'{}'", 'has quotes'), ('“{}”', 'has quot
           ('~/{}', 'with a ~'), ('$HOME/{}', 'not expanded'), ('${{STATE}}{}', 'not expanded'), ('{}-$(POD_NAME)', 'not expanded')]
 CREATED = ['data-dir', 'live-dir', 'audit']
 READ = ['tls-certificate', 'tls-key', 'tls-authority', 'root-token-file', 'peer-certificate', 'peer-key', 'peer-authority', 'peer-secret',
-        'sasl-passwords', 'sasl-keytab']
+        'sasl-passwords', 'sasl-keytab', 'cluster-key']
 SECRETS = ['clw_0123456789abcdef0123456789hush', '/hush+Zm9v/YmFyIGJhciBiYXIgYmFy=', 'hush',
            '-----BEGIN PRIVATE KEY-----\nhush/MIIEvQ\n-----END PRIVATE KEY-----\n']
 UNPROTECTED = 'neither secret nor certificate'
@@ -27,7 +27,7 @@ def variable(option):
 
 def refused(directory, option, value, *arguments):
     """Runs the daemon in `directory` with one odd variable. The other files have names that pass, and do not exist."""
-    settings = {variable(name): './missing' for name in READ} if option in READ else {}
+    settings = {variable(name): './missing' for name in READ[:-1]} if option in READ[:-1] else {}  # the last excludes others
     settings |= {'CURLEW_LISTEN': '127.0.0.1:0', variable(option): value}
     if option.startswith('peer-') and option != 'peer-authority':  # which --tls-authority needs even without peers
         settings.setdefault('CURLEW_PEER_ADDRESS', '127.0.0.1:1')
