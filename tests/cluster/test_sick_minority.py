@@ -45,9 +45,17 @@ def nearly_full(node):
 
 @contextlib.contextmanager
 def without_a_byte(node):
+    """Prepared segments of the journal and a database in memory can last for a while. So writes go on until the node waits."""
+    def waits():
+        return b'waits for space' in node.ask('GET', '/readyz?verbose').body
+
     fill(node.directory.parent, 0)
     yield
-    node.cluster.wait(lambda: b'waits for space' in node.ask('GET', '/readyz?verbose').body, 'the node waits')
+    for _ in range(100):
+        zxid = ok(node.cluster[1], 'PUT', '/v1/znodes/more', bytes(900_000)).zxid
+        if node.cluster.wait(lambda: 'waits' if waits() else node.status()['zxid'] >= zxid, 'the node waits or follows') == 'waits':
+            break
+    assert waits()
     reply = node.ask('PUT', '/v1/znodes/through-the-full-node')
     assert (reply.status, reply.json['outcome']) == (503, 'not_applied')
     assert node.ask('GET', '/v1/znodes', None, {'Prefer': 'wait=60'}).status == 503
