@@ -52,8 +52,9 @@ def test_a_dead_link_is_noticed():
     assert list(dead_links('docs/api.md', '[a](#reads) [b](#reeds) [c](tls.md#reads) [d](none.md)')) == ['#reeds', 'tls.md#reads', 'none.md']
 
 
-def test_the_readme_leads_to_every_page():
-    assert [name for name in PAGES if name != 'README.md' and f']({name})' not in page('README.md')] == []
+def test_the_index_leads_to_every_page():
+    linked = {(SOURCE / 'docs' / target).resolve() for target in re.findall(r'\]\(([^)#]+)\)', page('docs/README.md'))}
+    assert {name for name in PAGES if SOURCE / name not in linked} == {'README.md', 'docs/README.md'}
 
 
 # ---- Messages and options ----

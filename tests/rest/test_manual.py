@@ -12,14 +12,14 @@ from harness.node import FAULTS, Daemon, binary, environment
 
 ADDRESS = '127.0.0.1'
 PROGRAMS = pathlib.Path(binary()).parent
-HERE = ['README.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md',
+HERE = ['README.md', 'docs/tutorial.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md',
         'docs/tls.md', 'docs/upgrades-and-backups.md']
 ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/security.md': 'tests/rest/test_security.py',
              'docs/from-zookeeper.md': 'tests/zookeeper/test_zk_guide.py', 'docs/install.md': 'tests/containers/test_documents.py',
              'docs/compose.md': 'tests/containers/test_compose_manual.py', 'docs/clients.md': 'tests/clients/test_js.py',
              'examples/README.md': 'tests/containers/test_dashboard.py', 'docs/secured-zookeeper.md': 'tests/zookeeper/test_zk_take_over_logins.py',
-             'docs/frameworks.md': 'tests/browsers/test_frameworks.py'}
-README_END = '\n## Install\n'  # test_readme.py and tests/containers test the rest
+             'docs/frameworks.md': 'tests/browsers/test_frameworks.py', 'CONTRIBUTING.md': 'tests/rest/test_readme.py'}
+README_END = '\n### In containers\n'  # tests/containers tests the rest
 
 
 @pytest.mark.parametrize('name', HERE)

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""./dev does what README.md says: the section "A cluster" runs with a copy of ./dev, on its own address. This file
-also tests examples.py."""
+"""./dev does what the documents say: "A cluster" of CONTRIBUTING.md runs with a copy of ./dev, on its own address. This
+file also tests examples.py."""
 import re
 import stat
 
 import pytest
 
-from harness.examples import Shell, examples, execute, matches, section
+from harness.examples import Shell, examples, execute, matches, page, section
 from harness.loopback import loopback_address
 from harness.needs import need
 from harness.node import FAULTS, SOURCE, binary, environment
@@ -22,10 +22,6 @@ def shell(tmp_path):
     made = Shell(tmp_path, environment(EDITOR='sed -i s/dark/light/'))
     yield made
     made.close()
-
-
-def readme():
-    return (SOURCE / 'README.md').read_text(encoding='utf-8')
 
 
 def copy_dev(directory, address):
@@ -61,8 +57,8 @@ def test_dev_run_finds_a_directory_beside_the_cluster_and_the_demo(shell, entrie
     assert shell.run(f'{choose}\nfor name in {entries}; do mkdir -p data/$name; done; choose_data_dir; printf %s "$CURLEW_DATA_DIR"') == chosen
 
 
-def test_the_cluster_example_of_the_readme_works(shell, tmp_path):
-    found = examples(section(readme(), CLUSTER))
+def test_the_example_of_dev_cluster_works(shell, tmp_path):
+    found = examples(section(page('CONTRIBUTING.md'), CLUSTER))
     assert any('kill -9' in command for command, _ in found)
     address = loopback_address()
     copy_dev(tmp_path, address)

@@ -31,7 +31,7 @@ class Failed(Exception):
 
 
 class Tool:
-    """It knows all nodes, or the proxy, or only one `node`. The README promises it nothing while that node fails. The
+    """It knows all nodes, or the proxy, or only one `node`. The manual promises it nothing while that node fails. The
     proxy has no health checks, so it can choose a silent node for all attempts of a request."""
 
     def __init__(self, name, plant, proxied, user='app', node=None):
