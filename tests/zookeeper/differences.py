@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Intended differences between Curlew and ZooKeeper. Each has a row in docs/from-zookeeper.md that begins with the
-text in `told`."""
+"""Intended differences between Curlew and ZooKeeper. Each has a row in docs/zookeeper-compatibility.md that begins
+with the text in `told`."""
 import re
 from collections import Counter
 from typing import Callable, NamedTuple

@@ -36,6 +36,6 @@ def test_random_scripts_get_the_same_answers_as_from_zookeeper(daemon, tmp_path,
 
 
 def test_intended_differences_are_documented():
-    guide = (HERE.parents[1] / 'docs' / 'from-zookeeper.md').read_text()
+    guide = (HERE.parents[1] / 'docs' / 'zookeeper-compatibility.md').read_text()
     for known in DIFFERENCES:
         assert f'| {known.told} |' in guide

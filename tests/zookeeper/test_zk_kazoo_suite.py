@@ -18,7 +18,7 @@ from harness.zookeeper.ensemble import free_ports
 
 TESTS = pathlib.Path(kazoo.__file__).parent / 'tests'
 MAY_FAIL = {
-    'test_read_only',  # docs/from-zookeeper.md lists the read-only mode as not supported
+    'test_read_only',  # docs/zookeeper-compatibility.md lists the read-only mode as not supported
     'test_invalid_sasl_auth',  # kazoo reports that it is connected before it logs in, so the refusal may come after start() has returned
 }
 # This version of kazoo does not know the error with which ZooKeeper refuses reconfig, and waits forever.
