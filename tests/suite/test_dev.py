@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 SOURCE = pathlib.Path(__file__).parents[2]
-HEADINGS = ['Before you upgrade', 'Changed', 'Added', 'Fixed']
+HEADINGS = ['Highlights', 'Before you upgrade', 'Changed', 'Added', 'Fixed']
 
 
 def run(*command, cwd=SOURCE, **environ):
@@ -45,14 +45,25 @@ def test_the_changelog_has_a_section_for_this_version():
     assert done.returncode == 0 and re.findall(r'^### (.*)', done.stdout, re.M) == HEADINGS
 
 
-def test_each_release_in_the_changelog_has_the_four_headings():
-    releases = re.split(r'^## ', (SOURCE / 'CHANGELOG.md').read_text(encoding='utf-8'), flags=re.M)[1:]
-    assert releases
-    for release in releases:
-        version, *parts = re.split(r'^###+ (.*)', release, flags=re.M)
-        assert re.fullmatch(r'[\d.]+\s+', version), 'there is text before the first heading'
-        assert parts[::2] == HEADINGS, version
-        assert all(text.strip() for text in parts[1::2]), f'write "Nothing." under an empty heading of {version}'
+def releases():
+    """Yields the version of each release in the changelog, and its parts as pairs of a heading and its text."""
+    for release in re.split(r'^## ', (SOURCE / 'CHANGELOG.md').read_text(encoding='utf-8'), flags=re.M)[1:]:
+        version, *parts = re.split(r'^### (.*)', release, flags=re.M)
+        yield version.strip(), list(zip(parts[::2], parts[1::2]))
+
+
+def test_each_release_in_the_changelog_has_the_five_headings():
+    assert list(releases())
+    for version, parts in releases():
+        assert re.fullmatch(r'[\d.]+', version), 'there is text before the first heading'
+        assert [heading for heading, _ in parts] == HEADINGS, version
+        assert all(text.strip() for _, text in parts), f'write "Nothing." under an empty heading of {version}'
+
+
+def test_no_action_hides_as_a_bold_line_in_the_lists_of_changes():
+    bold = [line for _, parts in releases() for heading, text in parts if heading in ('Changed', 'Added', 'Fixed')
+            for line in text.splitlines() if '**' in re.sub('`[^`]*`', '', line)]
+    assert bold == [], 'move what needs an action to "Before you upgrade", and what is important to "Highlights"'
 
 
 def test_configure_names_a_missing_pkg_config(tmp_path):
