@@ -154,7 +154,7 @@ def test_a_suspended_join_stays_a_member(curlew, top):
 
 
 def test_a_member_whose_key_is_unknown_is_listed_once(site, top):
-    """Keys belong to a user, so this reconnect makes a second entry, as one after --key-retention does."""
+    """Keys belong to a user, so this reconnect makes a second entry."""
     process = site.curlew.start('join', *PATIENT, '-t', '1h', top, 'a', '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
     first, = members(site.root, top)

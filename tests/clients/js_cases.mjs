@@ -220,7 +220,7 @@ const cases = {
 	},
 
 	async a_lock_outlives_its_key() {
-		// The cluster forgets a key after ten minutes. Another key has the same effect.
+		// The cluster does not know the key of another user. Another key has the same effect.
 		const sent = spy(({init}) => {
 			if (init.method === 'POST' && sent('timeout=').length > 1) init.headers['idempotency-key'] = 'forgotten';
 		});
