@@ -134,7 +134,7 @@ const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 42
 const BEFORE_THE_KEY = [429, 503, 507];
 
 // Returns a node's whole reply as {headers, data}, or throws a Problem. A foreign or cut reply counts as no reply, so
-// that a proxy's 404 is no missing znode. docs/clients.md has the rules.
+// that a proxy's 404 is no missing znode. docs/writing-a-client.md has the rules.
 async function send(target, options, onHead = () => {}) {
 	const reply = await fetch(urlOf(target), {...options, redirect: 'manual'}).catch(silence).finally(onHead);
 	const {status, headers} = reply;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names and their order are those of ZooKeeper 3.9. docs/from-zookeeper.md says what each means
-// here.
+// The names and their order are those of ZooKeeper 3.9. docs/zookeeper-compatibility.md says
+// what each means here.
 #include "config.h"
 
 #include "edge/monitor.h"

@@ -62,6 +62,6 @@ void client_next_node(struct client *client);
 // one. The request must be safe to repeat, and its reply must usually begin immediately.
 void client_hasten(const struct client *client, struct request *request);
 // Sets the limits of the client and of a request that renews an entry with this timeout. They leave
-// time for other nodes if one hangs (rule 7 of docs/clients.md).
+// time for other nodes if one hangs (rule 7 of docs/writing-a-client.md).
 void client_plan_renewal(struct client *client, struct request *request, unsigned timeout_ms);
 bool request_changes(const struct request *request);

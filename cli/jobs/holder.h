@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rules 5 to 8 of docs/clients.md for one entry of a lock or group, as a pure state machine. It
-// gets events and the time, and decides which requests are open. cli/jobs/lock_entry.c sends them.
-// The deadline of rule 7 belongs to the guards of the command (cli/jobs/guarded.h).
+// Rules 5 to 8 of docs/writing-a-client.md for one entry of a lock or group, as a pure state
+// machine. It gets events and the time, and decides which requests are open. cli/jobs/lock_entry.c
+// sends them. The deadline of rule 7 belongs to the guards of the command (cli/jobs/guarded.h).
 #pragma once
 
 #include <stdbool.h>

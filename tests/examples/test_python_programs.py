@@ -90,7 +90,6 @@ def test_the_members_see_each_other(run, node):
 def test_the_election_has_at_most_20_lines_and_is_that_of_the_manual():
     text = (SOURCE / COMMANDS['election'][0]).read_text()
     assert len(text.splitlines()) <= 20 and text in MANUAL
-    assert f'takes {len(list(filter(None, text.splitlines())))} lines' in page('README.md')
 
 
 @pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP])

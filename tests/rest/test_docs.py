@@ -122,7 +122,8 @@ def older_names(text):
 def test_only_the_page_on_upgrades_names_older_releases():
     for_developers = {'CONTRIBUTING.md', 'docs/architecture.md', 'docs/paxos.md', 'docs/releasing.md', 'docs/testing.md'}
     texts = {name: page(name) for name in set(PAGES) - for_developers - {'CHANGELOG.md', 'docs/upgrades-and-backups.md'}}
-    texts['docs/from-zookeeper.md'] = texts['docs/from-zookeeper.md'].replace('tried once with Curlew 0.4.0', '', 1)  # no test repeats those trials
+    trials = 'docs/zookeeper-compatibility.md'
+    texts[trials] = texts[trials].replace('tried once with Curlew 0.4.0', '', 1)  # no test repeats those trials
     named = {name: older_names(text) for name, text in texts.items()}
     assert {name: found for name, found in named.items() if found} == {}
 

@@ -4,7 +4,7 @@
     with curlew.Client("n1,n2,n3") as client, client.lock("/app/leader") as leader:
         leader.put("/app/result", "done")
 
-docs/clients.md describes all names. "Rule N" in this source refers to its rules of a correct client.
+docs/clients.md describes all names. "Rule N" in this source refers to docs/writing-a-client.md.
 """
 from ._async import AsyncClient, AsyncLease, AsyncMember, AsyncWatch
 from ._client import Client
