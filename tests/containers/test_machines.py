@@ -12,6 +12,8 @@ from .lib.reader import WORKSTATION, Reader, blocks, guide_with_certificates
 
 INSTALL, FIRST, OPERATIONS = 'docs/install.md', 'docs/first-cluster.md', 'docs/operations.md'
 BACKUPS, TROUBLE, TLS = 'docs/upgrades-and-backups.md', 'docs/troubleshooting.md', 'docs/tls.md'
+COMMON_REPAIRS = ('Where to look first', 'A node does not start, or stops', 'A node is not ready', 'Nodes do not connect', 'Start a missing node',
+                  'A disk is full', 'A token is refused', 'A client cannot connect', 'A lock has moved, or does not move')
 
 
 @pytest.fixture
@@ -94,9 +96,9 @@ def follow_members(reader):
 
 def follow_failures(reader):
     reader.type("for host in a b; do ssh $host.example 'systemctl stop curlewd; rm -r /var/lib/private/curlew'; done")
-    recover = blocks(TROUBLE, 'A quorum is lost')[0][0]
+    recover = blocks(TROUBLE, 'Make a new cluster from what is left')[0][0]
     reader.type('! ' + recover.replace('--lost 1,2', '--lost 1'))
-    reader.follow(TROUBLE, 'A quorum is lost')
+    reader.follow(TROUBLE, 'Make a new cluster from what is left')
     reader.type('for host in a b; do ssh $host.example systemctl start curlewd; done')
     reader.await_voters(3)
 
@@ -114,8 +116,59 @@ def test_examples_for_operating_a_cluster_work(reader):
     reader.follow(TROUBLE, 'A data directory is lost')
     reader.type('curlew get /web/colour', ['green'])
     follow_backups(reader)
-    assert reader.untyped(FIRST, OPERATIONS, BACKUPS, TLS, TROUBLE) == [
-        command for command, _ in blocks(TLS, 'Move from certificates to a key') + blocks(TROUBLE, 'Files are damaged')]
+    elsewhere = blocks(TLS, 'Move from certificates to a key') + blocks(TROUBLE, 'Files are damaged') + common_repairs()
+    assert set(reader.untyped(FIRST, OPERATIONS, BACKUPS, TLS, TROUBLE)) <= {command for command, _ in elsewhere}
+
+
+def common_repairs():
+    return [example for title in COMMON_REPAIRS for example in blocks(TROUBLE, title)]
+
+
+@pytest.mark.long
+def test_the_common_repairs_work(reader):
+    """Types the examples that need ssh. tests/rest/test_troubleshooting.py types the others."""
+    reader.machines.boot('a', 'b', 'c')
+    reader.follow(FIRST)
+    reader.await_voters(3)
+    reader.follow(TROUBLE, 'Where to look first')
+    reader.follow(TROUBLE, 'A node is not ready')
+
+    start, correct = blocks(TROUBLE, 'A node does not start, or stops')
+    reader.type('ssh c.example systemctl stop curlewd')
+    reader.type(*start)
+    reader.type('ssh c.example "echo CURLEW_MAP_SIZE=100GB >>/etc/default/curlewd; systemctl restart curlewd; '
+                'until journalctl -u curlewd | grep -q 100GB; do sleep 1; done"')
+    reader.type(*correct)
+
+    reader.type('curlew new-cluster other a.example b.example c.example')
+    reader.type('ssh c.example "systemctl stop curlewd; cat >/etc/curlew/cluster.key; systemctl start curlewd" <other.key')
+    reader.type('ssh c.example "until curlewd health 2>&1 | grep -q \'another cluster key\'; do sleep 1; done"')
+    reader.follow(TROUBLE, 'Nodes do not connect')
+
+    reader.type('ssh c.example "echo CURLEW_LISTEN=127.0.0.1:2181 >>/etc/default/curlewd; systemctl restart curlewd"')
+    reader.follow(TROUBLE, 'The connection is refused')
+    reader.type('CURLEW_URL=https://c.example:2181 curlew get /web/colour', ['green'])
+
+    reader.type('for host in a b; do ssh $host.example systemctl stop curlewd; done')
+    reader.follow(TROUBLE, 'Start a missing node')
+    reader.type('ssh a.example systemctl start curlewd')
+    reader.await_voters(3)
+
+    reader.type('rm admin.token')
+    reader.follow(TROUBLE, 'Your own token is gone')
+
+    reader.type('curlew lock --timeout 2s /jobs/report -- sleep 60 >/dev/null 2>&1 & until curlew who /jobs/report; do sleep 1; done')
+    reader.type('kill -STOP $!; while curlew who /jobs/report; do sleep 1; done; kill -CONT $!; sleep 1')
+    reader.follow(TROUBLE, 'A lock has moved')
+
+    reader.type(*blocks(TROUBLE, 'Find what takes the room')[0])
+    reader.type('ssh c.example mkdir /mnt/large')
+    reader.follow(TROUBLE, 'Add space')
+    reader.machines.reboot('c')
+    reader.await_voters(3)
+    reader.type('ssh c.example test /var/lib/private/curlew/identity -ef /mnt/large/curlew/identity')
+    reader.type('curlew members | cut -f 1', ['n1', 'n2', 'n3'])
+    assert [command for command, _ in common_repairs() if 'ssh ' in command and command not in reader.typed] == []
 
 
 @pytest.mark.long

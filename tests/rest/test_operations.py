@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provokes the failures that docs/operations.md and docs/troubleshooting.md describe, and checks that the nodes
-print the messages that these pages quote."""
+print the messages that these pages and docs/messages.md quote. test_troubleshooting.py has more of them."""
 import contextlib
 import re
 import shutil
@@ -50,7 +50,7 @@ def expect_lines(trio, title, count=None):
 
 
 def expect_quoted(trio, message):
-    assert f'`{message}`' in document()
+    assert message in page('docs/messages.md')
     expect_logged(trio, message)
 
 
