@@ -350,8 +350,8 @@ check_choice() {
 run_check() {
     require_git
     require_ci_packages
-    # Leave out the slow files: the failure tests in test_operations.py take a minute, and so does building the releases.
-    [[ " $*" == *tests/* ]] || set -- "${api_suites[@]}" tests/upgrades --ignore=tests/{rest/test_operations,upgrades/test_{rolling,switch,old_copies}}.py "$@"
+    # Leave out the slow files: test_operations.py, test_troubleshooting.py and building the releases take a minute each.
+    [[ " $*" == *tests/* ]] || set -- "${api_suites[@]}" tests/upgrades --ignore=tests/{rest/test_{operations,troubleshooting},upgrades/test_{rolling,switch,old_copies}}.py "$@"
     begin_run
     measure_machine
     build_stage 'the programs' build_gcc

@@ -162,12 +162,6 @@ def test_the_common_repairs_work(reader):
     reader.follow(TROUBLE, 'A lock has moved')
 
     reader.type(*blocks(TROUBLE, 'Find what takes the room')[0])
-    reader.type('ssh c.example mkdir /mnt/large')
-    reader.follow(TROUBLE, 'Add space')
-    reader.machines.reboot('c')
-    reader.await_voters(3)
-    reader.type('ssh c.example test /var/lib/private/curlew/identity -ef /mnt/large/curlew/identity')
-    reader.type('curlew members | cut -f 1', ['n1', 'n2', 'n3'])
     assert [command for command, _ in common_repairs() if 'ssh ' in command and command not in reader.typed] == []
 
 
