@@ -59,9 +59,9 @@ void door_log_failed_handshake(struct door_log *log, const struct transport *tra
     static const char *const actions[TLS_FAULTS] = {
         [TLS_FAULT_OTHER] =
             "let the client use TLS 1.2 or 1.3, with a cipher for the key of "
-            "--tls-certificate",
+            "this node's certificate",
         [TLS_FAULT_BROKEN_OFF] =
-            "let the client trust the authority of --tls-certificate, and use "
+            "let the client trust the authority of this node's certificate, and use "
             "a name that is in that certificate",
         [TLS_FAULT_NO_CERTIFICATE] =
             "give the client a certificate of --tls-authority, or set "

@@ -186,7 +186,7 @@ def test_a_token_is_refused(site):
 def test_a_client_cannot_connect(site):
     site.run('CURLEW_URL=https://c.example:2181 env -u CURLEW_AUTHORITY curlew get /web/colour', 69)
     site.run('curl -sS https://c.example:2181/readyz', 60)
-    site.expect([*shown('The certificate is not accepted'), 'msg="a client failed to connect with TLS"...'])
+    site.expect([*shown('The certificate is not accepted'), 'msg="a client failed to connect with TLS"...the authority of this node\'s certificate...'])
     site.follow('The certificate is not accepted')
     site.cluster.stop(3)
     site.run('CURLEW_URL=https://c.example:2181 curlew get /web/colour --wait 1s', 69)
