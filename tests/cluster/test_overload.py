@@ -226,6 +226,8 @@ def test_writers_share_the_links_with_those_of_an_older_node(make_cluster, relea
     narrow(cluster)
     patient = {'Prefer': f'wait={leisure(10):.0f}'}
     clients = [client for node in cluster for client in overloading.renewers(node, leisure(20))]
-    with overloading.writers(cluster[1], 6, 1000000, patient) as old, overloading.writers(cluster[2], 12, 1000000, patient) as new:
-        await_outcomes(cluster, new, 4)
-        expect_only_ok(clients + old + new)
+    with overloading.writers(cluster[1], 6, 1000000, patient) as old:
+        await_outcomes(cluster, old, 2)  # its first burst can cause an election, during which the others would refuse bulk
+        with overloading.writers(cluster[2], 12, 1000000, patient) as new:
+            await_outcomes(cluster, new, 4)
+            expect_only_ok(clients + old + new)
