@@ -154,6 +154,10 @@ def test_the_common_repairs_work(reader):
     reader.type('ssh a.example systemctl start curlewd')
     reader.await_voters(3)
 
+    reader.type('ssh c.example "systemctl stop curlewd; rm -r /var/lib/private/curlew"')
+    reader.follow(TROUBLE, 'A data directory is lost')
+    reader.await_voters(3)
+
     reader.type('rm admin.token')
     reader.follow(TROUBLE, 'Your own token is gone')
 
