@@ -162,7 +162,7 @@ def test_the_common_repairs_work(reader):
     reader.follow(TROUBLE, 'Your own token is gone')
 
     reader.type('curlew lock --timeout 2s /jobs/report -- sleep 60 >/dev/null 2>&1 & until curlew who /jobs/report; do sleep 1; done')
-    reader.type('kill -STOP $!; while curlew who /jobs/report; do sleep 1; done; kill -CONT $!; sleep 1')
+    reader.type('disown; kill -KILL $!; while curlew who /jobs/report; do sleep 1; done; sleep 1')
     reader.follow(TROUBLE, 'A lock has moved')
 
     reader.type(*blocks(TROUBLE, 'Find what takes the room')[0])

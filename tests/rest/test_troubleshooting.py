@@ -206,7 +206,7 @@ def test_a_client_does_not_use_tls(idle, tmp_path):
 def test_a_lock_has_moved_or_is_stuck(site):
     hold = 'curlew lock {} /jobs/report -- sh -c "touch runs; sleep 600" >>holder.out 2>&1 & holder=$!; until rm runs; do sleep 0.1; done'
     site.run(hold.format('--timeout 2s'))
-    site.run('kill -STOP $holder; while curlew who /jobs/report; do sleep 0.1; done; kill -CONT $holder; wait $holder', 123)
+    site.run('kill -KILL $holder; while curlew who /jobs/report; do sleep 0.1; done')
     site.follow('A lock has moved')
 
     site.run(hold.format(''))
