@@ -287,7 +287,7 @@ BUDGETS = {
     'login_has_two_users': (200, 'safety'),
     'quota_judges_each_operation_with_format_19': (300, 'safety'),
     'token_outlives_its_maker': (400, 'safety'),
-    'quota_has_room_for_one_more': (150, 'safety'),
+    'quota_has_room_for_one_more': (450, 'safety'),
     'reaped_before_its_time': (150, 'safety'),
     'command_over_quota_is_not_rolled_back': (300, 'safety'),
     'quota_judges_the_end_with_format_18': (300, 'safety'),
