@@ -245,6 +245,19 @@ def test_a_resumed_stream_is_reset_if_a_private_znode_has_replaced_one_of_its_co
         assert copy_after_reset(stream) == {top: ''}
 
 
+def test_a_resumed_stream_names_a_replaced_subtree_as_denied_until_its_reset(shared, top):
+    alice = shared.alice
+    since = alice.multi(create(f'{top}/a', acl=OPEN), create(f'{top}/a/b')).zxid
+    expect(protect(alice, f'{top}/a/b', OPEN), 200)
+    expect(alice.put(top, 'next'), 200)
+    expect(alice.delete(f'{top}/a', recursive=True), 204)
+    expect(alice.multi(create(f'{top}/a')), 200)
+    with shared.stream(top, recursive=True, since=since) as stream:
+        assert stream.next().data['denied'] == [f'{top}/a']
+        assert kinds([stream.change()]) == [('changed', 'next')]
+        assert copy_after_reset(stream) == {top: 'next'}
+
+
 @pytest.mark.parametrize('number', [19, 20])
 def test_a_stream_that_resumes_after_a_restart_is_reset_only_if_a_list_was_set(start, number):
     shared = Shared(start('--access', 'closed', *IN_FORMAT[18]))

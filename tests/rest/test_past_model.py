@@ -36,7 +36,7 @@ class Follower:
 
     def __init__(self, world, user):
         self.world, self.user = world, user
-        self.copy, self.stream, self.last_id = {}, None, None
+        self.copy, self.denied, self.stream, self.last_id = {}, [], None, None
 
     def close(self):
         if self.stream:
@@ -44,14 +44,16 @@ class Follower:
         self.stream = None
 
     def catch_up(self, mark):
-        """Reads until the copy has the value `mark` in /mark. Compares it with the model at each event with an id."""
-        world, resumed = self.world, self.stream is None
+        """Reads until the copy has the value `mark` in /mark. Compares it with the model at each event with an id.
+        A copy may differ in a denied subtree only if a reset follows."""
+        world, resumed, needs_reset = self.world, self.stream is None, False
         if resumed:
             self.stream = Stream(world.server.port, TOP, '/mark', recursive=True, data=True, **({'since': self.last_id} if self.last_id else {'initial': True}),
                                  headers={'Authorization': world.clients[self.user].authorization})
         while True:
             event = self.stream.next()
             self.take(event)
+            needs_reset &= event.kind != 'reset'
             if event.path and is_within(event.path, TOP):
                 if resumed:
                     world.check_words(self.user, json.dumps(event.data))
@@ -60,8 +62,11 @@ class Follower:
             if event.id:
                 self.last_id = event.id
                 own = {path: value for path, value in self.copy.items() if path != '/mark'}
-                assert own == values_for(self.user, world.model.at(event.zxid)), (self.user, event)
+                for path, _ in own.items() ^ values_for(self.user, world.model.at(event.zxid)).items():
+                    assert any(is_within(path, top) for top in self.denied), (self.user, path, event)
+                    needs_reset = True
                 if self.copy.get('/mark') == mark:
+                    assert not needs_reset, (self.user, event)
                     return own
 
     def take(self, event):
@@ -70,7 +75,9 @@ class Follower:
             self.copy.clear()
         elif event.kind == 'deleted':
             del self.copy[event.path]
-        elif event.kind != 'bookmark':
+        elif event.kind == 'bookmark':
+            self.denied = event.data.get('denied', [])
+        else:
             self.copy[event.path] = event.data['data']
 
 
