@@ -42,6 +42,8 @@ import {hydrateRoot} from 'react-dom/client';
 import app from './app.jsx';
 self.complaints = [];
 console.error = (...parts) => complaints.push(parts.join(' '));
+addEventListener('error', event => console.error(event.message));
+addEventListener('unhandledrejection', event => console.error(event.reason));
 self.rendered = {text: document.body.innerText, output: document.querySelector('output')};
 self.root = hydrateRoot(document.getElementById('root'), app, {onRecoverableError: console.error});
 '''
@@ -115,14 +117,15 @@ def test_the_dashboard_hydrates_and_follows_through_a_bad_value_and_a_killed_nod
     cluster.only_stream().kill()
     cluster.put({'/app/plan': '{"workers":9}', '/app/a': 'first'})
     tab.wait(shows(9, '/app/a: first', '/app/plan: {"workers":9}', '/app/z: last'), 60)
-    assert tab.run('complaints') == [] and tab.complaints == []
+    assert tab.run('complaints') == []
     tab.run('root.unmount()')
     wait_until(lambda: not cluster.streams() and not viewers(), 60, 'the end of the stream and the members')
 
 
-def test_a_plain_event_source_gets_every_change(cluster, site, visit, top):
+def test_a_plain_event_source_gets_every_change(cluster, project, site, visit, top):
     cluster.grant('anonymous', {top: 'read'})
-    tab = visit(f'{site}/v1/')
+    write(project, {'out/empty.html': '<!doctype html>'})
+    tab = visit(f'{site}/empty.html')
     tab.wait(f'location.origin === "{site}"')
     tab.run(f'''self.values = [];
         const source = new EventSource('/curlew/v1/watch{top}?data');
