@@ -112,6 +112,9 @@ def check(ended, status, message):
 def test_node_and_command_say_what_a_tls_file_is(root, files, tmp_path, certificate, key, message):
     assert message in refusal(tmp_path, '--tls-certificate', files / certificate, '--tls-key', files / key)
     root.environ.update(CURLEW_CERTIFICATE=str(files / certificate), CURLEW_KEY=str(files / key))
+    if certificate in ('cut', 'one-line'):  # GnuTLS 3.7 leaks a certificate that it cannot decode for libcurl
+        known = save(tmp_path / 'leaks', 'leak:gnutls_certificate_set_x509_key_file2\n')
+        root.environ['LSAN_OPTIONS'] = f'suppressions={known}:fast_unwind_on_malloc=0'
     check(root.run('status'), 69, message)
 
 
