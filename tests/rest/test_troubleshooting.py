@@ -125,7 +125,7 @@ def test_a_node_is_not_ready(site):
     site.expect(shown('A node is not ready'), site.health(3))
     cluster.spawn(1)
     cluster.spawn(2)
-    site.expect(['not ready: the node replaces node 3, and does not vote yet'], site.health(3))
+    site.await_well()
 
 
 def test_nodes_do_not_connect(site):
