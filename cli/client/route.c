@@ -101,28 +101,35 @@ const char *route_proxy_variable(const char *url)
 
 static int refuse_lookup(void *resolver, void *reserved, void *context)
 {
-    (void)resolver, (void)reserved, (void)context;
+    (void)resolver, (void)reserved;
+    *(bool *)context = true;
     return 1;
 }
 
 static curl_socket_t refuse_socket(void *context, curlsocktype purpose,
                                    struct curl_sockaddr *address)
 {
-    (void)context, (void)purpose, (void)address;
+    (void)purpose, (void)address;
+    *(bool *)context = true;
     return CURL_SOCKET_BAD;
 }
 
 // Returns whether no_proxy exempts the node. Its rules differ between versions of libcurl, so this
-// starts a transfer that may neither look up nor connect. The error says whose name was needed.
+// starts a transfer with an invalid proxy. Only for an exempt node does it try to look up or
+// connect, which the callbacks note and refuse.
 static bool is_exempt(const char *url)
 {
     CURL *curl = curl_easy_init();
+    bool exempt = false;
 
     curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_PROXY, "invalid://proxy");
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_RESOLVER_START_FUNCTION, refuse_lookup);
+    curl_easy_setopt(curl, CURLOPT_RESOLVER_START_DATA, &exempt);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, refuse_socket);
-    bool exempt = curl_easy_perform(curl) == CURLE_COULDNT_RESOLVE_HOST;
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &exempt);
+    curl_easy_perform(curl);
     curl_easy_cleanup(curl);
     return exempt;
 }
