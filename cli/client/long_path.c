@@ -9,10 +9,21 @@
 #include "cli/client/target.h"
 
 enum { BATCH_OPS = 100, BATCH_BYTES = 256 << 10 }; // well within the default limits of a multi
+enum { USUAL_URL_BYTES = 8 << 10 };                // the default of --max-url-bytes
 
 bool long_path_is_needed(const struct reply *reply)
 {
     return reply->status == 414 || reply->status == 431;
+}
+
+bool long_path_try(struct client *client, const struct request *request, struct reply *reply)
+{
+    const struct request trial = {.method = "GET", .target = request->target};
+
+    if (strlen(request->target) > USUAL_URL_BYTES && !client_send(client, &trial, reply) &&
+        (long_path_is_needed(reply) || reply->status == 0))
+        return false;
+    return client_send(client, request, reply);
 }
 
 static void set_path(struct buffer *into, const char *typed)

@@ -64,7 +64,7 @@ static bool write_value(struct call *call, int64_t version, int64_t mzxid,
                               .body = value->data != NULL ? (const void *)value->data : "",
                               .length = value->length,
                               .headers = {mzxid != ANY_STATE ? condition : NULL}};
-    bool written = client_send(&call->client, &request, reply);
+    bool written = long_path_try(&call->client, &request, reply);
     buffer_deinit(&target);
     return long_path_is_needed(reply) ? write_in_multi(call, version, mzxid, value, reply)
                                       : written;

@@ -217,7 +217,7 @@ static enum status delete_znode(struct call *call, int64_t version, bool recursi
     if (version != ANY_VERSION)
         buffer_printf(&target, "%cversion=%" PRId64, recursive ? '&' : '?', version);
     struct request request = {.method = "DELETE", .target = target_text(&target)};
-    bool done = client_send(&call->client, &request, &reply);
+    bool done = long_path_try(&call->client, &request, &reply);
     if (long_path_is_needed(&reply) && !recursive) {
         struct json_object *op = long_path_op("delete", path);
         if (version != ANY_VERSION)

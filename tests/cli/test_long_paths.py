@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """get, put and rm beyond the limits of one request: paths that do not fit into a URL, and small transactions."""
 import json
+import re
 
 import pytest
 
@@ -29,6 +30,16 @@ def test_a_path_that_does_not_fit_into_a_url_is_read_written_and_deleted(curlew,
         assert (long.keys(), long.get('data'), long['path']) == (short.keys(), short.get('data'), path)
     curlew('rm', path)
     assert curlew.run('get', path).returncode == 1
+
+
+@pytest.mark.parametrize('limit, methods', [('8KiB', []), ('48KiB', ['PUT', 'DELETE'])])
+def test_no_change_is_sent_with_a_url_that_the_node_refuses(start, tmp_path, limit, methods):
+    """The node closes the connection. If libcurl 8 is still sending, it reports a reset instead of the refusal."""
+    node = start('--max-url-bytes', limit, '--max-header-bytes', '52KiB')
+    curlew = Curlew(f'http://127.0.0.1:{node.port}', home=tmp_path)
+    ended = [curlew.run(*words, '--curl') for words in (['put', f'/{LONGEST}', 'v'], ['rm', f'/{LONGEST}'])]
+    assert [each.returncode for each in ended] == [0, 0]
+    assert re.findall(r'-X (PUT|DELETE)', ''.join(each.stderr for each in ended)) == methods
 
 
 def test_a_subtree_whose_path_does_not_fit_into_a_url_is_deleted(curlew, top):
