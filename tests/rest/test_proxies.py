@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import http.client
+import http.server
 import itertools
 import re
 import threading
@@ -14,7 +15,7 @@ from harness import proxies
 from harness.client import Client, expect
 from harness.faults.nemesis import paused
 from harness.loopback import loopback_address
-from harness.pace import leisure
+from harness.pace import leisure, patience
 from harness.streams import Ended, Stream
 from harness.wait import wait_until
 
@@ -121,6 +122,46 @@ def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
         load.stop()
         proxy.stop()
     assert not load.errors
+
+
+def test_caddy_holds_a_write_while_no_node_is_ready(nodes, tmp_path, capfd):
+    """One health check during an election has the same effect."""
+    first, *others = nodes
+    for node in others:
+        assert node.terminate() == 0
+    wait_until(lambda: Client(first.port, host=first.host).request('GET', '/readyz').status == 503)
+    proxy = proxies.caddy(tmp_path, [first] * 3)
+    try:
+        wait_until(lambda: 'status code out of tolerances' in capfd.readouterr().err, what='a failed health check')
+        with contextlib.closing(http.client.HTTPConnection(proxy.host, proxy.port, timeout=patience(20))) as connection:
+            connection.request('PUT', '/v1/znodes/held', b'value')
+            for node in others:
+                node.start()
+            assert connection.getresponse().status == 201
+    finally:
+        proxy.stop()
+    assert Client(first.port, host=first.host).data('/held') == b'value'
+
+
+def test_caddy_repeats_no_write_that_has_reached_a_node(tmp_path):
+    writes = []
+
+    class Dying(http.server.BaseHTTPRequestHandler):
+        host = loopback_address()
+
+        def do_GET(self):
+            self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n')
+
+        def do_POST(self):
+            writes.append(self.path)
+
+    with http.server.ThreadingHTTPServer((Dying.host, 2181), Dying) as server, contextlib.ExitStack() as ending:
+        threading.Thread(target=server.serve_forever).start()
+        ending.callback(server.shutdown)
+        proxy = proxies.caddy(tmp_path, [Dying] * 3)
+        ending.callback(proxy.stop)
+        assert Client(proxy.port, host=proxy.host, check=False).request('POST', '/v1/znodes/?sequential').status == 502
+    assert len(writes) == 1
 
 
 @pytest.mark.parametrize('make', [proxies.haproxy, proxies.caddy])
