@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The CPU time for paths with thousands of levels grows linearly with their length, not quadratically."""
+import pytest
+
 from harness.client import Client, expect
 from harness.processes import processor_s
 from harness.streams import Stream
@@ -8,6 +10,7 @@ LEVELS = 4000
 MOST_S = 0.5  # several times the linear cost, and a fraction of the quadratic cost
 
 
+@pytest.mark.optimised
 def test_a_wait_below_a_deep_path_costs_little(start):
     daemon = start()
     api = Client(daemon.port)
@@ -20,6 +23,7 @@ def test_a_wait_below_a_deep_path_costs_little(start):
     api.close()
 
 
+@pytest.mark.optimised
 def test_a_deep_path_is_cheap_for_recursive_watches(start):
     daemon = start()
     api = Client(daemon.port)
@@ -34,6 +38,7 @@ def test_a_deep_path_is_cheap_for_recursive_watches(start):
     api.close()
 
 
+@pytest.mark.optimised
 def test_a_deep_path_is_cheap_for_history_reads(start):
     """If access lists exist, the node looks up the znode of each change, because it must hide those that the client
     may not read."""
