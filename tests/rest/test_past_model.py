@@ -212,8 +212,8 @@ class World:
         for path in (path for path in was.keys() | before.keys() if is_within(path, top)):
             old, new = was.get(path), now.get(path)
             if path in before and before[path].lease and path != top and not (old and not old.lease):
-                # A living lease stays, unless the undone transaction has made it what it is.
-                assert path not in changed or (first.get(path) == before[path] != old)
+                # A living lease stays, unless the undone transaction has made it what it is. A later list is no renewal.
+                assert path not in changed or (path in first and before[path]._replace(users=first[path].users) == first[path] != old)
             elif old and not old.lease and path not in leases:
                 assert new and new.value == old.value
             elif not old and new:
