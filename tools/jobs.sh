@@ -351,7 +351,7 @@ run_check() {
     require_git
     require_ci_packages
     # Leave out the slow files: test_operations.py, test_troubleshooting.py and building the releases take a minute each.
-    [[ " $*" == *tests/* ]] || set -- "${api_suites[@]}" tests/upgrades --ignore=tests/{rest/test_{operations,troubleshooting},upgrades/test_{rolling,switch,old_copies}}.py "$@"
+    [[ " $*" == *tests/* ]] || set -- "${api_suites[@]}" tests/upgrades --ignore=tests/{rest/test_{operations,troubleshooting},upgrades/test_{rolling,switch,old_{copies,locks},cluster_key}}.py "$@"
     begin_run
     measure_machine
     build_stage 'the programs' build_gcc
