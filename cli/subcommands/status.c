@@ -239,6 +239,16 @@ static void ask(struct call *call, const struct request *request, struct answers
     }
 }
 
+// Returns the reply that explains why all have failed. A refusal says more than a missing reply.
+static const struct reply *choose_failure(const struct answers *answers)
+{
+    for (unsigned i = answers->count; i > 0; i--) {
+        if (answers->replies[i - 1].status != 0)
+            return &answers->replies[i - 1];
+    }
+    return &answers->replies[answers->count - 1];
+}
+
 static void answers_deinit(struct answers *answers)
 {
     for (unsigned i = 0; i < answers->count; i++) {
@@ -377,7 +387,7 @@ enum status subcommand_status(struct call *call)
     if (has_several_clusters(&answers))
         print_clusters(call, &answers, call->common.json ? stderr : stdout);
     if (answers.best == NULL)
-        status = call_fail(call, &request, &answers.replies[answers.count - 1]);
+        status = call_fail(call, &request, choose_failure(&answers));
     else if (call->common.json)
         json_print(answers.best);
     else

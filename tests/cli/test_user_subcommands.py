@@ -77,6 +77,15 @@ def test_status_reports_a_401_as_a_refusal_and_not_as_an_outage(known):
     assert (told.returncode, told.stdout.count(b' refuses the request: unauthenticated.')) == (77, 2)
 
 
+@pytest.mark.parametrize('urls', ['{},127.0.0.1:1', '127.0.0.1:1,{}'])
+def test_status_reports_a_refused_token_while_a_node_is_down(known, urls):
+    by, _ = known
+    stranger = by('not-a-token-of-this-cluster')
+    stranger.environ['CURLEW_URL'] = urls.format(stranger.environ['CURLEW_URL'])
+    told = stranger.run('status')
+    assert told.returncode == 77 and 'there is no such token' in told.stderr, told.stderr
+
+
 def test_new_grants_keep_the_other_settings_of_a_user(known):
     by, token = known
     root = by(token)
