@@ -42,6 +42,12 @@ def test_no_change_is_sent_with_a_url_that_the_node_refuses(start, tmp_path, lim
     assert re.findall(r'-X (PUT|DELETE)', ''.join(each.stderr for each in ended)) == methods
 
 
+def test_a_change_with_a_long_url_is_not_in_doubt_if_no_node_answers(tmp_path):
+    curlew = Curlew('127.0.0.1:1', home=tmp_path)
+    for words in (['put', f'/{LONGEST}', 'v'], ['rm', f'/{LONGEST}']):
+        assert curlew.run(*words, '--wait', '0s').returncode == 69
+
+
 def test_a_subtree_whose_path_does_not_fit_into_a_url_is_deleted(curlew, top):
     path = f'{top}/{DUBBO}'
     curlew('import', '-', top, stdin=lines('/x', '/x/stays', *(f'/x/{DUBBO}/{i}/leaf' for i in range(25))))
