@@ -192,9 +192,11 @@ static bool checkpoint_due(struct maintenance *maintenance)
         return false;
     if (room_is_disk_short(room))
         return room_wants_new_checkpoint(room, checkpoint_relief(maintenance));
-    if (room->journal.lacks > 0 && since >= JOURNAL_SEGMENT_BYTES)
-        return true;
-    return since > journal_limit(maintenance) || has_shrunk(maintenance) ||
+    // `since` also counts undecided entries, which no checkpoint replaces.
+    if (since > journal_limit(maintenance) ||
+        (room->journal.lacks > 0 && since >= JOURNAL_SEGMENT_BYTES))
+        return read_position(maintenance).applied > maintenance_newest(maintenance);
+    return has_shrunk(maintenance) ||
            (since > maintenance->settings.checkpoint_journal_bytes && slows_a_start(maintenance));
 }
 

@@ -153,7 +153,7 @@ static enum error take_start(void *context, const struct paxos_scalars *scalars,
     return ERROR_OK;
 }
 
-// Returns a journal that holds one entry.
+// Returns a journal that holds two entries.
 static struct journal *journal_make(struct disk *disk, const struct identity *identity)
 {
     const struct journal_handler handler = {.start = take_start};
@@ -164,8 +164,12 @@ static struct journal *journal_make(struct disk *disk, const struct identity *id
 
     assert_int_equal(journal_open(disk, identity, &handler, &journal, &failure), ERROR_OK);
     record.entry = (struct entry){.slot = 1, .epoch = 1, .value = blob_new(0)};
-    record.entry.hash = entry_hash(&record.entry);
-    assert_int_equal(journal_append(journal, &record, 1, &scalars), ERROR_OK);
+    for (; record.entry.slot <= 2; record.entry.slot++) {
+        scalars.last = record.entry.slot - 1;
+        scalars.last_hash = record.entry.prev_hash = record.entry.hash;
+        record.entry.hash = entry_hash(&record.entry);
+        assert_int_equal(journal_append(journal, &record, 1, &scalars), ERROR_OK);
+    }
     blob_unref(record.entry.value);
     return journal;
 }
@@ -212,17 +216,23 @@ struct keeping {
     struct maintenance *maintenance;
 };
 
-static void keeping_start(struct keeping *keeping, const struct identity *identity,
-                          const struct maintenance_settings *settings)
+static void keeping_resume(struct keeping *keeping, const struct identity *identity,
+                           const struct maintenance_settings *settings,
+                           const struct checkpoint_info *newest)
 {
-    const struct checkpoint_info none = {0};
     const struct maintenance_ports ports = {.disk = keeping->disk,
                                             .identity = *identity,
                                             .journal = keeping->journal,
                                             .live = keeping->live,
                                             .room = note_room};
 
-    keeping->maintenance = maintenance_start(settings, &ports, &none, 0);
+    keeping->maintenance = maintenance_start(settings, &ports, newest, 0);
+}
+
+static void keeping_start(struct keeping *keeping, const struct identity *identity,
+                          const struct maintenance_settings *settings)
+{
+    keeping_resume(keeping, identity, settings, &(struct checkpoint_info){0});
 }
 
 static struct keeping keeping_begin(struct fixture *fixture)
@@ -301,6 +311,28 @@ static bool begins_checkpoint(void)
     return atomic_load(&shrinking.begun);
 }
 
+// Without a quorum, entries stay undecided, and no checkpoint shortens the journal.
+static void checkpoint_is_not_repeated_for_undecided_entries(void **context)
+{
+    const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1};
+    struct fixture *fixture = *context;
+
+    assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
+    const struct checkpoint_info newest = {.position = position_of(fixture)};
+    memset(&shrinking, 0, sizeof shrinking);
+    shrinking.left = UINT64_MAX / 2;
+    struct keeping keeping = {.disk = disk_make(), .live = live_new(fixture->state)};
+    keeping.journal = journal_make(keeping.disk, &identity);
+    keeping_resume(&keeping, &identity, &settings, &newest);
+    assert_false(begins_checkpoint());
+    assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
+    assert_true(begins_checkpoint());
+    maintenance_stop(keeping.maintenance);
+    fixture->state = NULL;
+    keeping_end(&keeping);
+}
+
 // The last checkpoint is larger than the journal. At its size of 8 KiB, the change with the number
 // `due` makes the next one due.
 static void change_until_due(void **context, uint16_t node, int due)
@@ -315,12 +347,7 @@ static void change_until_due(void **context, uint16_t node, int due)
     shrinking.left = UINT64_MAX / 2;
     struct keeping keeping = {.disk = disk_make(), .live = live_new(fixture->state)};
     keeping.journal = journal_make(keeping.disk, &identity);
-    const struct maintenance_ports ports = {.disk = keeping.disk,
-                                            .identity = identity,
-                                            .journal = keeping.journal,
-                                            .live = keeping.live,
-                                            .room = note_room};
-    keeping.maintenance = maintenance_start(&settings, &ports, &newest, 0);
+    keeping_resume(&keeping, &identity, &settings, &newest);
     for (int i = 1; i < due; i++)
         assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
     assert_false(begins_checkpoint());
@@ -730,6 +757,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             many_changes_bring_a_checkpoint_forward_unless_a_member_lags, fixture_setup,
             fixture_teardown),
+        cmocka_unit_test_setup_teardown(checkpoint_is_not_repeated_for_undecided_entries,
+                                        fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(other_nodes_write_their_checkpoints_later, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(core_does_not_wait_for_a_removal, fixture_setup,
