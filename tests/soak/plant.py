@@ -4,6 +4,7 @@
 The calling thread enters the clients' network and gets its own /etc/hosts. Threads and processes that it starts inherit both."""
 import itertools
 import json
+import os
 import signal
 import subprocess
 
@@ -17,6 +18,7 @@ from harness.pace import patience
 
 CLONE_NEWNS = 0x20000
 DISK_MIB, MEMORY = 512, 96 * MIB
+WITHHELD_MIB = 512  # a file holds this much more of each disk, until the node needs it to catch up
 RATES = ('60mbit', '150mbit', '600mbit')
 GRANTS = {'app': {'/': 'write'}, 'steady': {'/': 'write'}, 'ops': {'/': 'admin'}}  # the token of steady is never replaced
 HOSTS_BYTES = 512
@@ -98,7 +100,11 @@ class Plant(Cluster):
         own_names(directory)
         network = Network(3)
         stack.enter_context(network.switch.entered())
-        disks = {number: stack.enter_context(ext4(directory / f'disk{number}', DISK_MIB, journal=True)) for number in network.nodes()}
+        disks = {number: stack.enter_context(ext4(directory / f'disk{number}', DISK_MIB + WITHHELD_MIB, journal=True)) for number in network.nodes()}
+        for disk in disks.values():
+            with open(disk / 'withheld', 'wb') as file:
+                os.posix_fallocate(file.fileno(), 0, WITHHELD_MIB * MIB)
+                os.fsync(file.fileno())
         limits = {number: stack.enter_context(memory_limit(MEMORY, f'-{directory.name}-{number}')) for number in network.nodes()}
         (directory / 'root-token').touch(0o600)
         (directory / 'root-token').write_text(ROOT_TOKEN)

@@ -44,7 +44,7 @@ class SmallDisks(Actor):
 
     def __init__(self, day):
         super().__init__(day, 'notice small disks')
-        self.harms, self.complaints = {}, {}
+        self.harms, self.complaints, self.refusals = {}, {}, {}
 
     def step(self):
         for node in self.plant:
@@ -58,7 +58,16 @@ class SmallDisks(Actor):
                 self.prolong(SHORT, node)
             if free < 16 * MIB:  # less than a segment of the journal, so the node may wait for space
                 self.prolong(HANG, node)
+            self.add_space_if_asked(node, log)
         return True
+
+    def add_space_if_asked(self, node, log):
+        """The data outgrows the manual's sizing, so a node may lack the room to catch up. The manual says to add space."""
+        before, withheld = self.refusals.get(node.process, 0), node.directory.with_name('withheld')
+        self.refusals[node.process] = log.count('not enough space to receive and load the checkpoint')
+        if self.refusals[node.process] > before and withheld.exists() and not withheld.with_name('ballast').exists():
+            self.diary.note(f'    {node} gets a larger disk')
+            withheld.unlink()
 
     def prolong(self, kind, node):
         """The other nodes learn late that there is room again."""
