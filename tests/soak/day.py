@@ -100,7 +100,10 @@ class Day:
     def start_other_users(self):
         self.shared_lock, self.publisher = holders.SharedLock(self.plant), watchers.Publisher(self)
         self.confine_tools()
-        self.hire(holders.Evictor(self), writers.Pipeline(self, self.confined[0]), self.publisher,
+        # A holder on the same connection would learn of a stale node from the writes that wait.
+        self.pipelining = Kazoo(self.plant, next(iter(self.plant)))
+        self.stack.callback(self.pipelining.client.stop)
+        self.hire(holders.Evictor(self), writers.Pipeline(self, self.pipelining), self.publisher,
                   writers.Stranger(self), holders.Election(self), watchers.Group(self),
                   *(holders.Keeper(self, tool) for tool in self.libraries + self.confined), *(holders.Contender(self, tool) for tool in self.tools),
                   watchers.CurlWatcher(self), watchers.KazooWatcher(self, self.kazoo),
@@ -163,7 +166,7 @@ class Day:
         self.await_successes()
         for actor in self.actors:
             actor.stopping.set()
-        for check in (*(actor.finish for actor in self.actors), *(tool.close for tool in self.confined + self.tools),
+        for check in (*(actor.finish for actor in self.actors), *(tool.close for tool in (self.pipelining, *self.confined, *self.tools)),
                       *(actor.audit for actor in self.actors),
                       lambda: self.shared_lock.audit(self.plant), self.workload.finish, lambda: self.growth.check(self.diary), self.check_leftovers):
             with self.checking():
