@@ -169,14 +169,16 @@ static void restart_catchup_timeout(struct paxos *paxos)
 
 // Steps down and asks `node` for the missing entries, because this epoch is already over. If none
 // arrive within the timeout, this node may lead again, so that the old epoch can elect a leader
-// that finds out what was decided.
+// that finds out what was decided. An unhealthy leader steps down even then: it would refuse a
+// checkpoint, and no node may be left in its epoch to replace it.
 static void request_missing(struct paxos *paxos, uint16_t node)
 {
     struct epoch_catchup *epoch_catchup = &paxos->epoch_catchup;
 
     if (epoch_catchup->until_us == 0)
         restart_catchup_timeout(paxos);
-    if (paxos->step.now_us < epoch_catchup->until_us)
+    if (paxos->step.now_us < epoch_catchup->until_us ||
+        (paxos->role == PAXOS_LEADER && !paxos->election.accepts_leader))
         paxos__step_down(paxos);
     if (!may_ask(paxos, node))
         return;

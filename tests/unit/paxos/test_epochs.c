@@ -155,12 +155,8 @@ static void next_leader_completes_an_interrupted_voter_change(void **state)
 
 // Only the leader knows that the epoch is over. It cannot send the missing entries, because only
 // its heartbeats arrive.
-static void followers_reach_the_new_epoch_although_the_leader_is_mute(void **state)
+static void end_epoch_in_silence(struct cluster *cluster, uint16_t leader, unsigned flush_ms)
 {
-    struct cluster *cluster = cluster_new(3);
-    uint16_t leader = cluster_elect(cluster);
-
-    (void)state;
     cluster_run_ms(cluster, 10);
     for (uint16_t i = 1; i <= 3; i++)
         cluster->nodes[i - 1].slow_disk = true;
@@ -169,14 +165,58 @@ static void followers_reach_the_new_epoch_although_the_leader_is_mute(void **sta
     cluster->mute = leader;
     for (uint16_t i = 1; i <= 3; i++) {
         cluster->nodes[i - 1].slow_disk = false;
-        cluster->nodes[i - 1].flush_ms = 150; // a campaign lasts longer than a heartbeat
+        cluster->nodes[i - 1].flush_ms = flush_ms;
         cluster_flush(cluster, i);
     }
     cluster_settle(cluster);
     assert_int_equal(status_of(cluster, leader).members.epoch, 2);
     assert_int_equal(status_of(cluster, leader % 3 + 1).members.epoch, 1);
+}
+
+static void followers_reach_the_new_epoch_although_the_leader_is_mute(void **state)
+{
+    struct cluster *cluster = cluster_new(3);
+    uint16_t leader = cluster_elect(cluster);
+
+    (void)state;
+    end_epoch_in_silence(cluster, leader, 150); // a campaign lasts longer than a heartbeat
     assert_int_not_equal(await_leader(cluster, 2), leader);
     cluster_free(cluster);
+}
+
+// The old epoch elects a leader, which waits for a vote and then loses its quorum. No node of that
+// epoch is left to replace it.
+static void install_at_a_late_leader(unsigned waiting_ms)
+{
+    struct cluster *cluster = cluster_new(3);
+    uint16_t leader = cluster_elect(cluster), late = leader % 3 + 1, other = late % 3 + 1;
+
+    end_epoch_in_silence(cluster, leader, 10);
+    cluster_cut(cluster, late, other, true);
+    cluster_run_ms(cluster, PATIENCE_MS); // they give up waiting for the missing entries
+    cluster_cut(cluster, late, other, false);
+    for (int i = 0; i < PATIENCE_MS && status_of(cluster, late).role != PAXOS_LEADER; i++) {
+        cluster_run_ms(cluster, 1);
+        late = other;
+        other = (uint16_t)(6 - leader - late);
+    }
+    assert_int_equal(status_of(cluster, late).role, PAXOS_LEADER);
+    cluster->nodes[other - 1].slow_disk = true;
+    cluster_run_ms(cluster, waiting_ms);
+    cluster_cut(cluster, late, other, true);
+    cluster_run_ms(cluster, PATIENCE_MS);
+    assert_int_equal(status_of(cluster, late).members.epoch, 1);
+    cluster_install(cluster, late, leader);
+    cluster_run_ms(cluster, 100);
+    assert_int_equal(status_of(cluster, late).members.epoch, 2);
+    cluster_free(cluster);
+}
+
+static void stuck_leader_of_an_ended_epoch_takes_a_checkpoint(void **state)
+{
+    (void)state;
+    for (unsigned waiting_ms = 0; waiting_ms < PATIENCE_MS; waiting_ms += 100)
+        install_at_a_late_leader(waiting_ms);
 }
 
 // A voter that is needed for the new quorum has missed the change. Any node that knows more sends
@@ -390,6 +430,7 @@ int main(void)
         cmocka_unit_test(nothing_is_proposed_after_the_last_entry_of_an_epoch),
         cmocka_unit_test(next_leader_completes_an_interrupted_voter_change),
         cmocka_unit_test(followers_reach_the_new_epoch_although_the_leader_is_mute),
+        cmocka_unit_test(stuck_leader_of_an_ended_epoch_takes_a_checkpoint),
         cmocka_unit_test(voter_that_missed_the_change_catches_up_and_votes),
         cmocka_unit_test(removed_voter_does_not_disturb_the_cluster),
         cmocka_unit_test(missing_entries_are_not_sent_twice_over_a_slow_link),
