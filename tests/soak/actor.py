@@ -53,7 +53,7 @@ class Actor(threading.Thread):
     def start_agent(self, name, tool, *words, **more):
         """Starts a `curlew` that no fault may end."""
         with open(self.plant.directory / f'{name}-{tool.slug}.log', 'a', encoding='utf-8') as log:
-            self.agents[f'{name} with {tool.name}'] = agent = tool.start(*words, stderr=log, **{'stdout': subprocess.DEVNULL, **more})
+            self.agents[f'{name} with {tool.name}'] = agent = tool.start(*words, **{'stdout': subprocess.DEVNULL, 'stderr': log, **more})
         return agent
 
     def check_agents(self):

@@ -98,11 +98,17 @@ class CommandWatcher(Watcher):
         super().__init__(day, 'watch', tool)
         self.file, self.events = self.plant.directory / f'feed-{tool.slug}', Events()
         self.start_agent('watch --into', tool, 'watch', PAIR[0], '--into', self.file)
-        agent = self.start_agent('watch', tool, 'watch', '-r', '-j', '/feed', stdout=subprocess.PIPE)
+        agent = self.start_agent('watch', tool, 'watch', '-r', '-j', '/feed', stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         threading.Thread(target=self.read, args=(agent.stdout,), daemon=True).start()
 
     def read(self, lines):
+        """The command reports a reset on standard error. One pipe keeps that in order with the changes."""
         for line in lines:
+            if not line.startswith('{"event"'):
+                self.diary.note(f'{self.name}: {line.strip()}', shown=False)
+                if 'changes are missing here' in line:
+                    self.events.take({'event': 'reset'})
+                continue
             try:
                 self.events.take(json.loads(line))
             except AssertionError as error:
