@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A certificate that is added after a takeover locks out no ZooKeeper client on another machine."""
 import contextlib
+import re
 
 from harness.needs import need
 from harness.netns import Namespace
@@ -11,6 +12,7 @@ from harness.zookeeper.zk_files import Server
 from .adopt_checks import adopt, curlewd
 
 ADDRESS = '10.78.0.1'
+AGE = re.compile(r'\d+ s old')
 
 
 def test_plain_clients_stay_when_a_certificate_is_added(tmp_path):
@@ -21,7 +23,8 @@ def test_plain_clients_stay_when_a_certificate_is_added(tmp_path):
         space.ip([f'addr add {ADDRESS}/32 dev lo'])
         with space.entered(), Site(tmp_path / 'site', ADDRESS) as site:
             first, again = (curlewd('take-over', tmp_path / 'zoo.cfg', '--data-dir', tmp_path / 'node') for _ in range(2))
-            assert first == again and first.status == 0 and '--zookeeper-plain' not in first.text
+            assert first.status == again.status == 0 and '--zookeeper-plain' not in first.text
+            assert AGE.sub('', first.text) == AGE.sub('', again.text)
             for options in ([], site.options(client_auth='want')[:4]):
                 node = Daemon(tmp_path / 'node', *options, listen='*:2181')
                 node.environ = dict(line.split('=', 1) for line in first.text.splitlines() if line.startswith('CURLEW_'))
