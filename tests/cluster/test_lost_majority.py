@@ -81,7 +81,9 @@ def write_until_only_a_checkpoint_helps(cluster, initial):
         return min(file.name for file in (node.directory / 'journal').iterdir())
     begins = {node: first(node) for node in initial}
     connection = initial[0].connection(timeout_s=30)
-    for _ in range(40):
+    for written in range(200):  # the next checkpoint is due only after more bytes than the last one has
+        if written >= 40 and all(first(node) != begins[node] for node in initial):
+            break
         assert connection.request('PUT', '/v1/znodes/large', bytes(1000000), {}).status in (200, 201)
     connection.close()
     cluster.wait(lambda: all(first(node) != begins[node] for node in initial), 'the journals are trimmed')
