@@ -72,7 +72,7 @@ DIFFERENCES = [
     Difference('the empty path', has_no_path),
     Difference('events of the end of a session', ends_a_session),
     Difference('`exists` without the permission to read', shows_the_unreadable, parts=True, only='3.8'),  # 3.8 sets a watch
-    Difference('`setWatches` without the permission to read', reports_the_unreadable, only='3.9'),
+    Difference('`setWatches` without the permission to read', reports_the_unreadable, parts=True, only='3.9'),  # 3.9 uses up the watch
     Difference('`create2` in a transaction', lacks_the_stat, only='3.8'),
     Difference('a null access list in a transaction', has_a_null_list, only='3.9'),
 ]
