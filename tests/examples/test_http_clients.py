@@ -137,6 +137,7 @@ def use_a_session(call, _):
 
 def use_a_watch(call, top):
     call(200, 'GET', f'/v1/watch{top}?data', verb='open')
+    call.line('^data: .*"bookmark"')
     call(200, 'PUT', f'/v1/znodes{top}', TEXT)
     assert json.loads(call.line('^data: .*"changed"').removeprefix('data: '))['data'] == TEXT
     call.program.ask('close')
