@@ -100,7 +100,8 @@ def deep_paths(_port, api):
         expect(api.delete('/a', recursive=True), 204)
 
 
-@pytest.mark.parametrize('load', [listings, slow_readers, refused_multis, deep_paths])
+# A renewal waits for the write before it. With a sanitizer, one write of a deep path can outlast the session.
+@pytest.mark.parametrize('load', [listings, slow_readers, refused_multis, pytest.param(deep_paths, marks=pytest.mark.optimised)])
 def test_a_busy_node_ends_no_session_that_is_renewed(start, load):
     port = start().port
     api = Client(port, timeout_s=120, check=False)

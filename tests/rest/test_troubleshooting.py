@@ -150,6 +150,7 @@ def test_a_disk_is_full(idle, tmp_path):
     with contextlib.ExitStack() as stack:
         for node in idle.cluster:
             stack.enter_context(tmpfs(node.directory, '300m'))
+        idle.cluster.options += ['--heartbeat', '1s']  # with a sanitizer, one large write outlasts the usual election timeout
         site = idle.start()
         *full, node_has_room, cluster_has_room = shown('A disk is full')
         (tmp_path / 'large').write_bytes(b'x' * 900000)
