@@ -92,6 +92,7 @@ def test_an_undo_that_fills_the_history_restores_every_value(start, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.optimised
 def test_the_command_that_a_large_deletion_prints_brings_back_every_znode(start, tmp_path):
     port = start().port
     api, curlew = Client(port, check=False), command_for(f'127.0.0.1:{port}', tmp_path)
