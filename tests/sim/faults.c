@@ -550,7 +550,9 @@ void faults_end(struct world *world, bool partial_healing)
     for (size_t i = 0; i < world->swarm.nodes; i++) {
         if ((world->healed_nodes >> i & 1) != 0)
             heal_node(world, &world->nodes[i]);
-        else if (partial_healing && world->nodes[i].up)
+        else if (!partial_healing)
+            node_resume(&world->nodes[i]); // it can lead, and gets no spares while it is paused
+        else if (world->nodes[i].up)
             break_permanently(world, &world->nodes[i]);
     }
     epochs_heal(world);
