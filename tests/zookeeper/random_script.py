@@ -75,7 +75,7 @@ class Maker:
         elif self.random.random() < self.odd / 2:
             mode = self.one([-1, 4, 5, 6, 7])
         if mode in (2, 3, 6) and path is not None:
-            path += '-' if path == '/' else self.one(['', '-', '/'])
+            path += '-' if path in ('', '/') else self.one(['', '-', '/'])
         request = (name, path, self.one(DATA), self.acl(), mode)
         return (*request, self.ttl(mode)) if name == 'createTTL' else request
 
