@@ -39,6 +39,9 @@ struct backend {
     // Reports activity of a session, which keeps it alive if `proof` (SESSION_PROOF_BYTES) matches;
     // best effort. Returns whether this node knows the session and the proof matches.
     bool (*touch)(void *context, uint64_t session, const uint8_t *proof);
+    // Returns for how long the leader has not confirmed some touch, in milliseconds. Returns 0 for
+    // a delay that `in_contact` would allow.
+    uint64_t (*touch_delay_ms)(void *context);
     // Gives a new stream of a session an identifier that is unique in the cluster's whole history.
     void (*name_stream)(void *context, struct session_binding *binding);
     // Returns a time, by clock_monotonic_ns, at which the session already had the newest binding

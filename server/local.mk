@@ -127,6 +127,7 @@ server_libserver_a_SOURCES = \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_expiry.c server/sessions/session_expiry.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h \
+	server/sessions/touches.c server/sessions/touches.h \
 	server/service/defaults.c server/service/defaults.h \
 	server/service/key_store.c server/service/key_store.h \
 	server/service/systemctl.c server/service/systemctl.h \

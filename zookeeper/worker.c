@@ -616,14 +616,23 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
     }
 }
 
+// Returns whether the client's pings may not reach the leader, which can happen to a node that is
+// up to date. A client pings after a third of its timeout, so it has one third left to move.
+static bool is_unheard(const struct zk_client *client, uint64_t delay_ms, uint64_t now_ns)
+{
+    uint64_t third_ms = client->timeout_ms / 3;
+
+    return delay_ms > third_ms && now_ns > client->connect_ns + third_ms * NS_PER_MS;
+}
+
 // A stale node could confirm a lock that the others have given away, so its clients must leave in
 // time. If the node is cut off they leave earlier, because they may have to try several nodes.
 static void tick(struct zk_worker *worker, uint64_t now_ns)
 {
     const struct backend *backend = &worker->service->backend;
-    uint64_t age_ms = !LIST_EMPTY(&worker->clients) && atomic_load(&worker->service->live) != NULL
-                          ? backend->staleness_ms(backend->context)
-                          : 0;
+    bool serves = !LIST_EMPTY(&worker->clients) && atomic_load(&worker->service->live) != NULL;
+    uint64_t age_ms = serves ? backend->staleness_ms(backend->context) : 0;
+    uint64_t delay_ms = serves ? backend->touch_delay_ms(backend->context) : 0;
     uint64_t thirds = age_ms > 0 && monitor_is_cut_off(backend) ? 1 : 2; // of a session's timeout
     struct zk_client *client;
 
@@ -634,7 +643,7 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             continue;
         if ((client->polled & EPOLLIN) == 0) // its socket is not read, but it may be sending
             zk_client_hear(client, now_ns);
-        if (age_ms > client->timeout_ms * thirds / 3)
+        if (age_ms > client->timeout_ms * thirds / 3 || is_unheard(client, delay_ms, now_ns))
             lose(worker, client);
         else if (zk_conversation_reassure(client, now_ns))
             touch(worker, client);

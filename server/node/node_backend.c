@@ -102,12 +102,23 @@ static uint64_t staleness_ms(void *context)
     return age_us == UINT64_MAX ? UINT64_MAX : age_us / 1000;
 }
 
+static bool is_recent(const struct node *node, uint64_t age_ms)
+{
+    return age_ms < CONTACT_MS || age_ms < CONTACT_HEARTBEATS * node->options->heartbeat_ms;
+}
+
 static bool in_contact(void *context)
 {
-    struct node *node = context;
-    uint64_t age_ms = staleness_ms(node);
+    return is_recent(context, staleness_ms(context));
+}
 
-    return age_ms < CONTACT_MS || age_ms < CONTACT_HEARTBEATS * node->options->heartbeat_ms;
+static uint64_t touch_delay_ms(void *context)
+{
+    struct node *node = context;
+    uint64_t since_ns = session_expiry_unconfirmed_ns(node->session_expiry);
+    uint64_t delay_ms = since_ns != UINT64_MAX ? (clock_monotonic_ns() - since_ns) / 1000000 : 0;
+
+    return is_recent(node, delay_ms) ? 0 : delay_ms;
 }
 
 static uint64_t uptime_ms(const struct node *node)
@@ -259,6 +270,7 @@ struct backend node_backend(struct node *node)
                             .metrics = metrics,
                             .figures = figures,
                             .touch = touch,
+                            .touch_delay_ms = touch_delay_ms,
                             .name_stream = name_stream,
                             .bound_ns = bound_ns,
                             .depart = depart,

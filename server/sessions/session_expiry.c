@@ -17,12 +17,17 @@
 #include "server/sessions/renewals.h"
 #include "server/sessions/session_clock.h"
 #include "server/sessions/touch_frame.h"
+#include "server/sessions/touches.h"
 #include "storage/view/sessions.h"
 
 enum {
     HEARD_MAX = 65536,        // most sessions reported in one tick
     ASK_AGAIN_NS = 200000000, // an unanswered renewal is resent after this time
 };
+
+// The number of a frame with touches is this bit and the time. Renewals count theirs from 1.
+#define REPORT_BIT (UINT64_C(1) << 63)
+#define NO_SESSION UINT64_MAX
 
 // The end of a session, either proposed or waiting to be proposed.
 struct ending {
@@ -40,6 +45,7 @@ struct session_expiry {
     atomic_bool leading; // the clock runs on this node
     atomic_bool draining;
     atomic_bool retired;
+    atomic_uint_fast64_t unconfirmed_ns; // of `touches`, as of the last tick
 
     pthread_mutex_t lock;    // protects the next three
     struct map heard;        // ids of touched sessions, to report to the leader
@@ -50,6 +56,7 @@ struct session_expiry {
     uint64_t confirmed_us; // the last confirmation with which the clock ran in that ballot; 0: none
     uint64_t passed_ns;    // as of the last session_expiry_advance
     struct renewals renewals;
+    struct touches touches;
     struct map endings; // by id
     struct fifo due;    // endings that are not proposed yet
     size_t proposed;
@@ -64,6 +71,7 @@ struct session_expiry *session_expiry_new(const struct session_expiry_settings *
     expiry->settings = *settings;
     expiry->ports = *ports;
     expiry->clock = session_clock_new(settings->heard);
+    atomic_init(&expiry->unconfirmed_ns, UINT64_MAX);
     pthread_mutex_init(&expiry->lock, NULL);
     return expiry;
 }
@@ -136,6 +144,11 @@ bool session_expiry_touch(struct session_expiry *expiry, uint64_t id, const uint
     else
         note_heard(expiry, id);
     return true;
+}
+
+uint64_t session_expiry_unconfirmed_ns(const struct session_expiry *expiry)
+{
+    return atomic_load(&expiry->unconfirmed_ns);
 }
 
 static void answer(struct renewal *renewal, enum error error)
@@ -463,35 +476,56 @@ void session_expiry_run(struct session_expiry *expiry, uint64_t now_ns)
     }
 }
 
-// Takes the sessions touched since the last tick. A leader applies them to its clock; a follower
-// sends them to the leader. Without a leader they wait, because its clock may only have paused.
-static void pass_on_heard(struct session_expiry *expiry, const struct paxos_status *status)
+static void take_heard(struct session_expiry *expiry, uint64_t now_ns)
 {
-    uint64_t ids[TOUCH_IDS_MAX], id;
-    uint32_t count = 0;
-    size_t at = 0;
+    uint64_t id;
     void *value;
-    bool leads = atomic_load(&expiry->leading);
 
-    if (!leads && !has_leader(status))
-        return;
     pthread_mutex_lock(&expiry->lock);
     struct map heard = expiry->heard;
     expiry->heard = (struct map){0};
     pthread_mutex_unlock(&expiry->lock);
-    while (map_next(&heard, &at, &id, &value)) {
-        if (leads) {
-            session_clock_touch(expiry->clock, id);
-            continue;
-        }
-        ids[count++] = id;
-        if (count == TOUCH_IDS_MAX)
-            send_touches(expiry, status, 0, ids, count);
-        count %= TOUCH_IDS_MAX;
-    }
-    if (count > 0)
-        send_touches(expiry, status, 0, ids, count);
+    for (size_t at = 0; map_next(&heard, &at, &id, &value);)
+        touches_add(&expiry->touches, id, now_ns);
     map_deinit(&heard);
+}
+
+static void touch_here(struct session_expiry *expiry)
+{
+    uint64_t id;
+    void *value;
+
+    for (size_t at = 0; map_next(&expiry->touches.sessions, &at, &id, &value);)
+        session_clock_touch(expiry->clock, id);
+    touches_clear(&expiry->touches);
+}
+
+// If no touch is due, the frame names no real session. Its answer shows that earlier ones are lost.
+static void report_touches(struct session_expiry *expiry, const struct paxos_status *status,
+                           uint64_t now_ns)
+{
+    uint64_t ids[TOUCH_IDS_MAX];
+    size_t at = 0;
+    uint32_t count = touches_take_due(&expiry->touches, &at, ids, TOUCH_IDS_MAX, now_ns);
+
+    if (count == 0 && expiry->touches.sessions.count > 0)
+        ids[count++] = NO_SESSION;
+    while (count > 0) {
+        send_touches(expiry, status, REPORT_BIT | now_ns, ids, count);
+        count = touches_take_due(&expiry->touches, &at, ids, TOUCH_IDS_MAX, now_ns);
+    }
+}
+
+// Without a leader the touches wait, because its clock may only have paused.
+static void pass_on_heard(struct session_expiry *expiry, const struct paxos_status *status,
+                          uint64_t now_ns)
+{
+    take_heard(expiry, now_ns);
+    if (atomic_load(&expiry->leading))
+        touch_here(expiry);
+    else if (has_leader(status))
+        report_touches(expiry, status, now_ns);
+    atomic_store(&expiry->unconfirmed_ns, touches_oldest_ns(&expiry->touches));
 }
 
 void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns)
@@ -501,7 +535,7 @@ void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns)
 
     expiry->ports.get_status(expiry->ports.context, &status);
     follow_role(expiry, &status, now_ns);
-    pass_on_heard(expiry, &status);
+    pass_on_heard(expiry, &status, now_ns);
     renewals_rewind(&expiry->renewals, now_ns > ASK_AGAIN_NS ? now_ns - ASK_AGAIN_NS : 0);
     renewals_expire(&expiry->renewals, atomic_load(&expiry->retired) ? UINT64_MAX : now_ns,
                     &expired);
@@ -556,6 +590,8 @@ void session_expiry_receive(struct session_expiry *expiry, uint16_t from, const 
     if (frame.kind == FRAME_TOUCH) {
         take_touches(expiry, from, &frame, ids);
     } else if (from == status.leader && ballot_compare(frame.ballot, status.ballot) == 0) {
+        if ((frame.number & REPORT_BIT) != 0)
+            touches_confirm(&expiry->touches, frame.number & ~REPORT_BIT, ids, frame.count);
         renewals_noted(&expiry->renewals, frame.number, frame.ballot, ids, frame.count, &noted);
         begin_barriers(expiry, &noted);
     }
@@ -573,6 +609,7 @@ void session_expiry_free(struct session_expiry *expiry)
     ASSERT(expiry->endings.count == 0);
     session_clock_free(expiry->clock);
     map_deinit(&expiry->heard);
+    touches_clear(&expiry->touches);
     map_deinit(&expiry->endings);
     buffer_deinit(&expiry->frame);
     pthread_mutex_destroy(&expiry->lock);

@@ -62,6 +62,8 @@ enum error session_expiry_changed(struct session_expiry *expiry, struct live *li
 // Restarts the timeout of a session, if `proof` (SESSION_PROOF_BYTES) matches it. Best effort.
 // Returns whether the session is known here and the proof is right.
 bool session_expiry_touch(struct session_expiry *expiry, uint64_t id, const uint8_t *proof);
+// Returns the time of the oldest touch that no leader has confirmed; UINT64_MAX: there is none.
+uint64_t session_expiry_unconfirmed_ns(const struct session_expiry *expiry);
 // Renews the session wait->renew. Completes the wait with OK once the leader has recorded the
 // renewal, and a later read barrier has passed under the same leader. If the session still exists
 // then, it has its full timeout, counted from this call. Errors, through the wait: NO_LEADER,

@@ -338,7 +338,7 @@ WHOLE = {
     'vote_of_another_ballot_counts': (
         '!ballot_equal(message->ballot, paxos->own))\n        return;\n    paxos__probe_answered',
         '(!MUTANT && !ballot_equal(message->ballot, paxos->own)))\n        return;\n    paxos__probe_answered'),
-    'touches_are_not_sent_to_the_leader': ('if (count > 0)', 'if (!MUTANT && count > 0)'),
+    'touches_are_not_sent_to_the_leader': ('while (count > 0)', 'while (!MUTANT && count > 0)'),
     'pending_session_expiry_times_out': (
         '.deadline_ns = UINT64_MAX,\n', '.deadline_ns = MUTANT ? now_ns + 1000000000 : UINT64_MAX,\n'),
     'renewal_succeeds_while_expiry_is_pending': (

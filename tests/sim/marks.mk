@@ -33,7 +33,8 @@ MARKED = \
 	server/sessions/renewals.c \
 	server/sessions/session_clock.c \
 	server/sessions/session_expiry.c \
-	server/sessions/touch_frame.c
+	server/sessions/touch_frame.c \
+	server/sessions/touches.c
 tests_sim_marks_CFLAGS = $(AM_CFLAGS) -O0 --coverage
 tests_sim_marks_LDFLAGS = --coverage
 tests_sim_marks_SOURCES = $(tests_sim_sim_SOURCES) $(MARKED)

@@ -22,7 +22,7 @@ PARTS = {
     'server/catchup': ['catchup_tasks', 'piece', 'transfer'],
     'server/replication': ['backlog', 'bulk_queue', 'bulk_window', 'fitness', 'flush_group', 'held_learn', 'in_flight', 'forwarded', 'pending',
                            'read_queue', 'recent_changes', 'replica', 'replica_step', 'round', 'shortcut'],
-    'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame'],
+    'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame', 'touches'],
 }
 
 # Exempt lines: (text in the line, number of following lines that are also exempt, reason and covering test).
@@ -75,7 +75,6 @@ LINES = [
     ('forget_ending(expiry, CONTAINER_OF(link, struct ending, link))', 0,
      'needs more than 256 silent sessions at the same time; test_session_expiry'),
     ('ASSERT(expiry->proposed > 0)', 0, 'gcov counts the branch that ends the process'),
-    ('if (count == TOUCH_IDS_MAX)', 1, 'needs 4,096 sessions; test_session_expiry'),
     ('if (ids[i] == 0)', 1, 'no peer sends this; test_touch_frame'),
     ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer sends one; test_transfer'),
     ('if (link.busy)', 1, 'needs a node that catches up over a saturated link, as with --strain; test_transfer_journal'),
@@ -92,6 +91,7 @@ FUNCTIONS = {
     'replica_fitness': 'only for status output; test_node_status',
     'replica_retire': 'needs a node that executes its own removal; test_replica',
     'session_expiry_retire': 'the simulator never calls it; test_session_expiry',
+    'session_expiry_unconfirmed_ns': 'as above',
     'replica_blocked': 'only the loop of the daemon calls it',
     'replica_is_asking': 'only the loop of the daemon calls it',
     'transfer_receiving': 'only the status of the daemon calls it',

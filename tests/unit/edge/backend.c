@@ -180,6 +180,7 @@ void backend_start(struct fake_backend *backend)
                                      .read = read_later,
                                      .staleness_ms = staleness_ms,
                                      .touch = touch,
+                                     .touch_delay_ms = staleness_ms,
                                      .bound_ns = bound_ns,
                                      .name_stream = name_stream,
                                      .depart = depart,

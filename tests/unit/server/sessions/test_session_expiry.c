@@ -428,6 +428,12 @@ static void loading_another_state_replaces_all_sessions(void **state)
 
 // ---- Touches ------------------------------------------------------------------------------------
 
+static void confirm(struct stage *stage, struct touch_frame frame, const uint64_t *ids)
+{
+    frame.kind = FRAME_TOUCHED;
+    receive(stage, LEADER, &frame, ids);
+}
+
 static void follower_reports_touches_at_the_next_tick(void **state)
 {
     static uint64_t ids[TOUCH_IDS_MAX];
@@ -442,15 +448,54 @@ static void follower_reports_touches_at_the_next_tick(void **state)
     assert_int_equal(stage->sent_to, LEADER);
     struct touch_frame frame = sent_frame(stage, ids);
     assert_int_equal(frame.kind, FRAME_TOUCH);
-    assert_int_equal(frame.number, 0);
     assert_int_equal(frame.count, 1);
     assert_int_equal(ids[0], id);
+    confirm(stage, frame, ids);
     pass(stage, STEP_MS);
     assert_int_equal(stage->frames, 1);
     touch(stage, id);
     stage->status.leader = 0;
     pass(stage, STEP_MS);
     assert_int_equal(stage->frames, 1);
+}
+
+static void lost_touch_is_resent_once_a_later_frame_is_answered(void **state)
+{
+    static uint64_t ids[TOUCH_IDS_MAX];
+    struct stage *stage = *state;
+    uint64_t id = open_one(stage);
+
+    touch(stage, id);
+    pass(stage, STEP_MS);
+    uint64_t lost_ns = stage->now_ns;
+    pass(stage, 1000);
+    confirm(stage, sent_frame(stage, ids), ids);
+    assert_int_not_equal(ids[0], id);
+    pass(stage, STEP_MS);
+    assert_int_equal(session_expiry_unconfirmed_ns(stage->expiry), lost_ns);
+    confirm(stage, sent_frame(stage, ids), ids);
+    assert_int_equal(ids[0], id);
+    pass(stage, STEP_MS);
+    assert_int_equal(session_expiry_unconfirmed_ns(stage->expiry), UINT64_MAX);
+}
+
+static void late_answers_confirm_only_the_touches_before_them(void **state)
+{
+    static uint64_t ids[TOUCH_IDS_MAX];
+    struct stage *stage = *state;
+    uint64_t id = open_one(stage);
+
+    for (int i = 0; i < 3; i++) {
+        touch(stage, id);
+        pass(stage, STEP_MS);
+        struct touch_frame frame = sent_frame(stage, ids);
+        uint64_t sent_ns = stage->now_ns;
+        touch(stage, id);
+        pass(stage, 1000);
+        confirm(stage, frame, ids);
+        pass(stage, STEP_MS);
+        assert_int_equal(session_expiry_unconfirmed_ns(stage->expiry), sent_ns);
+    }
 }
 
 static void touches_from_followers_keep_a_session_alive(void **state)
@@ -687,6 +732,8 @@ int main(void)
         TEST(draining_node_expires_no_session),
         TEST(loading_another_state_replaces_all_sessions),
         TEST(follower_reports_touches_at_the_next_tick),
+        TEST(lost_touch_is_resent_once_a_later_frame_is_answered),
+        TEST(late_answers_confirm_only_the_touches_before_them),
         TEST(touches_from_followers_keep_a_session_alive),
         TEST(leader_records_a_renewal_before_the_barrier),
         TEST(renewal_waits_for_an_expiry_in_flight),
