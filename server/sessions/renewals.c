@@ -2,6 +2,8 @@
 // The queues are scanned linearly. They have one entry for each waiting request.
 #include "server/sessions/renewals.h"
 
+#include "base/map.h"
+
 static struct renewal *take(struct fifo *queue)
 {
     struct fifo_link *link = fifo_pop(queue);
@@ -17,7 +19,9 @@ uint32_t renewals_ask(struct renewals *renewals, uint64_t *ids, uint32_t most, u
 
     *number = ++renewals->number;
     while (count < most && (renewal = take(&renewals->fresh)) != NULL) {
-        renewal->number = *number;
+        if (renewal->first == 0)
+            renewal->first = *number;
+        renewal->last = *number;
         renewal->asked_ns = now_ns;
         ids[count++] = renewal->wait->renew;
         fifo_push(&renewals->asked, &renewal->link);
@@ -30,16 +34,18 @@ void renewals_noted(struct renewals *renewals, uint64_t number, struct ballot ba
 {
     struct fifo all = fifo_take(&renewals->asked);
     struct renewal *renewal;
-    uint32_t at = 0;
+    struct map recorded = {0};
 
+    for (uint32_t i = 0; i < count; i++)
+        map_put(&recorded, ids[i], renewals);
     while ((renewal = take(&all)) != NULL) {
-        bool is_noted = at < count && renewal->number == number && renewal->wait->renew == ids[at];
-        if (is_noted) {
+        bool is_noted = renewal->first <= number && number <= renewal->last &&
+                        map_get(&recorded, renewal->wait->renew) != NULL;
+        if (is_noted)
             renewal->ballot = ballot;
-            at++;
-        }
         fifo_push(is_noted ? noted : &renewals->asked, &renewal->link);
     }
+    map_deinit(&recorded);
 }
 
 void renewals_rewind(struct renewals *renewals, uint64_t asked_before_ns)

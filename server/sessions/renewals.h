@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Session renewals on their way to the leader. A renewal is `fresh` until it is sent in a numbered
-// frame, and then `asked`. An unanswered one is resent under a new number, so a late answer cannot
-// complete it twice.
+// frame, and then `asked`. An unanswered one is resent under a new number. A late answer counts
+// too, because the round trip may be longer than the time between two frames.
 //
 // Thread: always the same one.
 #pragma once
@@ -13,7 +13,7 @@ struct renewal {
     struct fifo_link link;
     struct read_wait *wait; // the caller's wait
     struct ballot ballot;   // of the leader that has recorded the renewal
-    uint64_t number;        // of the frame; 0: not sent yet
+    uint64_t first, last;   // numbers of its frames; 0: not sent yet
     uint64_t asked_ns;
     struct read_wait read; // the read barrier that follows the leader's answer
     void *expiry;
@@ -31,7 +31,7 @@ struct renewals {
 uint32_t renewals_ask(struct renewals *renewals, uint64_t *ids, uint32_t most, uint64_t now_ns,
                       uint64_t *number);
 // Moves the renewals that the leader of `ballot` has recorded to `noted`. `ids` is a subset of
-// those in frame `number`, in the same order.
+// those in frame `number`.
 void renewals_noted(struct renewals *renewals, uint64_t number, struct ballot ballot,
                     const uint64_t *ids, uint32_t count, struct fifo *noted);
 // Moves the renewals that were sent before `asked_before_ns` back to `fresh`.

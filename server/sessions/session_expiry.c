@@ -592,7 +592,8 @@ void session_expiry_receive(struct session_expiry *expiry, uint16_t from, const 
     } else if (from == status.leader && ballot_compare(frame.ballot, status.ballot) == 0) {
         if ((frame.number & REPORT_BIT) != 0)
             touches_confirm(&expiry->touches, frame.number & ~REPORT_BIT, ids, frame.count);
-        renewals_noted(&expiry->renewals, frame.number, frame.ballot, ids, frame.count, &noted);
+        else
+            renewals_noted(&expiry->renewals, frame.number, frame.ballot, ids, frame.count, &noted);
         begin_barriers(expiry, &noted);
     }
 }

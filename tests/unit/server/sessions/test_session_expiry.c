@@ -597,7 +597,7 @@ static void follower_asks_the_leader_before_the_barrier(void **state)
     assert_int_equal(client.error, ERROR_OK);
 }
 
-static void lost_renewal_is_resent_and_a_late_answer_is_ignored(void **state)
+static void lost_renewal_is_resent_and_a_late_answer_counts_once(void **state)
 {
     struct stage *stage = *state;
     struct buffer first = {0};
@@ -612,16 +612,33 @@ static void lost_renewal_is_resent_and_a_late_answer_is_ignored(void **state)
     assert_int_equal(stage->frames, 2);
     struct buffer second = stage->sent;
     stage->sent = first;
-    answer(stage, 1); // answers the first frame
-    assert_int_equal(stage->barriers, 0);
-    stage->sent = second;
     answer(stage, 2); // from another ballot
     assert_int_equal(stage->barriers, 0);
+    answer(stage, 1); // answers the first frame
+    assert_int_equal(stage->barriers, 1);
+    stage->sent = second;
     answer(stage, 1);
     assert_int_equal(stage->barriers, 1);
     pass_barrier(stage, ERROR_NO_LEADER);
     assert_int_equal(client.error, ERROR_NO_LEADER);
     buffer_deinit(&first);
+}
+
+static void answer_to_an_earlier_frame_proves_no_renewal(void **state)
+{
+    static uint64_t ids[TOUCH_IDS_MAX];
+    struct stage *stage = *state;
+    struct client earlier, later;
+    uint64_t id = open_one(stage);
+
+    renew(stage, &earlier, id);
+    struct touch_frame frame = sent_frame(stage, ids);
+    renew(stage, &later, id);
+    confirm(stage, frame, ids);
+    assert_int_equal(stage->barriers, 1);
+    pass_barrier(stage, ERROR_OK);
+    pass(stage, 6000);
+    assert_int_equal(later.error, ERROR_NO_LEADER);
 }
 
 static void renewal_noted_by_one_leader_is_not_proven_by_another(void **state)
@@ -738,7 +755,8 @@ int main(void)
         TEST(leader_records_a_renewal_before_the_barrier),
         TEST(renewal_waits_for_an_expiry_in_flight),
         TEST(follower_asks_the_leader_before_the_barrier),
-        TEST(lost_renewal_is_resent_and_a_late_answer_is_ignored),
+        TEST(lost_renewal_is_resent_and_a_late_answer_counts_once),
+        TEST(answer_to_an_earlier_frame_proves_no_renewal),
         TEST(renewal_noted_by_one_leader_is_not_proven_by_another),
         TEST(pending_renewal_is_sent_to_the_next_leader_immediately),
         TEST(renewal_without_a_leader_fails_at_its_deadline),
