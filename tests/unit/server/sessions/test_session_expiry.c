@@ -498,6 +498,25 @@ static void late_answers_confirm_only_the_touches_before_them(void **state)
     }
 }
 
+static void lost_frame_is_resent_although_another_of_its_tick_is_answered(void **state)
+{
+    static uint64_t ids[TOUCH_IDS_MAX];
+    const uint32_t counts[] = {1, 1, TOUCH_IDS_MAX}; // the second frame, no session, the lost frame
+    struct stage *stage = *state;
+
+    for (size_t i = 0; i <= TOUCH_IDS_MAX; i++)
+        assert_true(touch(stage, open_one(stage)));
+    for (size_t i = 0; i < 3; i++) {
+        pass(stage, STEP_MS);
+        struct touch_frame frame = sent_frame(stage, ids);
+        assert_int_equal(frame.count, counts[i]);
+        confirm(stage, frame, ids);
+    }
+    pass(stage, STEP_MS);
+    assert_int_equal(stage->frames, 4);
+    assert_int_equal(session_expiry_unconfirmed_ns(stage->expiry), UINT64_MAX);
+}
+
 static void touches_from_followers_keep_a_session_alive(void **state)
 {
     struct stage *stage = *state;
@@ -751,6 +770,7 @@ int main(void)
         TEST(follower_reports_touches_at_the_next_tick),
         TEST(lost_touch_is_resent_once_a_later_frame_is_answered),
         TEST(late_answers_confirm_only_the_touches_before_them),
+        TEST(lost_frame_is_resent_although_another_of_its_tick_is_answered),
         TEST(touches_from_followers_keep_a_session_alive),
         TEST(leader_records_a_renewal_before_the_barrier),
         TEST(renewal_waits_for_an_expiry_in_flight),
