@@ -23,14 +23,6 @@ def unheard(follower, leader):
     space.run('nft', 'delete', 'table', 'inet', 'unheard')
 
 
-def ping(client):
-    try:
-        client.send((-2, raw.PING, b''))
-        return client.reply().error == 0
-    except ConnectionError:
-        return False
-
-
 def timeout_s():
     return round(leisure(12))
 
@@ -49,7 +41,7 @@ def test_session_lives_although_the_link_breaks_at_each_ping(holder):
     client, follower, leader = holder
     for _ in range(5):
         with unheard(follower, leader):
-            assert ping(client)
+            assert overloading.ping(client)
             time.sleep(0.2)  # the follower sends its report
         time.sleep(timeout_s() / 4)
     assert leader.ask('GET', '/v1/znodes/holder').status == 200
@@ -59,5 +51,5 @@ def test_client_is_disconnected_while_its_session_still_lives(holder):
     client, follower, leader = holder
     time.sleep(timeout_s() / 3)  # until its next ping
     with unheard(follower, leader):
-        follower.cluster.wait(lambda: not ping(client), 'the end of the connection')
+        follower.cluster.wait(lambda: not overloading.ping(client), 'the end of the connection')
         assert leader.ask('GET', '/v1/znodes/holder').status == 200

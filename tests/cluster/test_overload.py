@@ -65,6 +65,16 @@ def test_holders_keep_their_locks_while_the_disk_of_their_node_hangs(make_cluste
     cluster.check_logs()
 
 
+def test_lagging_node_disconnects_a_zookeeper_client_whose_pings_reach_the_leader(make_cluster):
+    cluster = make_cluster(3).start()
+    leader, follower, _ = roles(cluster)
+    client = overloading.zookeeper(follower, round(leisure(6)))
+    assert client.ask(raw.CREATE, raw.create('/holder', mode=1)).error == 0
+    with overloading.hanging_disk(follower, leader):
+        cluster.wait(lambda: not overloading.ping(client), 'the end of the connection')
+        assert leader.ask('GET', '/v1/znodes/holder').status == 200
+
+
 class Holder:
     """A user with a token, a lock and a session, all of which `node` knows."""
 

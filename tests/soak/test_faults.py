@@ -15,7 +15,7 @@ FAULTS = {
     'sessions-expire-early': (
         'server/sessions/session_clock.c', 'info->timeout_ms * NS_PER_MS;', 'info->timeout_ms * NS_PER_MS * (FAULT ? 7 : 10) / 10;', 'two holders'),
     'stale-node-keeps-zookeeper-clients': (
-        'zookeeper/worker.c', 'age_ms > client->timeout_ms', '(FAULT ? 0 : age_ms) > client->timeout_ms', 'two holders'),
+        'zookeeper/worker.c', 'bool serves = ', 'bool serves = !FAULT && ', 'two holders'),
     'unconfirmed-stream-is-not-cut': (
         'api/resources/locks/entry_stream.c', 'timeout_ns(entry) * 2 / 3', 'timeout_ns(entry) * (FAULT ? 3000 : 2) / 3', 'two holders'),
     'lagging-node-ignores-the-last-change': (

@@ -70,6 +70,14 @@ def zookeeper(node, timeout_s=10):
     return client
 
 
+def ping(client):
+    try:
+        client.send((-2, raw.PING, b''))
+        return client.reply().error == 0
+    except ConnectionError:
+        return False
+
+
 def take_lock(node, name, query='', headers=None):
     connection = http.client.HTTPConnection(node.address)
     connection.sock = node.connection(PATIENCE_S).socket
