@@ -15,7 +15,7 @@ from kazoo.client import KazooClient
 from harness import certificates
 from harness.needs import need
 from harness.node import Daemon
-from harness.pace import patience
+from harness.pace import leisure, patience
 from harness.wait import wait_until
 from harness.zookeeper import ensemble, kerberos
 
@@ -182,7 +182,7 @@ class Site(contextlib.ExitStack):
                                     {'mechanism': DIGEST, 'username': identity.name, 'password': identity.password})
         if identity.authority:
             more |= {'use_ssl': True, 'ca': identity.authority, 'certfile': identity.key_store, 'keyfile': identity.key_store}
-        client = KazooClient(self._hosts(where), **more)
+        client = KazooClient(self._hosts(where), **{'timeout': leisure(10), **more})
         log_in = client._connection._authenticate_with_sasl  # kazoo has no option for the host of the service
         client._connection._authenticate_with_sasl = lambda _, timeout: log_in(kerberos.HOST, timeout)
         self.callback(client.close)
