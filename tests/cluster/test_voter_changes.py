@@ -82,7 +82,7 @@ def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
     assert hand_over(first, number_of(first, cluster[5])).status == 200  # so that the leader is among the nodes that leave
     for numbers in ((4, 5), (2, 3)):
         leaving = [cluster[number] for number in numbers]
-        crowd.workload.leave(*leaving)
+        crowd.leave(*leaving)
         remove(first, *leaving)
         await_gone(cluster, first, *leaving)
         cluster.retire(*leaving)
@@ -121,7 +121,7 @@ class Meddler:
         leader = self.cluster.led_by(self.asked().status())
         leaving = {leader, self.chance.choice(list(self.cluster))} - {None, self.cluster[1]}
         asked = self.asked(*leaving)
-        self.crowd.workload.leave(*leaving)
+        self.crowd.leave(*leaving)
         replies = [asked.ask('DELETE', name_of(node)) for node in leaving]
         for node, reply in zip(leaving, replies):
             assert reply.status in (202, 204, 409), reply
@@ -270,7 +270,7 @@ def test_only_the_majority_side_changes_the_voters(make_cluster, seed):
     leader = cluster.leader(among=initial)
     others = [node for node in initial if node is not leader]
     before = leader.status()['config_epoch']
-    crowd.workload.leave(leader)
+    crowd.leave(leader)
     with split(cluster, [leader, spare], others):
         cluster.wait(lambda: cluster.led_by(others[0].status()) in others, 'the others have a leader')
         cluster.wait(lambda: (status := leader.status()) and status['leader'] is None, 'the leader knows that it leads no more')
@@ -346,7 +346,7 @@ def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
     for old, number in zip(initial, (4, 5, 6)):
         asked = crowd.workload.through[-1]
         crowd.workload.through += join(cluster, asked, number)
-        crowd.workload.leave(old)
+        crowd.leave(old)
         old.kill()
         remove(asked, old)
         await_gone(cluster, asked, old)

@@ -24,6 +24,7 @@ class Holder(threading.Thread):
         self.workload, self.chance = workload, random.Random(f'holder/{seed}')
         self.stopping = threading.Event()
         self.failures = []
+        self.requests = 0  # that have ended
         node = workload.through[0]
         timeout_ms = max(round(leisure(SESSION_MS)), 2 * 1000 * workload.hold_s)  # on a busy machine, `hold_s` grows more than `leisure` does
         opened = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms})).json
@@ -36,6 +37,7 @@ class Holder(threading.Thread):
         while not self.stopping.wait(RENEWAL_S):
             node = self.chance.choice([node for node in self.workload.through if node is not failed] or [failed])
             reply = node.ask('PUT', self.session, None, self.headers)
+            self.requests += 1
             failed = None if reply is not None and reply.status == 200 else node
             if failed:
                 self.failures.append((str(node), reply))
@@ -66,6 +68,12 @@ class Crowd:
             watcher.choices = lambda left: self.workload.through
             watcher.start()
         cluster.at_close.append(self._abandon)
+
+    def leave(self, *nodes):
+        """Stops using these nodes, and waits until no request or renewal is in flight there."""
+        self.workload.leave(*nodes)
+        before = self.holder.requests
+        self.cluster.wait(lambda: self.holder.requests > before, 'the holder leaves')
 
     def _abandon(self):
         self.holder.stopping.set()
