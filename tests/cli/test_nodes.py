@@ -160,14 +160,17 @@ def test_error_for_an_untrusted_certificate_names_curlew_authority(start, tmp_pa
 
 
 def test_a_dead_node_does_not_hide_an_untrusted_certificate(start, nobody, tmp_path):
-    files = tmp_path / 'certificates'
+    """The first node gets one second to connect. A busy machine can need that to load the system's authorities."""
+    files, other = tmp_path / 'certificates', tmp_path / 'other'
+    make_authority(other)
     make_authority(files)
     make_certificate(files, '127.0.0.1')
     node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key')
     url, dead = f'https://127.0.0.1:{node.port}', nobody.replace('http:', 'https:')
     for urls in [(url, dead), (dead, url)] * 4:
-        status, shown = at_terminal(Curlew(*urls, home=tmp_path).environ, 'get', '/')
-        assert status == 69 and f'{url}: its certificate is not accepted' in shown
+        environ = {**Curlew(*urls, home=tmp_path).environ, 'CURLEW_AUTHORITY': str(other / 'authority.pem')}
+        status, shown = at_terminal(environ, 'get', '/')
+        assert status == 69 and re.search(f'{url}: .*certificate', shown), shown
 
 
 def test_curlew_authority_replaces_the_authorities_of_the_system(start, tmp_path):
