@@ -121,7 +121,8 @@ static bool is_due(const struct world *world, const struct node_status *status)
     char why[UPGRADE_DETAIL_MAX];
     struct upgrade upgrade;
 
-    for (size_t i = 0; i < status->member_count; i++)
+    // A node that starts late with the old release would be locked out, which is a fault.
+    for (size_t i = 0; i < status->member_count && world->mode != MODE_QUIET; i++)
         wish.without[wish.without_count++] = status->members[i].id;
     if (operator_asks(world))
         return upgrade_is_possible(status, &wish, why);
