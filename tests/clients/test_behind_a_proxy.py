@@ -8,6 +8,7 @@ import http.server
 import json
 import socket
 import threading
+import time
 
 import pytest
 
@@ -19,6 +20,7 @@ from .entries import NEVER_S, entries
 from .network import page, problem, shut, spawn
 
 Reply = collections.namedtuple('Reply', 'status headers body')
+PATIENCE_S = 10 / 6  # then a client gives up its first attempt, whose outcome is unknown
 
 
 def frame(reply, length=None):
@@ -174,11 +176,15 @@ def start_all(driver, proxy, api, top, fault, ending):
 def test_results_and_errors_agree_with_the_cluster(program, proxy, api, top):
     driver, wrong = program(), []
     for fault, (_, outcome) in FAULTS.items():
+        began = time.monotonic()
         for what, call, is_change, is_true in [each for ending in ('pass', 'refuse') for each in start_all(driver, proxy, api, top, fault, ending)]:
             try:
                 agrees = is_true(call.result())
             except Failure as failure:
-                agrees = what.endswith('refuse') and (failure.type, failure.outcome) == ('unauthenticated', outcome if is_change else 'not_applied')
+                outcomes = {outcome if is_change else 'not_applied'}
+                if is_change and time.monotonic() - began > PATIENCE_S:
+                    outcomes.add('unknown')
+                agrees = what.endswith('refuse') and failure.type == 'unauthenticated' and failure.outcome in outcomes
             if not agrees:
                 wrong.append(f'{what}: {call.reply()}')
     assert not wrong, '\n'.join(wrong)
