@@ -14,7 +14,7 @@ from harness.client import expect
 from harness.closed import Closed
 from harness.node import IN_FORMAT
 from harness.streams import Stream
-from .past_model import TOP, UNGRANTED, Model, Znode, chain, is_within, may_read, parent_of, values_for, words_in
+from .past_model import TOP, UNGRANTED, Model, Znode, chain, is_within, parent_of, values_for, words_in
 
 USERS = ('alice', 'bob', 'carol')
 PATHS = [TOP + ''.join(f'/{name}' for name in names) for depth in (1, 2, 3) for names in itertools.product('abc', repeat=depth)]
@@ -24,6 +24,10 @@ NOISE_BYTES = 60_000  # small enough for the history of watches
 
 def entries(users):
     return ['world:anyone:cdrwa'] if users is None else [f'sasl:{user}:cdrwa' for user in sorted(users)]
+
+
+def admitted(znode):
+    return frozenset(USERS) if znode.users is None else znode.users
 
 
 def znode_of(line):
@@ -219,7 +223,9 @@ class World:
             elif not old and new:
                 assert any(path in chain(lease) for lease in leases)
             if path in changed and new:
-                assert new.value == old.value and all(may_read(user, path, lasts[path]) for user in USERS if may_read(user, path, new))
+                # The value's last list counts only if it admits nobody whom the old list kept out.
+                limit = lasts[path] if admitted(lasts[path]) <= admitted(old) else old
+                assert new.value == old.value and admitted(new) <= admitted(limit)
         self.seen['undone znodes'] += len(changed)
         self.seen['spared leases'] += plan.get('spared', 0)
         self.seen['restored lists'] += len(plan.get('lists', []))
