@@ -99,7 +99,7 @@ def test_a_small_container_serves_long_reads_after_many_changes(container, disk,
 
 
 def test_unread_replies_count_against_the_budget(start):
-    daemon = start('--max-bodies-bytes', 100 * MIB)
+    daemon = start('--max-bodies-bytes', 100 * MIB, '--wait-default', '60s')  # with a sanitizer, ten listings can outlast the default
     api = Client(daemon.port)
     for number in range(4):
         expect(api.put(f'/big/{number}', VALUE, parents=True), 201)

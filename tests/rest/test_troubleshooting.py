@@ -158,7 +158,7 @@ def test_a_disk_is_full(idle, tmp_path):
         site.expect(full, 'curlew put /web/cache/$((++n)) @large; curlew status')
         site.follow('Find what takes the room')
         *repair, check = examples(section(PAGE, 'Delete znodes'), 'bash')
-        execute(site.shell, repair, lambda text: f'{text} </dev/null')
+        execute(site.shell, repair, lambda text: f'{text} --wait 60s </dev/null')  # with a sanitizer, the delete takes seconds
         site.await_well()
         execute(site.shell, [check])
         site.expect([node_has_room, cluster_has_room])

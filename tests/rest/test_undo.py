@@ -321,4 +321,5 @@ def test_long_paths_cannot_fill_the_memory(api):
         ops = [{'op': 'create', 'path': f'{top}/{i}'} for i in range(first, first + 200)]
         expect(api.request('POST', '/v1/multi', json.dumps({'ops': ops}).encode()), 200)
     api.delete(top, recursive=True)
-    assert 'too large' in expect(undo(api, '', 'last'), 422, 'too-many-nodes').json['detail']
+    reply = api.request('POST', '/v1/history?last&inexact', headers={'Prefer': 'wait=60'})  # slow with a sanitizer
+    assert 'too large' in expect(reply, 422, 'too-many-nodes').json['detail']
