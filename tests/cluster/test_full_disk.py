@@ -143,7 +143,6 @@ def test_a_full_cluster_lets_holders_return_and_a_replacement_join(cluster, disk
     """One node is full, and another is lost."""
     for number in 1, 2:
         disks[number].grow(400)
-    cluster[1].switch_format()
     query, key = 'timeout=1m', {'Idempotency-Key': 'holder'}
     holder = overloading.take_lock(cluster[2], 'job', query, key)
     token = holder.token()
@@ -183,8 +182,7 @@ def test_a_node_that_returns_needs_no_room_for_deleted_data(make_cluster, disks)
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', 16 * MIB)
     disks[3].grow(24)
     cluster[3].options = ['--live-dir', str(disks[3].place / 'live')]
-    cluster.start()[1].switch_format()  # old-changes needs the switch, and the switch needs node 3
-    cluster[3].kill()
+    cluster.start()[3].kill()
     for number in range(50):
         assert cluster[1].ask('PUT', f'/v1/znodes/{"rest" if number < 12 else "most"}/{number}?parents', bytes(1_000_000)).status == 201
     for top in 'most', 'rest':

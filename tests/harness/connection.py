@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """An HTTP client that distinguishes three outcomes: the request was not sent, it may have arrived but got no reply,
 or it got a reply."""
+import contextlib
 import http.client
 import json
 import select
@@ -52,6 +53,15 @@ class Connection:
         if self._http is not None:
             self._http.close()
             self._http = None
+
+    def hang_up(self) -> None:
+        """Ends this side, and waits until the node has closed its side. The connection then no longer counts against
+        the node's limits, or in its metrics."""
+        if self._http is not None:
+            with contextlib.suppress(OSError):
+                self._http.sock.shutdown(socket.SHUT_WR)
+                self._http.sock.recv(1)
+        self.close()
 
     @property
     def socket(self):

@@ -13,10 +13,12 @@ import threading
 import time
 import weakref
 
+from harness.connection import Connection, Lost, NotSent
 from harness.pace import patience
 from harness.wait import wait_until
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
+VERSION = re.search(r'AC_INIT\(\[curlew\], \[(.*?)\]', (SOURCE / 'configure.ac').read_text(encoding='utf-8'))[1]
 START_DEADLINE_S = patience(20)
 # The origin and the host name that the shared daemon allows.
 ALLOWED_ORIGIN = 'http://pages.example:8080'
@@ -30,6 +32,7 @@ FAULTS = re.compile(
     r'AddressSanitizer|LeakSanitizer|ThreadSanitizer|UndefinedBehaviorSanitizer|runtime error:|'
     r'[Aa]ssertion|ASSERT|Segmentation fault|level=error|"level":"error"'
 )
+own_program = None  # conftest.py sets it while a test runs, for the nodes that the test makes
 
 
 def binary():
@@ -59,7 +62,7 @@ class Daemon:
         self.host = host  # the address that clients connect to
         self.prefix = list(prefix)
         self.log_file = log_file
-        self.program = None  # None means binary()
+        self.program = own_program  # None means binary()
         self.process = None
         self.port = None
         self.address = None
@@ -153,13 +156,18 @@ class Daemon:
             raise
         return self
 
+    def connection(self, timeout_s=5):
+        return Connection(socket, self.host, self.port, patience(timeout_s))
+
     def is_ready(self):
+        """Leaves no connection behind in the node."""
+        connection = self.connection(2)
         try:
-            with contextlib.closing(http.client.HTTPConnection(self.host, self.port, timeout=5)) as connection:
-                connection.request('GET', '/readyz')
-                return connection.getresponse().status == 200
-        except OSError:
+            return connection.request('GET', '/readyz').status == 200
+        except (NotSent, Lost):
             return False
+        finally:
+            connection.hang_up()
 
     def wait_ready(self, deadline_s=20):
         def ready():

@@ -12,12 +12,10 @@ from harness.client import Client, Wire, expect
 from harness.exposition import gauge
 from harness.pace import patience
 from harness.processes import processor_s
-from harness.wait import wait_until
 
 
 def test_a_silent_connection_is_closed_and_frees_its_slot(start):
     daemon = start('--max-connections', 10, '--idle-timeout', '1s')
-    wait_until(lambda: gauge(daemon.port, 'curlew_connections') == 1)  # the requests to /readyz have left their slots
     began = time.monotonic()
     silent = [Wire(daemon.port) for _ in range(8)]
     assert gauge(daemon.port, 'curlew_connections') > len(silent)
