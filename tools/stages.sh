@@ -2,17 +2,37 @@
 # shellcheck disable=SC2154 # `dev`, which sources this file, has $python
 # Runs the stages of jobs.sh, and counts and reports their results.
 
-passed=0
-failed=0
-skipped=0
-results= # directory with the log of the current stage, and the lines for the summary
-repeat=  # the command that repeats a failure
+results=    # directory with the logs of the stages, their counts, and the lines for the summary
+repeat=     # the command that repeats a failure, without the jobs
+job=        # the job that the current stage belongs to
+console=    # a descriptor of the run's output, for a stage to use
+background= # the process group of the stages in the background
 
 begin_run() {
     results=$(mktemp -d)
-    touch "$results/summary"
-    trap 'rm -rf "$results"' EXIT
+    touch "$results"/{summary,counts,red}
+    # shellcheck disable=SC2034 # jobs.sh uses it
+    exec {console}>&1
+    trap end_run EXIT
     trap 'exit 130' INT # otherwise the run would continue: pytest handles SIGINT and exits as if a test had failed
+}
+
+end_run() {
+    [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
+    rm -rf "$results"
+}
+
+# in_background COMMAND...: runs a command that gets only the processor time that no other process wants.
+in_background() {
+    set -m # a process group of its own, so that end_run can end all its processes
+    { chrt --idle --pid 0 $BASHPID || renice -n 19 $BASHPID >/dev/null; "$@"; } </dev/null &
+    background=$!
+    set +m
+}
+
+await_background() {
+    wait "$background" || record 'the stages in the background' 1 /dev/null
+    background=
 }
 
 # count_of WORDS LOG: adds up the numbers before WORDS in closing lines, such as "3 passed, 1 skipped in 2s".
@@ -23,28 +43,32 @@ count_of() {
 
 # record NAME STATUS LOG: counts the tests in a log. A log without counts is one test.
 record() {
-    local good bad
-    good=$(count_of passed "$3") bad=$(count_of 'failed|error' "$3")
-    skipped=$((skipped + $(count_of skipped "$3")))
+    local good bad=0
+    good=$(count_of passed "$3")
     if [ "$2" -ne 0 ]; then
-        failed=$((failed + (bad > 0 ? bad : 1)))
+        bad=$(count_of 'failed|error' "$3")
+        bad=$((bad > 0 ? bad : 1))
         echo "failed: $1" >>"$results/summary"
+        echo "$job" >>"$results/red"
     elif ! grep -qE '[0-9]+ (passed|skipped|xfailed)' "$3"; then
         good=1
     fi
-    passed=$((passed + good))
+    echo "$good passed, $bad failed, $(count_of skipped "$3") skipped" >>"$results/counts"
     grep -aE '^(FAILED|ERROR|FAIL):? ' "$3" | cut -c1-300 | sed -n '1,10s/^/  /p' >>"$results/summary" || true
 }
+
+has_failed() { [ -s "$results/red" ]; }
 
 clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
 # stage NAME COMMAND...: runs a command, and shows its output only if a test has failed. If COMMAND is a function, it must
-# return the failures of its steps itself, because `set -e` has no effect in it.
+# return the failures of its steps itself, because `set -e` has no effect in it. The processor time leaves out Docker's.
 stage() {
-    local log=$results/stage.log status=0 began=$SECONDS
-    printf '   %s ... ' "$1"
-    ("${@:2}") >"$log" 2>&1 || status=$?
-    echo "$([ $status -eq 0 ] && echo ok || echo FAILED), $(clock $((SECONDS - began)))"
+    local log status=0 TIMEFORMAT='%0R %0U %0S' elapsed user system
+    log=$(mktemp "$results/XXXX.log")
+    { time { ("${@:2}") >"$log" 2>&1 || status=$?; }; } 2>"$log.time"
+    read -r elapsed user system < <(tail -n 1 "$log.time")
+    echo "   ${job:+$job: }$1 ... $([ $status -eq 0 ] && echo ok || echo FAILED), $(clock "$elapsed") (processor $(clock $((user + system))))"
     record "$1" $status "$log"
     if [ $status -ne 0 ]; then
         tail -n 200 "$log"
@@ -55,19 +79,20 @@ stage() {
 
 # Runs a stage, and ends the run if it fails, because the next stages would test an older build.
 build_stage() {
-    local before=$failed
     stage "$@"
-    [ "$failed" -eq "$before" ] || { summary; exit 1; }
+    ! has_failed || { summary; exit 1; }
 }
 
 # Names the failed tests again, because a CI service may show only the end of the output.
 summary() {
+    local skipped
+    skipped=$(count_of skipped "$results/counts")
     echo
     cat "$results/summary"
-    [ "$failed" -eq 0 ] || [ -z "$repeat" ] || echo "To repeat it: $repeat"
+    ! has_failed || [ -z "$repeat" ] || echo "To repeat it: $(sort -u "$results/red" | xargs echo "$repeat")"
     [ "$skipped" -eq 0 ] || echo "skipped: $skipped"
-    echo "$passed passed, $failed failed"
-    [ "$failed" -eq 0 ]
+    echo "$(count_of passed "$results/counts") passed, $(count_of failed "$results/counts") failed"
+    ! has_failed
 }
 
 # make_check BUILD ARGUMENT...: runs automake's tests, and prints the logs of the failed ones. The last line counts each

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures for pages in Chromium and Firefox. The tests of one process share the browsers and the nodes."""
 import itertools
-import pathlib
 
 import pytest
 
@@ -12,28 +11,26 @@ from harness.browsers.installation import Installation
 numbers = itertools.count(1)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
+def pytest_itemcollected(item):
     """Runs the tests of each browser in one process, because starting a browser costs more than most tests."""
-    for item in items:
-        if pathlib.Path(__file__).parent in item.path.parents and 'browser' in item.fixturenames:
-            item.add_marker(pytest.mark.xdist_group(item.callspec.params['browser']))
+    if 'browser' in item.fixturenames:
+        item.add_marker(pytest.mark.xdist_group(item.callspec.params['browser']))
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def authority(tmp_path_factory):
     directory = tmp_path_factory.mktemp('tls') / 'authority'
     certificates.make_authority(directory)
     return directory
 
 
-@pytest.fixture(scope='session', name='chromium')
+@pytest.fixture(scope='package', name='chromium')
 def running_chromium(authority, tmp_path_factory):
     with chromium.driven(tmp_path_factory.mktemp('chromium') / 'profile', chromium.ONLY_LOOPBACK, authority=authority / 'authority.pem') as driven:
         yield driven
 
 
-@pytest.fixture(scope='session', name='firefox')
+@pytest.fixture(scope='package', name='firefox')
 def running_firefox(authority, tmp_path_factory):
     with firefox.driven(tmp_path_factory.mktemp('firefox') / 'profile', authority=authority / 'authority.pem') as driven:
         yield driven
@@ -44,7 +41,7 @@ def browser(request):
     return request.getfixturevalue(request.param)
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def installation(authority, tmp_path_factory):
     with Installation(tmp_path_factory.mktemp('nodes'), authority) as installed:
         yield installed

@@ -19,6 +19,7 @@ from .driver import Failure
 from .entries import NEVER_S, entries
 from .network import page, problem, shut, spawn
 
+pytestmark = pytest.mark.real_time
 Reply = collections.namedtuple('Reply', 'status headers body')
 PATIENCE_S = 10 / 6  # then a client gives up its first attempt, whose outcome is unknown
 

@@ -11,6 +11,7 @@ from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, outlast
 from .network import locking, read
 
+pytestmark = pytest.mark.real_time
 NAMES = ['a b', 'a+b', '100%', '%2F', '%2e%2e', 'a?b=c&d', 'a#b', 'a;b,c', 'a\\b', '"\'<>', '...', '.a', 'é', 'e\u0301', '日本語', '__proto__']
 VALUES = [b'', b'\0', bytes(range(256)), b'\xff\xfe', '\ufeffé 日本語 🐦\r\n\n\u2028'.encode(), b'null', b'\x80' * 1000000]
 

@@ -13,6 +13,7 @@ from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, Holder, entries, in_all_ways, outlast, queue_up, with_command
 from .network import holding, watching
 
+pytestmark = pytest.mark.real_time
 ELECTION_LEASE_S = leisure(6)  # a timeout that leaves time for the election of a leader
 
 

@@ -9,6 +9,8 @@ from harness.client import Client, expect
 from harness.loopback import loopback_address
 from .entries import LEASE_S, NEVER_S, Holder, outlast, queue_up, with_command
 
+pytestmark = pytest.mark.real_time
+
 
 @pytest.fixture
 def node(start, tmp_path):

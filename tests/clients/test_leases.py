@@ -3,11 +3,15 @@
 import math
 import time
 
+import pytest
+
 from harness.client import expect
 from harness.pace import leisure
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, Holder, deadline, entries, in_all_ways, last_renewal, outlast, queue_up, with_command
 from .network import holding, locking, page, problem, renewal, write
+
+pytestmark = pytest.mark.real_time
 
 
 @with_command

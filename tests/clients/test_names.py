@@ -11,6 +11,7 @@ from .driver import HERE, LANGUAGES
 from .entries import NEVER_S
 from .network import Network, holding, write
 
+pytestmark = pytest.mark.real_time
 NAMES = ['a.invalid', 'b.invalid', 'c.invalid']
 
 

@@ -31,6 +31,8 @@ from harness.wait import wait_until
 from .entries import NEVER_S, entries
 from .network import anything, problem, renewal, watching
 
+pytestmark = pytest.mark.real_time
+
 
 @pytest.fixture
 def client(network):

@@ -8,6 +8,7 @@ from harness.client import expect
 from harness.pace import leisure
 from .network import Network, anything, page, problem, read, write
 
+pytestmark = pytest.mark.real_time
 SHORT_S = leisure(1.5)  # the timeout of a call that must run out of time
 
 

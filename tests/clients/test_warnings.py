@@ -2,10 +2,14 @@
 """A client logs trouble once, with the path and the reason."""
 import re
 
+import pytest
+
 from harness.client import expect
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, Holder, entries, outlast
 from .network import holding, problem, renewal
+
+pytestmark = pytest.mark.real_time
 
 
 def warning(client, text):

@@ -3,11 +3,14 @@
 import contextlib
 import json
 
+import pytest
+
 from harness.client import expect
 from harness.wait import wait_until
 from .driver import texts
 from .network import page, watching
 
+pytestmark = pytest.mark.real_time
 FIRST_BOOKMARK = rb'bookmark.*?\}\n+'
 
 

@@ -13,11 +13,6 @@ from harness.needs import need
 USUAL_SEED = 2008  # gives test_mix.py most kinds of faults
 
 
-def pytest_collection_modifyitems(items):
-    """Starts the slowest tests first, so that they do not run alone at the end."""
-    items.sort(key=lambda item: (item.path.name != 'test_mix.py', item.path.name not in ('test_lock_command.py', 'test_watchers.py', 'test_voter_changes.py')))
-
-
 @pytest.fixture
 def seed():
     """The seed for all random choices of a test. It is printed, so pytest shows it when the test fails."""

@@ -13,14 +13,20 @@ HOST = 'console.example'  # over plain HTTP this is not a secure context, as in 
 numbers = itertools.count(1)
 
 
-@pytest.fixture(scope='session')
+def pytest_itemcollected(item):
+    """Runs the tests in one process, so that they share one browser."""
+    if 'browser' in item.fixturenames:
+        item.add_marker(pytest.mark.xdist_group('console'))
+
+
+@pytest.fixture(scope='package')
 def nodes(tmp_path_factory):
     """Three nodes that all tests share. A test that stops one must start it again."""
     with proxies.cluster(tmp_path_factory.mktemp('nodes'), '--allowed-host', HOST) as cluster:
         yield list(cluster)
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def browser(nodes, tmp_path_factory):
     rules = f'--host-resolver-rules=MAP {HOST} {nodes[0].host}, MAP evil.example 127.0.0.1'
     with chromium.driven(tmp_path_factory.mktemp('browser') / 'profile', rules) as driven:

@@ -17,7 +17,7 @@ def kept(api, top):
     expect(api.request('DELETE', '/v1/history' + top), 204)
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def maria(nodes):
     """The request headers of a user named maria."""
     token = subprocess.run([binary(), 'token', '--data-dir', str(nodes[1].directory)], env=environment(),

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures of the container tests. Everything that they create has unique names and addresses. It is removed
 afterwards, except for images that the next run can use."""
-import pathlib
 import uuid
 
 import pytest
@@ -12,19 +11,15 @@ from harness.wait import wait_until
 from .lib import engine
 from .lib.project import Project
 
-HERE = pathlib.Path(__file__).parent
 built = []
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
+def pytest_itemcollected(item):
     """Runs all these tests in one process, so that they share one image."""
-    for item in items:
-        if HERE in item.path.parents:
-            item.add_marker(pytest.mark.xdist_group('containers'))
+    item.add_marker(pytest.mark.xdist_group('containers'))
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def image():
     """The image of this checkout."""
     need('docker')
@@ -34,7 +29,7 @@ def image():
     made.remove_outdated()
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def packages():
     """The Debian packages of the client and the server."""
     need('docker')
@@ -42,12 +37,19 @@ def packages():
     return [package for name in ('curlew', 'curlewd') for package in (engine.SOURCE / 'build/packages').glob(f'{name}_*.deb')]
 
 
+def pytest_runtest_teardown(item):
+    """Only a test's report travels from a worker to the process that prints the summary."""
+    while built:
+        item.user_properties.append(('image', str(built.pop())))
+
+
 def pytest_terminal_summary(terminalreporter):
-    for made in built:
-        terminalreporter.write_line(str(made))
+    for report in terminalreporter.stats.get('', ()):
+        if line := dict(getattr(report, 'user_properties', ())).get('image'):
+            terminalreporter.write_line(line)
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='package')
 def running(image):
     made = Project(image)
     yield made

@@ -28,7 +28,7 @@ LONG_NAME = '/' + 'n' * 9000  # longer than Curlew's limit for paths
 ASK = "exec 3<>/dev/tcp/127.0.0.1/2181; printf srvr >&3; timeout 2 cat <&3"
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='module')
 def zookeeper_image():
     need('docker')
     name = f'curlew-test-zookeeper:{engine.TAG}'
@@ -36,7 +36,7 @@ def zookeeper_image():
     return name
 
 
-@pytest.fixture(scope='session')
+@pytest.fixture(scope='module')
 def newer_kazoo(tmp_path_factory):
     """A directory for PYTHONPATH with the kazoo of Debian 13."""
     scratch = tmp_path_factory.mktemp('kazoo')

@@ -382,6 +382,7 @@ def test_directory_of_a_single_node_is_restored_even_without_its_identity(tmp_pa
     assert [expect(copy.get(name), 200).json['data'] for name in names] == names
 
 
+@pytest.mark.on_disk
 def test_directory_on_another_file_system_can_be_restored(tmp_path, start):
     if not os.access('/dev/shm', os.W_OK) or os.stat('/dev/shm').st_dev == os.stat(tmp_path).st_dev:
         pytest.skip('there is only one file system here')

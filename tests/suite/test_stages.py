@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """How `./dev ci` chooses its tests and counts their results."""
+import os
 import pathlib
 import re
 import subprocess
 
 import pytest
+
+from harness.wait import wait_until
 
 SOURCE = pathlib.Path(__file__).parents[2]
 ONCE = '''
@@ -16,7 +19,10 @@ def test_it():
         assert False, 'the first time'
 '''
 # `./dev ci` then prints the commands of its stages, and runs none.
-DRY = 'prepare_machine() { :; }; clock() { :; }; stage() { echo "${CURLEW_SEED:-}" "${@:2}"; }'
+DRY = '''prepare_machine() { :; }; clock() { :; }; in_background() { "$@"; }; await_background() { :; }
+    stage() { echo "stage ${CURLEW_SEED:-}" "${@:2}"; }'''
+# Real lanes, with jobs that the test defines. The background keeps its priority, or it would starve beside other tests.
+NO_BUILDS = 'prepare_machine() { :; }; build_gcc() { :; }; build_asan() { :; }; chrt() { priority=$1; }'
 
 
 def jobs(script, cwd):
@@ -25,10 +31,17 @@ def jobs(script, cwd):
                           cwd=SOURCE, capture_output=True, text=True, check=False, env={'PATH': '/usr/sbin:/usr/bin', 'TMPDIR': str(cwd)})
 
 
-def test_a_cluster_test_that_fails_once_fails_the_run(tmp_path):
-    (tmp_path / 'test_sample.py').write_text(ONCE, encoding='utf-8')
-    done = jobs('stage sample cluster_tests -n 0 test_sample.py; summary', tmp_path)
-    assert done.returncode != 0 and re.search(r'\nfailed: sample\n  FAILED test_sample.py::test_it.*\n0 passed, 1 failed\n$', done.stdout)
+def test_a_test_that_fails_once_fails_the_run_and_names_its_job(tmp_path):
+    (tmp_path / 'conftest.py').write_text((SOURCE / 'tests/conftest.py').read_text(encoding='utf-8'), encoding='utf-8')
+    (tmp_path / 'build-asan').mkdir()
+    (tmp_path / 'build-asan/curlewd').touch()
+    for folder, code in ('good', 'def test_it(): pass'), ('lucky', ONCE):
+        (tmp_path / folder).mkdir()
+        (tmp_path / folder / f'test_{folder}.py').write_text(code, encoding='utf-8')
+    done = jobs(f'''{NO_BUILDS}; export PYTHONPATH={SOURCE}/tests TESTS_SLOWNESS=1
+        job_a() {{ queued good -n2; }}; job_b() {{ queued lucky; }}; run_ci a b''', tmp_path)
+    assert done.returncode == 1 and 'failing: lucky/test_lucky.py::test_it\n   the queue ... FAILED' in done.stdout, done.stdout
+    assert re.search(r'\nfailed: the queue\n  FAILED lucky/test_lucky.py::test_it.*\nTo repeat it: ./dev ci b\n3 passed, 1 failed\n$', done.stdout, re.S)
 
 
 def test_a_simulated_cluster_that_stalls_fails_the_run(tmp_path):
@@ -40,14 +53,51 @@ def test_a_simulated_cluster_that_stalls_fails_the_run(tmp_path):
     assert done.returncode != 0 and re.search(r'\n  FAIL --seed 7 --mode power --count \d+\n0 passed, 1 failed\n$', done.stdout)
 
 
-@pytest.mark.parametrize('stage', ['stage', 'build_stage'])
+@pytest.mark.parametrize('lane', ['prepare', 'background', 'again', 'alone'])
 @pytest.mark.parametrize('option, repeat', [('', r'\./dev ci b'), ('--long', r'CURLEW_SEED=\1 \./dev ci --long b')])
-def test_the_first_red_job_ends_the_run_and_says_how_to_repeat_it(tmp_path, stage, option, repeat):
-    done = jobs(f"""prepare_machine() {{ :; }}; build_gcc() {{ :; }}; usual_jobs=(a b c)
-        job_a() {{ stage one true; }}; job_b() {{ echo "seed ${{CURLEW_SEED:-}}."; {stage} two exit 69; }}; job_c() {{ touch reached; }}
+def test_the_first_red_stage_ends_the_run_and_says_how_to_repeat_it(tmp_path, lane, option, repeat):
+    done = jobs(f"""{NO_BUILDS}; usual_jobs=(a b c); long_jobs=(); red() {{ echo "seed ${{CURLEW_SEED:-}}."; exit 69; }}
+        job_a() {{ prepare one true; }}; job_b() {{ {lane} two red; }}; job_c() {{ {lane} three touch reached; alone four touch reached; }}
         run_ci {option}""", tmp_path)
     assert done.returncode == 1 and not (tmp_path / 'reached').exists()
     assert re.search(rf'seed (\d*)\..*\nTo repeat it: {repeat}\n2 passed, 1 failed\n$', done.stdout, re.S), done.stdout
+
+
+def test_the_background_runs_beside_the_queue_and_ends_before_the_last_lane(tmp_path):
+    """The two stages meet at a pipe, so neither can end before the other has begun."""
+    os.mkfifo(tmp_path / 'pipe')
+    done = jobs(f"""{NO_BUILDS}; run_queue() {{ echo "$@" >>order; timeout 600 cat pipe; }}
+        job_a() {{ alone last sh -c 'echo last >>order'; queued one; prepare first sh -c 'echo first >>order'; }}
+        job_b() {{ prepare first false; queued two; background beside timeout 600 sh -c "echo >pipe; sleep 0.2; echo beside ${{priority:-}} >>order"; }}
+        run_ci a b""", tmp_path)
+    assert done.returncode == 0 and done.stdout.endswith('\n6 passed, 0 failed\n'), done.stdout
+    assert (tmp_path / 'order').read_text().splitlines() == ['first', 'one two', 'beside --idle', 'last']
+
+
+def test_the_background_ends_with_an_interrupted_run(tmp_path):
+    os.mkfifo(tmp_path / 'pipe')
+    done = jobs(f"""{NO_BUILDS}; run_queue() {{ cat pipe >pid; kill -INT $$; }}
+        job_a() {{ queued one; background beside sh -c 'echo $$ >pipe; exec sleep 600'; }}; run_ci a""", tmp_path)
+    assert done.returncode == 130
+    program = pathlib.Path('/proc', (tmp_path / 'pid').read_text().strip(), 'exe')
+    wait_until(lambda: not program.exists(), what='the end of the stage')
+
+
+CHECK = f'{NO_BUILDS}; require_git() {{ :; }}; require_ci_packages() {{ :; }}; measure_machine() {{ :; }}; count_choice() {{ echo 2; }}'
+
+
+@pytest.mark.parametrize('failing, rounds, status', [(0, 3, 0), (2, 2, 1)])
+def test_check_repeats_tests_beside_busy_cores_until_they_fail(tmp_path, failing, rounds, status):
+    done = jobs(f"""{CHECK}; run_queue() {{ echo "$(jobs -pr | wc -l) $*" >>rounds; [ "$(wc -l <rounds)" -ne {failing} ]; }}
+        run_check tests/a.py --repeat 3 -k 'b or c'""", tmp_path)
+    assert done.returncode == status, done.stderr
+    assert (tmp_path / 'rounds').read_text().splitlines() == [f'{2 * len(os.sched_getaffinity(0))} -n 2 tests/a.py -k b or c --every-node'] * rounds
+
+
+@pytest.mark.parametrize('words', ['--repeat', 'tests/a.py --repeat', '--repeat 3', '--repeat tests/a.py', '--repeat 0 tests/a.py', '--repeat= tests/a.py'])
+def test_check_refuses_a_repeat_without_a_number_or_tests(tmp_path, words):
+    done = jobs(f'{CHECK}; run_check {words}', tmp_path)
+    assert done.returncode == 64 and '--repeat needs a number' in done.stderr
 
 
 @pytest.fixture
@@ -71,7 +121,8 @@ def test_every_commit_gets_the_same_tests_and_only_a_long_run_gets_new_seeds(pla
 @pytest.mark.parametrize('option', ['', '--long'])
 def test_every_file_of_tests_belongs_to_a_job(plan, option):
     """The stages that only repeat tests, or run those with the mark `optimised`, do not count."""
-    stages = [set(line.split()) for line in plan(option).splitlines() if not re.search('build-tsan|--over-http2|build optimised', line)]
+    stages = [set(line.split()) for line in plan(option).splitlines()
+              if line.startswith('stage') and not re.search('build-tsan|--over-http2|build optimised', line)]
     files = [file.relative_to(SOURCE) for file in SOURCE.glob('tests/**/test_*.py')]
     assert files
     for file in files:

@@ -30,7 +30,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SUITES = ('rest', 'cli', 'zookeeper')
 # Every test that starts a program of Curlew uses one of these, depending on the release.
 PROGRAM = {('rest/daemon.py', 'binary'), ('harness/node.py', 'binary')}
-JOB_MARK = re.compile(r'pytest\.mark\.(http1|long|optimised|real_time|takes_turns|skipif)\b|needs')  # of all releases
+JOB_MARK = re.compile(r'pytest\.mark\.(http1|long|on_disk|optimised|real_time|takes_turns|skipif)\b|needs')  # of all releases
 SKIP = re.compile(r'(if .*:\n *)?(pytest\.skip|need|need_prefix)\(.*\)')
 
 

@@ -17,6 +17,7 @@ from harness.pace import patience
 from harness.zookeeper.zk_files import Server
 from .adopt_checks import adopt, contents, running
 
+pytestmark = pytest.mark.on_disk  # a machine's files must be in /tmp
 USER, DAEMON_GROUP = 61999, 1
 DROP_IN = 'etc/systemd/system/{}.service.d/curlew-take-over.conf'
 CONDITION = 'ConditionPathExists=!/var/lib/private/curlew/zookeeper-replaced\n'
