@@ -10,7 +10,7 @@ import pytest
 
 from harness.client import Client, Wire, expect
 from harness.exposition import gauge
-from harness.pace import patience
+from harness.pace import leisure, patience
 from harness.processes import processor_s
 
 
@@ -45,7 +45,7 @@ def test_silent_connections_use_no_cpu_and_do_not_delay_shutdown(start):
 
 
 def test_data_that_arrives_while_a_node_is_stopped_does_not_time_out(start):
-    daemon = start('--request-timeout', '1s')
+    daemon = start('--request-timeout', f'{leisure(1000):.0f}ms')
     head = b'PUT /v1/znodes/late HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\nx'
     wires = [Wire(daemon.port, head) for _ in range(300)]
     expect(Client(daemon.port).get('/'), 200)
@@ -53,7 +53,7 @@ def test_data_that_arrives_while_a_node_is_stopped_does_not_time_out(start):
     try:
         for wire in wires:
             wire.send(b'x')
-        time.sleep(1.5)
+        time.sleep(leisure(1) + 0.5)
     finally:
         daemon.process.send_signal(signal.SIGCONT)
     assert {wire.response('PUT').status for wire in wires} <= {200, 201}
