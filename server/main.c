@@ -22,6 +22,7 @@
 #include "server/node/node.h"
 #include "server/config/options.h"
 #include "server/config/risks.h"
+#include "server/takeover/origin.h"
 #include "server/tools/task.h"
 
 enum { EXIT_CANNOT_START = 78 };
@@ -118,7 +119,7 @@ static int run(struct options *options)
     if (error == ERROR_OK)
         error = limits_fit(options, &failure);
     if (error == ERROR_OK)
-        error = node_start(options, &signals.node, &port_taken, &failure);
+        error = node_start(options, &takeover_origin, &signals.node, &port_taken, &failure);
     if (error != ERROR_OK) {
         char quoted[LOG_QUOTED_MAX];
         const char *action =

@@ -32,7 +32,7 @@ enum job { JOB_NONE, JOB_PREPARE, JOB_RANK, JOB_ADOPT };
 
 struct armed {
     const struct armed_settings *settings;
-    struct armed_result *result;
+    struct takeover_result *result;
     uv_loop_t uv;
     uv_timer_t timer;
     struct peers *peers; // NULL: ZooKeeper runs standalone
@@ -501,7 +501,7 @@ static enum error run_loop(struct armed *armed, struct failure *failure)
     return error;
 }
 
-enum error armed_run(const struct armed_settings *settings, struct armed_result *result,
+enum error armed_run(const struct armed_settings *settings, struct takeover_result *result,
                      struct failure *failure)
 {
     struct armed *armed = memory_zalloc(sizeof *armed);

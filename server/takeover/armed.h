@@ -4,9 +4,9 @@
 // The process may be ended at any time.
 #pragma once
 
-#include "edge/door/listener.h"
 #include "server/config/options.h"
 #include "server/members/network.h"
+#include "server/node/origin.h"
 #include "server/takeover/order.h"
 
 struct armed_settings {
@@ -16,16 +16,10 @@ struct armed_settings {
     struct network_settings network;
 };
 
-struct armed_result {
-    bool adopted;           // this node has made the cluster
-    struct listener client; // the client port, if this node holds it; the caller owns it
-    struct listener secure; // the same for --tls-listen
-};
-
 // Reads the order. Errors: MISSING if there is none, or if the directory has got a cluster since,
 // from the takeover, `adopt` or `restore`; those of order_read.
 enum error armed_find_order(const struct options *options, struct order *order,
                             struct failure *failure);
 // Errors: those of peers_open, of order_status_open and of the data directory, with a message.
-enum error armed_run(const struct armed_settings *settings, struct armed_result *result,
+enum error armed_run(const struct armed_settings *settings, struct takeover_result *result,
                      struct failure *failure);
