@@ -10,7 +10,7 @@ from harness import released
 from harness.examples import PAGES, page
 from harness.node import SOURCE
 
-SHIPPED = ('base', 'paxos', 'storage', 'edge', 'api', 'zookeeper', 'server', 'cli', 'console', 'clients', 'docker', 'openapi', 'configure.ac')
+SHIPPED = ('base', 'paxos', 'storage', 'edge', 'api', 'zookeeper', 'server', 'admin', 'cli', 'console', 'clients', 'docker', 'openapi', 'configure.ac')
 PAGE = r'(?P<page>docs/[\w/-]+\.md)'
 
 
