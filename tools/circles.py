@@ -17,19 +17,27 @@ def source_of(built):
     return re.sub(r'([^/]*-)?([^/-]*)\.o$', r'\2.c', built)
 
 
-def calls_in(build, layer):
-    """Maps each file of a layer to the files of that layer whose symbols it uses. tidy.sh checks the order of the
-    layers."""
-    defined, used = {}, collections.defaultdict(set)
-    objects = [str(built.relative_to(build)) for built in (build / layer).rglob('*.o')]
+def layer_of(path):
+    return path.partition('/')[0]
+
+
+def calls_in(build, layers):
+    """Maps each file to the files whose symbols it uses. If several layers define a name, the file's own layer counts,
+    and otherwise the lowest."""
+    defined, used = collections.defaultdict(dict), collections.defaultdict(set)
+    objects = [str(built.relative_to(build)) for layer in layers for built in (build / layer).rglob('*.o')]
     symbols = subprocess.run(['nm', '-gPA', *objects], cwd=build, capture_output=True, text=True, check=True).stdout
     files = {f'{built}:': source_of(built) for built in objects if (SOURCE / source_of(built)).exists()}
     for built, name, kind, *_ in map(str.split, symbols.splitlines()):
         if built in files and kind == 'U':
             used[files[built]].add(name)
         elif built in files:
-            defined[name] = files[built]
-    return {file: {defined[name] for name in names if name in defined} for file, names in used.items()}
+            defined[name][layer_of(built)] = files[built]
+
+    def definition(name, file):
+        return defined[name].get(layer_of(file)) or defined[name][min(defined[name], key=layers.index)]
+
+    return {file: {definition(name, file) for name in names if name in defined} for file, names in used.items()}
 
 
 def reached_from(file, calls):
@@ -58,7 +66,7 @@ def main(build):
     rows = re.findall(r'^\| `([a-z/]+)` \| (.*?) \|', document.partition('## Circles')[2].partition('\n## ')[0], re.MULTILINE)
     listed = {frozenset(folder + name for name in re.findall(r'`(.*?)`', names)) for folder, names in rows}
     folders = re.findall(r'^\| `([a-z/]+)` \|', document.partition('## Circles')[0], re.MULTILINE)
-    calls = {file: called for layer in layers for file, called in calls_in(build, layer).items()}
+    calls = calls_in(build, layers)
     found, upward = circles_in(calls), upward_calls(calls, folders)
     for fault in upward:
         print(fault)
