@@ -3,6 +3,7 @@
 import http.client
 import os
 import re
+import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -10,7 +11,9 @@ import pytest
 from harness import contract
 from harness.client import Client, Wire, expect
 from harness.exposition import POLLS, families, gauge, value
+from harness.faults.unreadable import preloading
 from harness.loopback import loopback_address
+from harness.needs import needs
 from harness.node import Daemon
 from harness.pace import patience
 from harness.streams import Stream
@@ -143,3 +146,89 @@ def test_a_node_reports_that_it_reads_its_journal(spawn, start):
     node.terminate()
     obstacle.unlink()
     daemon.start()
+
+
+# ---- Signals at the end of startup ---------------------------------------------------------------
+
+# A thread that formats a log line waits while the directory $HOLDS has a file named like the message. The compiler's
+# options decide which of these functions the node calls; the sanitizers pass them all on to vsnprintf.
+HOLDING = r"""
+#define _GNU_SOURCE
+#undef _FORTIFY_SOURCE
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static void hold(const char *line)
+{
+    char message[100];
+
+    if (sscanf(line, "ts=%*s level=%*s msg=\"%99[^\"]", message) != 1)
+        return;
+    int holds = open(getenv("HOLDS"), O_DIRECTORY | O_CLOEXEC);
+    if (faccessat(holds, message, F_OK, 0) == 0)
+        dprintf(STDERR_FILENO, "held at: %s\n", message);
+    while (faccessat(holds, message, F_OK, 0) == 0)
+        usleep(1000);
+    close(holds);
+}
+
+int vsnprintf(char *into, size_t size, const char *format, va_list arguments)
+{
+    __typeof__(vsnprintf) *real = dlsym(RTLD_NEXT, "vsnprintf");
+    int length = real(into, size, format, arguments);
+
+    if (size > 0)
+        hold(into);
+    return length;
+}
+
+#define PASS_ON { va_list list; va_start(list, format); int length = vsnprintf(into, size, format, list); va_end(list); return length; }
+int snprintf(char *into, size_t size, const char *format, ...) PASS_ON
+int __snprintf_chk(char *into, size_t size, int flag, size_t room, const char *format, ...) PASS_ON
+"""
+
+
+@pytest.fixture
+def held(tmp_path):
+    """Returns a node that is not started yet, and the directory whose files hold its threads."""
+    holds = tmp_path / 'holds'
+    holds.mkdir()
+    node = Daemon(tmp_path / 'data', environ={**preloading(tmp_path, HOLDING), 'HOLDS': str(holds)})
+    yield node, holds
+    node.kill()
+
+
+@needs('cc')
+def test_a_signal_at_the_instant_of_readiness_stops_the_node_in_order(held):
+    node, holds = held
+    (holds / 'listening').touch()
+    node.port = int(node.spawn().wait_line(OPEN).group(1))
+    assert node.wait_line('held at: listening')
+    node.wait_ready()
+    expect(Client(node.port).put('/a', 'x'), 201)
+    node.send(signal.SIGTERM)
+    assert node.wait_line('msg="(stop.*?)"').group(1) == 'stopping'
+    (holds / 'listening').unlink()
+    assert node.finish() == 0 and 'msg="stopped"' in node.log()
+    node.check_log()
+
+
+@needs('cc')
+def test_a_node_does_not_become_ready_after_a_signal_has_aborted_its_start(held):
+    node, holds = held
+    aborted = 'stopped before it was ready'
+    for message in ('starting', aborted):
+        (holds / message).touch()
+    assert node.spawn().wait_line('held at: starting')
+    node.send(signal.SIGTERM)
+    assert node.wait_line(f'held at: {aborted}')
+    (holds / 'starting').unlink()
+    node.port = int(node.wait_line(OPEN).group(1))
+    expect(Client(node.port).put('/a', 'x', headers={'Prefer': 'wait=1'}), 503, 'starting')
+    (holds / aborted).unlink()
+    assert node.finish() == 0 and 'msg="listening"' not in node.log()
+    node.check_log()
