@@ -6,12 +6,21 @@ import fcntl
 import os
 import pathlib
 import platform
+import re
 import shutil
 import subprocess
 import tempfile
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-RELEASES = sorted(file.parent for file in SOURCE.glob('tests/upgrades/*/commit.txt'))
+
+
+def numbers_of(release):
+    """Returns the format and the version in the name of a release's directory. They sort the releases by age."""
+    return [int(number) for number in re.findall(r'\d+', release.name)]
+
+
+RELEASES = sorted((file.parent for file in SOURCE.glob('tests/upgrades/*/commit.txt')), key=numbers_of)
+NEWEST = RELEASES[-1]  # the release before this source, because a release is recorded after its last commit
 
 
 def commit_of(release):

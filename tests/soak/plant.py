@@ -96,7 +96,7 @@ class Plant(Cluster):
 
     @classmethod
     def build(cls, directory, chance, stack):
-        """Starts the newest release before this one. `stack` removes everything."""
+        """Starts the newest release. `stack` removes everything."""
         own_names(directory)
         network = Network(3)
         stack.enter_context(network.switch.entered())
@@ -129,7 +129,7 @@ class Plant(Cluster):
         for node in self:
             self.renew_certificates(node)
             self.restore_link(node)
-            node.prefix, node.program = limits[node.number], released.programs(previous_release()) / 'curlewd'
+            node.prefix, node.program = limits[node.number], released.programs(released.NEWEST) / 'curlewd'
             node.options = ['--peer-authority', self.directory / 'peers/authority.pem']
             for option, purpose in (('tls', 'clients'), ('peer', 'peers')):
                 files = self.directory / purpose / f'node{node.number}'
@@ -219,16 +219,6 @@ class Plant(Cluster):
         node.program = binary()
         node.options += ['--create-cluster', 'never']
         self.start(node.number)
-
-
-def previous_release():
-    """Returns the newest release whose version is not that of this source."""
-    def version(text):
-        return next(line for line in text.splitlines() if line.startswith('AC_INIT'))
-
-    own = version((released.SOURCE / 'configure.ac').read_text())
-    return [release for release in released.RELEASES if own != version(subprocess.check_output(
-        ['git', '-C', released.SOURCE, 'show', f'{released.commit_of(release)}:configure.ac'], text=True))][-1]
 
 
 def own_names(directory):

@@ -18,7 +18,7 @@ def old() -> pathlib.Path:
     return released.programs(pathlib.Path(__file__).with_name('18')) / 'curlewd'
 
 
-def previous() -> pathlib.Path:
+def of_format_19() -> pathlib.Path:
     """Returns the curlewd of 0.3.0, which knows format 19."""
     return released.programs(pathlib.Path(__file__).with_name('19')) / 'curlewd'
 

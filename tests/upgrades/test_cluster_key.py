@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of the last release with its own certificates moves to --cluster-key, one node at a time."""
+"""A cluster of 0.4.0, the last release without cluster keys, moves from its own certificates to --cluster-key, one node
+at a time."""
 import contextlib
 import pathlib
 

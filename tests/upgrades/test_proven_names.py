@@ -18,7 +18,7 @@ USER = b'{"grants":{"/":"read"},"logins":["sasl:super"]}'
 
 
 def test_no_command_has_proven_names_or_logins_before_the_switch(tmp_path):
-    old = mixed.previous().parent
+    old = mixed.of_format_19().parent
     cluster = mixed.make(tmp_path, [mixed.new(), mixed.new(), old / 'curlewd'])
     first, last = cluster[1], cluster[3]
     with Site(tmp_path / 'site', first.address) as site:

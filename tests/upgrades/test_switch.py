@@ -16,7 +16,7 @@ from harness.connection import znode
 from harness.node import environment
 from harness.pace import patience
 from . import mixed
-from .mixed import REFUSALS, ask_to_switch, new, old, previous, restart, variant, wait_logged, wait_upgrade
+from .mixed import REFUSALS, ask_to_switch, new, of_format_19, old, restart, variant, wait_logged, wait_upgrade
 
 LARGE = b'x' * 900_000
 HOLD = {'CURLEW_WAY_BACK': '0s'}  # the old release ignores the variable
@@ -92,8 +92,8 @@ def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     assert wait_upgrade(cluster[3], 'held', 'a node can go back to 0.2.0')['format'] == 18
 
 
-def test_curlew_says_that_the_nodes_of_the_previous_release_need_an_upgrade(start, tmp_path):
-    cluster = start(previous(), environ={}, write=False)
+def test_curlew_says_that_the_nodes_of_format_19_need_an_upgrade(start, tmp_path):
+    cluster = start(of_format_19(), environ={}, write=False)
     wait_upgrade(cluster[1], 'finished', 'format 19')
     curlew = Curlew(mixed.url(cluster[1]), home=tmp_path)
     for words, status in ([], 0), (['--yes', '20'], 64):
@@ -382,7 +382,7 @@ def test_a_preview_format_becomes_active_only_on_request(start, tmp_path):
 @pytest.mark.parametrize('number', [2, 1])
 def test_a_new_cluster_with_a_node_of_format_19_uses_that_format_until_the_switch(start, number):
     """Node 1 creates the cluster, and is its first leader."""
-    cluster = start(*(previous() if each == number else new() for each in (1, 2, 3)), environ={}, write=False)
+    cluster = start(*(of_format_19() if each == number else new() for each in (1, 2, 3)), environ={}, write=False)
     older = cluster[number]
     wait_upgrade(older, 'finished', 'uses format 19')
     words = f'node {number} runs 0.3.0, which does not know format 20'
