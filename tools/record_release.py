@@ -5,8 +5,8 @@ on the day of the release. Never change the records later: every later program m
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
   rule. The log begins with format 18 and contains each switch. It comes from random requests, from new_rules.py, from
   the release's own tests of rules, locks, users and quotas, and from a second node that joined and left.
-- slots.txt: the output of replay.c for that directory.
-- numbers.tar.xz and numbers.txt: the same for a cluster whose members pass the highest number.
+- slots.txt.xz: the output of replay.c for that directory.
+- numbers.tar.xz and numbers.txt.xz: the same for a cluster whose members pass the highest number.
 - limits.txt: the output of limits.c.
 - requests.json: requests with an Idempotency-Key, a session or a token, and the replies to them.
 - replies.json: the statuses, header names and JSON members in the replies of a new node; see replies.py.
@@ -257,7 +257,7 @@ def write_log(replay, directory, packed, slots):
     assert not (directory / 'checkpoint').exists(), 'a start from a checkpoint executes no rule'
     write_packed(packed, printed('tar', 'c', '-C', directory, 'identity', 'identity.copy', 'journal'))
     with tempfile.TemporaryDirectory() as scratch:
-        slots.write_bytes(printed(replay, directory, scratch))
+        write_packed(slots, printed(replay, directory, scratch))
 
 
 def write_copies(curlewd, node, target):
@@ -279,7 +279,7 @@ def main(commit, name):
     (target / 'limits.txt').write_bytes(printed(tools / 'limits'))
     with tempfile.TemporaryDirectory() as scratch:
         scratch = pathlib.Path(scratch)
-        write_log(tools / 'replay', pass_the_highest_number(tools / 'variant', scratch), target / 'numbers.tar.xz', target / 'numbers.txt')
+        write_log(tools / 'replay', pass_the_highest_number(tools / 'variant', scratch), target / 'numbers.tar.xz', target / 'numbers.txt.xz')
         with Site(scratch / 'site') as site:
             walk_the_formats(tools / 'variant', scratch / 'data', site)
         run_rules(tree, tools / 'variant', scratch / 'data')
@@ -290,7 +290,7 @@ def main(commit, name):
         write_json(target / 'requests.json', make_requests(node))
         new_rules.leave_rows(Client(node.port), Client(node.port, token=root_token(node)))
         node.stop()
-        write_log(tools / 'replay', scratch / 'data', target / 'data.tar.xz', target / 'slots.txt')
+        write_log(tools / 'replay', scratch / 'data', target / 'data.tar.xz', target / 'slots.txt.xz')
         write_copies(tree / 'curlewd', node, target)
         node = Daemon(scratch / 'new', '--access', 'open').start()
         write_json(target / 'replies.json', replies.ask(node))

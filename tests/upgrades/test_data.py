@@ -14,7 +14,7 @@ from harness.command import Curlew
 from harness.node import Daemon, binary, environment
 
 NEW_EACH_TIME = {'request_id', 'detail', 'title'}
-LOGS = [(packed, packed.with_name(slots)) for name, slots in (('data.tar.xz', 'slots.txt'), ('numbers.tar.xz', 'numbers.txt'))
+LOGS = [(packed, packed.with_name(slots)) for name, slots in (('data.tar.xz', 'slots.txt.xz'), ('numbers.tar.xz', 'numbers.txt.xz'))
         for packed in sorted(pathlib.Path(__file__).parent.glob(f'*/{name}'))]
 
 
@@ -58,7 +58,7 @@ def keeps(old, new):
 @pytest.mark.parametrize('packed, slots', LOGS, ids=lambda path: f'{path.parent.name}/{path.name}')
 def test_the_log_gives_the_same_state_at_each_slot(packed, slots, tmp_path):
     """During an upgrade, nodes of two releases execute the same log."""
-    old = slots.read_text(encoding='utf-8').splitlines()
+    old = unpacked(slots).decode().splitlines()
     new = printed_by('replay', extract(packed, tmp_path / 'data'), tmp_path)
     different = next(((a, b) for a, b in itertools.zip_longest(old, new) if a != b), None)
     assert different is None, f"""a rule, constant or row of the state has changed, so nodes of release {slots.parent.name} and of today
