@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""record_release.py COMMIT NAME: records the data and the interfaces of a release in tests/upgrades/NAME. Run it once,
-on the day of the release. Never change the records later: every later program must open them and give the same answers.
+"""record_release.py COMMIT NAME: records the data and the interface of a release in tests/upgrades/NAME. Run it once,
+after the release's last commit (docs/releasing.md). Never change the records later: every later program must open them
+and give the same answers.
+
+replies.json and offer/ are the interface. They replace those of the previous release. If they lack something of those,
+the script changes nothing, and fails.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
   rule. The log begins with format 18 and contains each switch. It comes from random requests, from new_rules.py, from
@@ -13,10 +17,13 @@ on the day of the release. Never change the records later: every later program m
 - backup.xz and export.xz: a backup of the first node, and the output of `curlewd export` for it.
 - offer/: the options, routes, problems and metrics of the programs, and the names of the clients; see offer.py.
 - commit.txt: the commit, from which tests build the programs."""
+import argparse
 import json
 import lzma
 import os
 import pathlib
+import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -30,7 +37,7 @@ from harness.loopback import loopback_address
 from harness.node import IN_FORMAT, Daemon
 from harness.wait import wait_until
 from harness.zookeeper.secured import DIGEST, Site
-from upgrades import new_rules, offer, random_requests, replies
+from upgrades import interface, new_rules, offer, random_requests, replies
 
 UPGRADES = released.SOURCE / 'tests/upgrades'
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
@@ -269,13 +276,16 @@ def write_copies(curlewd, node, target):
     write_packed(target / 'export.xz', subprocess.run([curlewd, 'export', '-'], input=backup, capture_output=True, check=True).stdout)
 
 
-def main(commit, name):
-    commit = printed('git', '-C', UPGRADES, 'rev-parse', '--verify', f'{commit}^{{commit}}').decode().strip()
-    tree, target = released.build(commit), UPGRADES / name
-    os.environ.update(CURLEWD=str(tree / 'curlewd'), NO_EARLY_CHECKPOINTS='1')
+def write_interface(tree, target):
+    with tempfile.TemporaryDirectory() as scratch:
+        node = Daemon(pathlib.Path(scratch, 'new'), '--access', 'open').start()
+        write_json(target / 'replies.json', replies.ask(node))
+        node.stop()
+    offer.write(target / 'offer', tree, tree)
+
+
+def write_data(tree, target):
     tools = build_tools(tree)
-    target.mkdir()
-    (target / 'commit.txt').write_text(f'{commit}\n', encoding='utf-8')
     (target / 'limits.txt').write_bytes(printed(tools / 'limits'))
     with tempfile.TemporaryDirectory() as scratch:
         scratch = pathlib.Path(scratch)
@@ -292,11 +302,43 @@ def main(commit, name):
         node.stop()
         write_log(tools / 'replay', scratch / 'data', target / 'data.tar.xz', target / 'slots.txt.xz')
         write_copies(tree / 'curlewd', node, target)
-        node = Daemon(scratch / 'new', '--access', 'open').start()
-        write_json(target / 'replies.json', replies.ask(node))
-        node.stop()
-    offer.write(target / 'offer', tree, tree)
+
+
+def new_directory(name):
+    """Returns the directory for a release. The tests take the last one as the newest."""
+    target = UPGRADES / name
+    if not re.fullmatch(r'\d+(-\d+\.\d+\.\d+)?', name):
+        raise argparse.ArgumentTypeError(f'"{name}" is not FORMAT or FORMAT-VERSION, such as 20 or 20-0.5.0')
+    if target.exists():
+        raise argparse.ArgumentTypeError(f'{target} exists, and a release is recorded only once; for a new release, use FORMAT-VERSION')
+    if released.numbers_of(target) <= released.numbers_of(released.NEWEST):
+        raise argparse.ArgumentTypeError(f'"{name}" must have a higher format or version than {released.NEWEST.name}')
+    return target
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--dry-run', action='store_true', help='make and check the record, but change nothing in tests/upgrades')
+    parser.add_argument('commit', metavar='COMMIT')
+    parser.add_argument('target', metavar='NAME', type=new_directory)
+    arguments = parser.parse_args()
+    commit = printed('git', '-C', UPGRADES, 'rev-parse', '--verify', f'{arguments.commit}^{{commit}}').decode().strip()
+    tree = released.build(commit)
+    os.environ.update(CURLEWD=str(tree / 'curlewd'), NO_EARLY_CHECKPOINTS='1')
+    with tempfile.TemporaryDirectory() as scratch:  # so that a failure leaves no partial record
+        record = pathlib.Path(scratch, 'record')
+        record.mkdir()
+        (record / 'commit.txt').write_text(f'{commit}\n', encoding='utf-8')
+        write_interface(tree, record)
+        interface.require_contained(released.NEWEST, record)
+        write_data(tree, record)
+        if arguments.dry_run:
+            print(f'{commit} can be recorded')
+            return
+        shutil.move(record, arguments.target)
+    interface.remove(released.NEWEST)
+    print(f'recorded {commit} in {arguments.target}, and removed the interface of {released.NEWEST.name}')
 
 
 if __name__ == '__main__':
-    main(*sys.argv[1:])
+    main()

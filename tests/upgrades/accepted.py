@@ -6,6 +6,8 @@
     reply LINE   a line that test_replies.py reports
     same ID SUM  code of a released test file, and the checksum of today's code that checks the same; see old_tests.py
 
+Only the newest release has lines `offer` and `reply`; see interface.py.
+
 Each of the first three must occur, so that the list stays accurate. This file is also the pytest plugin that checks
 this for the released tests. It imports no module of today's tests, because that would hide the released one."""
 import pathlib

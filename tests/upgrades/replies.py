@@ -138,6 +138,20 @@ def missing(old, new):
             yield name
 
 
+def differences(old, new):
+    """Yields a line for a changed status, and for each header or member that only the old reply has."""
+    if old['status'] != new['status']:
+        yield f'status was {old["status"]}, is {new["status"]}'
+    yield from (f'header {name} is gone' for name in old['headers'] if name not in new['headers'])
+    yield from (f'member {path} is gone' for path in missing(old['members'], new['members']))
+
+
+def all_differences(old, new):
+    """Returns the differences between two results of ask(), each with its request."""
+    return [f'{request}: {line}' for request, reply in old.items()
+            for line in (differences(reply, new[request]) if request in new else ['is not in replies.py'])]
+
+
 def ask(node):
     """Sends all requests to a new node, and returns {request: {status, headers, members}}."""
     user = json.dumps({'grants': {'/': 'admin'}, 'token': TOKEN}).encode()

@@ -26,8 +26,6 @@ def resolved(node, document):
         return [resolved(item, document) for item in node]
     if not isinstance(node, dict):
         return node
-    if node.get('$ref') == '#/components/schemas/Flag':  # older contracts list the spellings of a flag as strings
-        return {'type': 'boolean'}
     if 'x-shapes' in node:  # the exact forms of an object that has all their members, for code generators
         return {'anyOf': resolved(node['x-shapes'], document)}
     if node.get('pattern') == '^[*]$':  # a constant header, in the form for code generators
@@ -48,14 +46,6 @@ def required(things):
     return [name for name, thing in things.items() if thing.get('required')]
 
 
-def read_body(content):
-    """Nodes ignore the type of a body. Older contracts say so with `*/*`, and later ones name the types of values and labels."""
-    if '*/*' in content:
-        value, label = {'schema': {'type': 'string', 'format': 'binary'}}, content['*/*']
-        content = {'application/octet-stream': value, **({} if label['schema'] == value['schema'] else {'text/plain': label})}
-    return group(schemas_of(content))
-
-
 def read_reply(response):
     headers = response.get('headers', {})
     return group(schemas_of({**headers, **response.get('content', {})}), required(headers), component=response.get('component'))
@@ -67,7 +57,7 @@ def read_operation(operation, parameters):
     named = {f'{parameter["in"]} {parameter["name"]}': parameter for parameter in parameters}
     body, replies = operation.get('requestBody', {}), operation['responses']
     return group({**schemas_of(named),
-                  'body': read_body(body.get('content', {})),
+                  'body': group(schemas_of(body.get('content', {}))),
                   'x-needs': {'const': operation.get('x-needs')},
                   'status': {'enum': [status for status in replies if status < '400'], 'reply': True},
                   'reply': group({status: read_reply(response) for status, response in replies.items()}, reply=True)},
@@ -135,5 +125,5 @@ def read(directory):
                   'problem': read_problems(texts['problems.jsonl']),
                   'curlewd': read_daemon(texts['curlewd.txt'], texts['curlewd-refusals.txt']),
                   'curlew': group(words),
-                  'client': group({line: {} for line in texts.get('clients.txt', '').splitlines()}),
+                  'client': group({line: {} for line in texts['clients.txt'].splitlines()}),
                   'metric': read_metrics(texts['metrics.txt'])})
