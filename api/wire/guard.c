@@ -82,7 +82,7 @@ static bool is_list(enum header_name name)
 {
     return name == HEADER_ACCEPT || name == HEADER_ACCEPT_ENCODING || name == HEADER_PREFER ||
            name == HEADER_CONTENT_TYPE || name == HEADER_COOKIE || name == HEADER_REQUEST_HEADERS ||
-           (name >= HEADER_FORWARDED && name <= HEADER_REAL_IP);
+           name == HEADER_PRAGMA || (name >= HEADER_FORWARDED && name <= HEADER_REAL_IP);
 }
 
 static enum error check_single(const struct headers *headers, struct problem *problem)

@@ -73,7 +73,7 @@ def test_the_first_event_says_what_was_bound(session, bind, lines):
     event = bound(stream)
     assert event.data == {'event': 'bound', 'zxid': int(stream.headers['X-Zxid']), 'session': session.id,
                           'timeout_ms': session.timeout_s * 1000, 'grace_ms': 1500}
-    assert event.id is None and (lines or 250 <= stream.retry <= 2000)
+    assert event.id is None and stream.retry is None
 
 
 def test_binding_is_a_change_of_the_state(api, session, bind):

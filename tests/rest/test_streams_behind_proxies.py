@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every kind of stream passes proxies that compress, and begins with an event."""
+"""Every kind of stream passes proxies that compress."""
 import contextlib
 import http.client
 import itertools
@@ -70,11 +70,3 @@ def test_every_stream_passes_a_proxy_that_compresses(node, tmp_path, make):
                 assert accept == TEXT or any(word in text for text in arrived for word in (b'changed', b'lost', b'expired'))
     finally:
         proxy.stop()
-
-
-@pytest.mark.parametrize('kind', ['watch', 'locks', 'groups', 'sessions'])
-def test_the_first_message_is_an_event(node, kind):
-    """fetch-event-source and httpx-sse would make an empty message of a block with only `retry`."""
-    with stream(node, (node.host, node.port), kind, SSE) as (reply, _):
-        first = next(text for text in pieces(reply) if b'\n\n' in text).partition(b'\n\n')[0]
-        assert [line.partition(b':')[0] for line in first.split(b'\n')][:3] == [b'retry', b'event', b'data']

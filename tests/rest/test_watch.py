@@ -43,7 +43,8 @@ def test_a_stream_starts_with_its_headers_and_a_bookmark(watch, top):
     assert stream.headers['X-Zxid'].isdigit() and 'Content-Length' not in stream.headers
     first = stream.next()
     assert first.kind == 'bookmark' and first.id.endswith(f'.{first.zxid}')
-    assert 250 <= stream.retry <= 2000
+    source = watch(top, headers={'Pragma': 'no-cache'})
+    assert source.next().kind == 'bookmark' and 250 <= source.retry <= 2000 and stream.retry is None
     assert watch(top, lines=True).headers['Content-Type'] == 'application/x-ndjson'
 
 

@@ -225,7 +225,7 @@ static void http_holds_requests_until_it_is_opened(void **state)
     int watcher = connect_to(fixture);
     send_text(writer, "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx");
     send_text(watcher, "GET /v1/watch/a HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    receive(fixture, watcher, "retry: ");
+    receive(fixture, watcher, "\r\n\r\n"); // the head, although there is no event yet
     assert_contains(fixture->reply, "HTTP/1.1 200 OK\r\n");
     ask(fixture, "GET", "/readyz", ""); // the backend is already serving
     assert_contains(fixture->reply, "/problems/starting");
@@ -270,7 +270,7 @@ static void http_stops_before_it_is_opened(void **state)
     int watcher = connect_to(fixture);
     send_text(held, "GET /v1/znodes HTTP/1.1\r\nHost: localhost\r\n\r\n");
     send_text(watcher, "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    receive(fixture, watcher, "retry: ");
+    receive(fixture, watcher, "\r\n\r\n"); // the head, although there is no event yet
     frontend_drain(fixture->frontend);
     receive(fixture, held, "/problems/draining");
     receive(fixture, watcher, "0\r\n\r\n"); // the last chunk

@@ -153,7 +153,7 @@ static void event_lines_are_objects(void **state)
     struct event_writer writer = {.tag = 0xabc, .lines = true, .into = &text};
 
     (void)state;
-    event_retry(&writer, 500);
+    event_retry(&writer, &(struct headers){.value[HEADER_PRAGMA] = "no-cache"}, 500);
     event_open(&writer, "bookmark", NULL, 0, 7);
     event_close(&writer, true);
     event_comment(&writer);
