@@ -5,7 +5,7 @@
 
 #include "storage/command/path.h"
 
-enum { ACL_ENTRY_LEAST = 12 };
+enum { ACL_ENTRY_LEAST = 12, MULTI_END_BYTES = 9 };
 
 size_t zk_acl_begin(struct reader *acl)
 {
@@ -163,6 +163,46 @@ bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum z
     if (rest->failed)
         *error = ZK_MARSHALLING_ERROR;
     return !rest->failed;
+}
+
+// Takes the whole operations among the next `length` bytes, and returns their size.
+static size_t take_ops(struct zk_measure *measure, const uint8_t *data, size_t length)
+{
+    enum zk_error error = ZK_OK;
+    struct reader rest;
+    struct zk_call op;
+    size_t taken = 0;
+
+    reader_init(&rest, data, length);
+    while (zk_call_next(&rest, measure->type, &op, &error))
+        taken = length - reader_left(&rest);
+    if (error == ZK_OK) // the end of the multi, which must be that of the frame
+        measure->split =
+            taken + MULTI_END_BYTES == measure->left ? ZK_SPLIT_HELPS : ZK_SPLIT_USELESS;
+    else if (taken == 0)
+        measure->split = ZK_SPLIT_USELESS;
+    measure->left -= taken;
+    return taken;
+}
+
+// Waits for as many bytes as the largest operation can have. So a first operation that is cut off
+// is too large, and no byte is parsed more than twice, however slowly the request arrives.
+size_t zk_call_measure(struct zk_measure *measure, const uint8_t *data, size_t length)
+{
+    const size_t op_max = measure->frame_max - ZK_HEADER_BYTES - MULTI_END_BYTES;
+    size_t taken = 0;
+
+    if (measure->type != ZK_MULTI && measure->type != ZK_MULTI_READ)
+        measure->split = ZK_SPLIT_USELESS;
+    while (measure->split == ZK_SPLIT_UNKNOWN) {
+        size_t wanted = measure->left < op_max ? measure->left : op_max;
+        if (length - taken < wanted)
+            return taken;
+        taken += take_ops(measure, data + taken, wanted);
+    }
+    size_t rest = length - taken < measure->left ? length - taken : measure->left;
+    measure->left -= rest;
+    return taken + rest;
 }
 
 bool zk_call_within_quotas(const struct zk_call *call)

@@ -6,6 +6,8 @@
 #include "zookeeper/jute.h"
 #include "zookeeper/wire.h"
 
+enum { ZK_HEADER_BYTES = 8 }; // of a request: its xid and its type
+
 // A parsed request, which points into its frame. Fields that its type does not have are zero.
 struct zk_call {
     int32_t xid;  // the client's number for this request
@@ -26,6 +28,26 @@ enum zk_error zk_call_read(const uint8_t *frame, size_t length, struct zk_call *
 // Reads the next operation of a MULTI or MULTI_READ from `rest`. Returns false at the end. Also
 // returns false, and sets *error, if the operation is malformed or its type is not allowed there.
 bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum zk_error *error);
+
+// Whether a request that is too large could succeed in parts.
+enum zk_split {
+    ZK_SPLIT_UNKNOWN, // each operation so far would fit
+    ZK_SPLIT_HELPS,   // it is a multi, and each operation would fit into a multi of its own
+    ZK_SPLIT_USELESS, // it is no multi or malformed, or one of its operations is too large
+};
+
+// Measures the body of a request that is above `frame_max`, as it arrives. `split` begins as
+// ZK_SPLIT_UNKNOWN.
+struct zk_measure {
+    int32_t type;     // of the request
+    size_t frame_max; // bytes; at least 26, which the header and two ends of a multi take
+    size_t left;      // bytes of the body that zk_call_measure has not taken
+    enum zk_split split;
+};
+// `data` has the next `length` bytes of the connection. Returns how many it has taken; pass the
+// rest again when more has arrived. It leaves less than `frame_max` bytes of the body. Once
+// `left` is 0, `split` is known.
+size_t zk_call_measure(struct zk_measure *measure, const uint8_t *data, size_t length);
 
 #define ZK_QUOTAS "/zookeeper/quota" // see quotas.h
 enum { ZK_QUOTAS_LENGTH = sizeof ZK_QUOTAS - 1 };

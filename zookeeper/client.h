@@ -85,9 +85,10 @@ struct zk_client {
     // The protocol's state:
     const struct zk_ports *ports;
     enum zk_phase phase;
-    struct buffer in; // received bytes
-    size_t taken;     // bytes of `in` that were handled
-    size_t discarded; // bytes of the next request that were dropped, because it is too large
+    struct buffer in;    // received bytes
+    size_t taken;        // bytes of `in` that were handled
+    size_t discarded;    // bytes of the next request that were dropped, because it is too large
+    enum zk_split split; // what those bytes have shown
     struct buffer out;
     size_t sent;         // bytes of `out` that the socket has accepted
     struct fifo waiting; // struct zk_pending

@@ -25,7 +25,6 @@ enum {
     DISCARDED_MAX = 256 << 20,   // bytes of a request that is too large, and still gets a reply
     PING_XID = -2,
     IDLE_NS = 500000000, // a client that sends a ping after such a pause has nothing else to send
-    HEADER_BYTES = 8,    // of a request
 };
 
 // ---- Frames ------------------------------------------------------------------------------------
@@ -60,35 +59,45 @@ static void log_length(const struct zk_client *client, int32_t length)
                    frame_max(client));
 }
 
-// Returns whether a request that is too large gets an error, as far as its first bytes show. Its
-// client would repeat it after each lost connection. A lower limit is the operator's, and closes
-// the connection as ZooKeeper does: some clients split a batch only then. Other types close it too,
-// because clients would ignore an error for SET_WATCHES, for example.
-static bool fails_alone(const struct zk_client *client, int32_t length)
+// Returns the type of the next request. Its header must have arrived.
+static int32_t announced_type(const struct zk_client *client)
 {
-    struct reader header;
+    struct reader reader;
 
+    reader_init(&reader, client->in.data + client->taken + 4 + 4, 4); // after length and xid
+    return jute_int(&reader);
+}
+
+// Returns whether a request that is too large may get an error, as far as its first bytes show. Its
+// client would repeat it after each lost connection. A lower limit is the operator's, and closes
+// the connection as ZooKeeper does. Other types close it too, because clients would ignore an error
+// for SET_WATCHES, for example.
+static bool may_fail_alone(const struct zk_client *client, int32_t length)
+{
     if (frame_max(client) != DATA_MAX || length < 0 || length > DISCARDED_MAX ||
         zk_identity_is_anonymous(&client->identity))
         return false;
-    reader_init(&header, client->in.data + client->taken, client->in.length - client->taken);
-    reader_bytes(&header, 4 + 4); // the length and the xid
-    int32_t type = jute_int(&header);
-    return header.failed || zk_write_is(type) || type == ZK_MULTI_READ;
+    return client->in.length - client->taken < 4 + ZK_HEADER_BYTES ||
+           zk_write_is(announced_type(client)) || announced_type(client) == ZK_MULTI_READ;
 }
 
-// Discards the body as it arrives, and keeps the length and the header in the buffer. The frame is
-// complete only with its last byte, because a client expects no reply earlier. That byte is due
-// within the session's timeout.
+// Discards the body as it is measured, and keeps the length and the header in the buffer. So it
+// needs no more memory than the largest valid request. The frame is complete only with its last
+// byte, because a client expects no reply earlier. That byte is due within the session's timeout.
 static bool discard_body(struct zk_client *client, size_t length, struct frame *frame)
 {
-    const size_t kept = 4 + HEADER_BYTES, left = length - HEADER_BYTES - client->discarded;
+    const size_t kept = 4 + ZK_HEADER_BYTES, left = length - ZK_HEADER_BYTES - client->discarded;
     uint8_t *start = client->in.data + client->taken;
     size_t there = client->in.length - client->taken;
 
     if (there < kept)
         return false;
-    size_t now = there - kept < left ? there - kept : left;
+    struct zk_measure measure = {.type = announced_type(client),
+                                 .frame_max = frame_max(client),
+                                 .left = left,
+                                 .split = client->split};
+    size_t now = zk_call_measure(&measure, start + kept, there - kept);
+    client->split = measure.split;
     memmove(start + now, start, kept);
     client->taken += now;
     client->discarded += now;
@@ -99,7 +108,8 @@ static bool discard_body(struct zk_client *client, size_t length, struct frame *
         log_length(client, (int32_t)length);
         client->phase = ZK_LOST;
     }
-    *frame = (struct frame){.data = start + now + 4, .length = HEADER_BYTES, .is_too_large = true};
+    *frame =
+        (struct frame){.data = start + now + 4, .length = ZK_HEADER_BYTES, .is_too_large = true};
     return now == left;
 }
 
@@ -112,7 +122,7 @@ static bool next_frame(struct zk_client *client, struct frame *frame)
         return false;
     int32_t length = announced(client);
     if (length < 0 || (size_t)length > frame_max(client)) {
-        if (fails_alone(client, length))
+        if (may_fail_alone(client, length))
             return discard_body(client, (size_t)length, frame);
         log_length(client, length);
         client->phase = ZK_LOST;
@@ -150,8 +160,24 @@ static enum zk_progress answer(struct zk_client *client, const struct zk_call *c
     return ZK_CONTINUES;
 }
 
+// Pulsar sends unrelated requests as one multi. An error fails them all, but after a lost
+// connection it sends them one by one. Earlier requests get their replies first, so that the client
+// need not repeat them.
+static enum zk_progress close_for_split(struct zk_client *client)
+{
+    if (!fifo_empty(&client->waiting))
+        return ZK_WAITS;
+    zk_refusal_log(client, ZK_REFUSED_MULTI_SIZE,
+                   "its multi has %d bytes, and the limit is %zu, so its connection is closed",
+                   announced(client), frame_max(client));
+    client->phase = ZK_CLOSING;
+    return ZK_WAITS;
+}
+
 static enum zk_progress refuse_size(struct zk_client *client, const struct zk_call *call)
 {
+    if (client->split == ZK_SPLIT_HELPS)
+        return close_for_split(client);
     if (zk_queue_is_full(client))
         return ZK_WAITS;
     log_length(client, announced(client));
@@ -562,7 +588,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
 {
     struct zk_call call;
 
-    if (frame->length < HEADER_BYTES) {
+    if (frame->length < ZK_HEADER_BYTES) {
         zk_refusal_log(client, ZK_REFUSED_MALFORMED, "its header is cut off");
         client->phase = ZK_LOST;
         return ZK_WAITS;
@@ -666,6 +692,7 @@ static enum zk_progress step(struct zk_client *client, struct view *view)
         counter_add(&client->ports->service->received, 1);
         counter_add(&client->ports->service->received_bytes, 4 + frame.length + client->discarded);
         client->discarded = 0;
+        client->split = ZK_SPLIT_UNKNOWN;
     }
     return progress;
 }

@@ -45,6 +45,9 @@ static const struct {
     [ZK_REFUSED_FIXED_SIZE] = {REQUEST,
                                "split the request, or store its value elsewhere: "
                                "--zookeeper-request-bytes allows at most 2MiB"},
+    [ZK_REFUSED_MULTI_SIZE] = {REQUEST,
+                               "none if the program then sends the operations one by one, as "
+                               "Pulsar does. Otherwise let it split the multi"},
     [ZK_REFUSED_TRANSACTION] =
         {REQUEST, "let the program split the transaction: no option raises this limit"},
     [ZK_REFUSED_NODES] = {REQUEST,

@@ -236,7 +236,7 @@ static const struct option_row rows[] = {
     ROW("zookeeper-request-bytes", OPTION_BYTES, zookeeper_request_bytes, "1048575", 1024, 2 * MIB,
         "BYTES",
         "maximum size of a ZooKeeper client's request (jute.maxbuffer); a larger one closes the "
-        "connection. With 2MiB, a larger write gets BadArguments instead"),
+        "connection. With 2MiB, a single larger write gets BadArguments instead"),
     ROW("slow-request", OPTION_DURATION, slow_request_ms, "500ms", 0, 3600000, "TIME",
         "log requests that take longer than this, with the time of each phase; 0ms: never"),
     ROW("port-taken-status", OPTION_COUNT, port_taken_status, "78", 1, 125, "N",
