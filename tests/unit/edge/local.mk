@@ -32,6 +32,7 @@ check_PROGRAMS += tests/unit/edge/hub/test_hub
 tests_unit_edge_hub_test_hub_SOURCES = tests/unit/edge/hub/test_hub.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h tests/unit/api/check.h
 tests_unit_edge_hub_test_hub_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+tests_unit_edge_hub_test_hub_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=busy_timer_begin
 
 check_PROGRAMS += tests/unit/edge/clients/test_busy
 tests_unit_edge_clients_test_busy_SOURCES = tests/unit/edge/clients/test_busy.c tests/unit/api/check.h

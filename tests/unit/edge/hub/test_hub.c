@@ -263,7 +263,7 @@ static void hub_keeps_deadlines(void **state)
     assert_true(hub_remove(fixture->hub, &late.wait));
 }
 
-enum { SLOW = 20, ROWS = 10000 };
+enum { SLOW = 20 };
 
 // A waiter that takes 5 ms to wake.
 struct slow {
@@ -311,31 +311,48 @@ static void hub_keeps_deadlines_while_it_reads(void **state)
     assert_true(soon.woken_ns < slow[SLOW - 1].woken_ns);
 }
 
-// The hub is slow at the first change of a large transaction, and fast at the rest. The new wait
-// arrives in the middle of it.
+// A wait that the hub's own thread adds between two changes.
+struct late_wait {
+    struct hub *hub;
+    struct waiter *after; // the wait is added after the change that wakes this waiter
+    struct waiter waiter;
+    uint64_t looked;
+    enum hub_added added;
+};
+static _Atomic(struct late_wait *) late_wait;
+
+// The linker sends the hub's calls here. The hub makes one after each change, without its lock.
+void __real_busy_timer_begin(struct busy_timer *timer);
+void __wrap_busy_timer_begin(struct busy_timer *timer);
+void __wrap_busy_timer_begin(struct busy_timer *timer)
+{
+    struct late_wait *late = atomic_load(&late_wait);
+
+    if (late != NULL && atomic_load(&late->after->wakes) > 0) {
+        atomic_store(&late_wait, NULL);
+        late->added = hub_add(late->hub, &late->waiter.wait, late->looked);
+    }
+    __real_busy_timer_begin(timer);
+}
+
+// The hub has passed the change of /a, but has not finished the transaction.
 static void hub_refuses_a_late_wait_in_the_middle_of_a_transaction(void **state)
 {
-    static char names[ROWS][8];
-    static const char *paths[ROWS];
+    static const char *const paths[] = {"/a", "/b"};
     struct fixture *fixture = *state;
-    uint64_t before = position(fixture);
-    struct waiter waiter, other;
-    struct slow first;
+    struct waiter first, second;
+    struct late_wait late = {.hub = fixture->hub, .after = &first, .looked = position(fixture)};
 
-    for (size_t i = 0; i < ROWS; i++) {
-        snprintf(names[i], sizeof names[i], "/%zu", i);
-        paths[i] = names[i];
-    }
-    add(fixture, &other, HUB_NODE, "/other");
-    prepare(&first.waiter, HUB_NODE, paths[0]);
-    first.waiter.wait.wake = wake_slowly;
-    assert_int_equal(hub_add(fixture->hub, &first.waiter.wait, before), HUB_ADDED);
-    prepare(&waiter, HUB_NODE, paths[0]);
-    change_all(fixture, OP_CREATE, paths, ROWS);
-    while (atomic_load(&first.waiter.wakes) == 0)
-        continue;
-    assert_int_equal(hub_add(fixture->hub, &waiter.wait, before), HUB_LATE);
-    assert_true(hub_remove(fixture->hub, &other.wait));
+    add(fixture, &first, HUB_NODE, paths[0]);
+    add(fixture, &second, HUB_NODE, paths[1]);
+    prepare(&late.waiter, HUB_NODE, paths[0]);
+    atomic_store(&late_wait, &late);
+    change_all(fixture, OP_CREATE, paths, COUNT_OF(paths));
+    assert_int_equal(await_wake(&second), HUB_CHANGED);
+    bool was_tried = atomic_exchange(&late_wait, NULL) == NULL;
+    hub_remove(fixture->hub, &late.waiter.wait);
+    assert_true(was_tried);
+    assert_int_equal(late.added, HUB_LATE);
 }
 
 // A woken waiter does not have to reread the changes that did not match.
