@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Access control on a closed node: tries each operation of openapi.yaml with each kind of credential."""
+import contextlib
 import json
 
 import pytest
 
 from harness import contract
-from harness.client import expect
+from harness.client import TIMEOUT_S, connection_to, expect
 from harness.closed import Closed, basic
 from harness.node import Daemon
+from harness.pace import patience
 
 OPERATIONS = {operation['operationId']: (template, method, operation['x-needs'])
               for template, method, operation in contract.operations()}
@@ -148,6 +150,31 @@ def test_wrong_token_is_refused_wherever_tokens_are_checked(closed, name):
     for authorization in (f'Bearer {WRONG}', basic('root', WRONG), 'Digest x', 'Bearer', 'Basic !'):
         reply = ask(closed.asker(), name, Authorization=authorization)
         assert reply.status == (ROWS[name][3] if OPERATIONS[name][2] == 'nothing' else 401), (authorization, reply)
+
+
+@pytest.mark.parametrize('name', OPERATIONS)
+def test_deleted_user_is_refused_on_a_connection_that_it_has_used(closed, name):
+    """The node remembers the user of a connection. `Client` is of no use here, because it may reconnect."""
+    (template, method, needs), (url, body, _, status, _) = OPERATIONS[name], ROWS[name]
+    headers = {'Authorization': closed.user('leaver', {'/': 'admin'}).authorization}
+    with contextlib.closing(connection_to('127.0.0.1', closed.server.port, patience(TIMEOUT_S))) as connection:
+        try:
+            connection.request('GET', '/v1/users', headers=headers)
+            reply = connection.getresponse()
+            assert reply.read() and reply.status == 200 and not reply.will_close
+        finally:
+            expect(closed.root.request('DELETE', '/v1/users/leaver'), 204)
+        if name in ('lock_post', 'group_post'):  # the node refuses the wrong query of their rows first
+            url = url.partition('&')[0]
+        if template.startswith('/v1/watch'):
+            headers['Accept'] = 'application/x-ndjson'
+        connection.request(method, url, body, headers)
+        reply = connection.getresponse()
+        if template.startswith('/v1/watch') and reply.status == 200:  # a stream checks its user before each event
+            event = json.loads(reply.read1(65536))
+            assert (event['event'], event.get('status')) == ('problem', 401), event
+        else:
+            assert reply.status == (status if needs == 'nothing' else 401)
 
 
 @pytest.mark.parametrize('name', OPERATIONS)
