@@ -2,49 +2,11 @@
 """Sessions in a cluster. Any node can receive a renewal, but only the current leader measures the timeout."""
 import concurrent.futures
 import contextlib
-import threading
 import time
 
-from harness.connection import Lost, NotSent
-from .writes import Session
+from .writes import LocalReader, Session
 
 LATE_S = 3.0  # how much later than its timeout a session may end on a loaded machine
-
-
-class LocalReader(threading.Thread):
-    """Sends local reads with the session's credential to each of the nodes in rotation, until it is stopped."""
-
-    def __init__(self, session, nodes, pause_s):
-        super().__init__(daemon=True)
-        self.session, self.nodes, self.pause_s = session, nodes, pause_s
-        self.stopped = threading.Event()
-        self.last = session.asked  # when the last answered read began
-        self.refusal = None
-        self.start()
-
-    def run(self):
-        connections = [node.connection() for node in self.nodes]
-        turn = 0
-        while self.refusal is None and not self.stopped.wait(self.pause_s):
-            began, turn = time.monotonic(), turn + 1
-            try:
-                reply = connections[turn % len(connections)].request(
-                    'GET', '/v1/znodes?view=stat&consistency=local', None, self.session.headers)
-            except (Lost, NotSent):
-                continue
-            self.refusal = reply if reply.status != 200 else None
-            self.last = began
-        for connection in connections:
-            connection.close()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.stopped.set()
-        self.join()
-        assert self.refusal is None, self.refusal
-        self.session.asked = self.last
 
 
 def exists(node, path):
