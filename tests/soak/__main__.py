@@ -19,6 +19,8 @@ from .diary import FULL, SIGNS
 from .holders import LOSS_S
 from .troubles import ACCIDENTS
 
+INSTALLED = 'a checkpoint of another node was installed'
+
 
 def minutes(text):
     if not 0 < float(text) <= 24 * 60:
@@ -31,6 +33,12 @@ def print_shares(day):
     for tool in day.tools + day.confined:
         failure, full = (day.diary.share(tool, excuses) for excuses in (tool.excuses - set(SIGNS), {FULL}))
         print(f'{tool.name:<40}{failure:>14.0%}{full:>10.0%}{day.diary.share(tool, tool.loses, LOSS_S):>14.0%}')
+
+
+def print_installs(day):
+    """A soak without any has not tested what clients see when their node installs a checkpoint."""
+    counts = {node: node.log_file.read_text(errors='replace').count(INSTALLED) for node in day.plant}
+    print(f'installs of checkpoints: {sum(counts.values())} ({", ".join(f"{node}: {count}" for node, count in counts.items())})')
 
 
 def soak(directory, seed, seconds, accidents):
@@ -48,6 +56,7 @@ def soak(directory, seed, seconds, accidents):
         for name in sorted(actor.name for actor in day.actors):
             print(f'{name:<50}{day.diary.successes[name]:>10}{day.diary.excused[name]:>10}')
         print_shares(day)
+        print_installs(day)
         return day.diary.findings
 
 
