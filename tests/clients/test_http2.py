@@ -10,6 +10,9 @@ from harness.loopback import loopback_address
 from .entries import LEASE_S, NEVER_S, Holder, outlast, queue_up, with_command
 
 pytestmark = pytest.mark.real_time
+# A client renews after a quarter of the timeout, and `curlew` ends its job after three. The other half must cover the
+# node's stop (2 s if clients keep connecting), its start (5 s on a busy machine) and the client's pause (1 s).
+RESTART_LEASE_S = 6 * LEASE_S
 
 
 @pytest.fixture
@@ -32,10 +35,10 @@ def connect(node, program, tmp_path):
 
 @with_command
 def test_entries_stay_beyond_their_timeout_and_through_a_restart(connect, node, api, top):
-    holder = Holder(connect(timeout=2 * LEASE_S), api, top)  # the restart must fit between a renewal and the deadline
+    holder = Holder(connect(timeout=RESTART_LEASE_S), api, top)
     assert node.terminate() == 0
     node.start()
-    outlast(2 * LEASE_S)
+    outlast(RESTART_LEASE_S)
     holder.assert_kept()
 
 
