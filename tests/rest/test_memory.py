@@ -40,8 +40,9 @@ def disk():
 
 
 def write(port, number, until, statuses):
+    """Continues after `until` if it has no reply yet, because a node may close the connection during the body."""
     client = Client(port, check=False)
-    while time.monotonic() < until:
+    while time.monotonic() < until + (0 if statuses else DEADLINE_S):
         try:
             statuses.append(client.put(f'/w{number}', VALUE).status)
         except OSError:
@@ -68,15 +69,16 @@ def test_a_small_container_survives_writers_and_clients_that_do_not_read(contain
     for number in range(5):
         expect(api.put(f'/big/{number}', VALUE, parents=True), 201)
     readers = [ask_and_not_read(daemon.port) for _ in range(300)]
-    statuses, until = [], time.monotonic() + SECONDS
-    writers = [threading.Thread(target=write, args=(daemon.port, number, until, statuses)) for number in range(64)]
+    statuses, until = [[] for _ in range(64)], time.monotonic() + SECONDS
+    writers = [threading.Thread(target=write, args=(daemon.port, number, until, own)) for number, own in enumerate(statuses)]
     for writer in writers:
         writer.start()
     for writer in writers:
         writer.join()
     assert daemon.alive()
     expect(Client(daemon.port, timeout_s=DEADLINE_S).request('GET', '/readyz'), 200)
-    assert set(statuses) <= {200, 201, 503}
+    assert all(statuses), 'a writer has got no reply'
+    assert set().union(*statuses) <= {200, 201, 503}
     for reader in readers:
         reader.close()
 
