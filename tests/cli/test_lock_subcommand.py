@@ -91,10 +91,12 @@ def test_a_lost_lock_ends_the_command(curlew, top):
     assert process.returncode == 123
 
 
+@pytest.mark.real_time
 def test_a_lock_that_cannot_be_proven_ends_the_command_in_time(start, tmp_path):
+    """The first guard has an eighth of the timeout, here a second, before the second guard prints another message."""
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
-    process = curlew.start('lock', '-t', '2s', '/a', '--', 'sh', '-c', 'trap "" TERM; echo in; while :; do sleep 0.1; done')
+    process = curlew.start('lock', '-t', '8s', '/a', '--', 'sh', '-c', 'trap "" TERM; echo in; while :; do sleep 0.1; done')
     assert process.stdout.readline() == b'in\n'
     node.process.send_signal(signal.SIGSTOP)
     try:
