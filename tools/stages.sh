@@ -11,6 +11,7 @@ background= # the process group of the stages in the background
 begin_run() {
     results=$(mktemp -d)
     touch "$results"/{summary,counts,red}
+    export TESTS_RUN=${results##*.} # part of the names of the tests' directories in memory
     # shellcheck disable=SC2034 # jobs.sh uses it
     exec {console}>&1
     trap end_run EXIT
@@ -19,7 +20,7 @@ begin_run() {
 
 end_run() {
     [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
-    rm -rf "$results"
+    rm -rf "$results" "/dev/shm/curlew-test-$TESTS_RUN"-* # tests that a signal has ended leave theirs
 }
 
 # in_background COMMAND...: runs a command that gets only the processor time that no other process wants.

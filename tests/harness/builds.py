@@ -15,7 +15,7 @@ AT_THE_LIMIT = {'cluster/test_cramped.py', 'cluster/test_full_links.py', 'cluste
                 'crash/test_memory_share.py', 'crash/test_room.py'}
 LEAK_CHECKED = {'test_copies.py', 'test_lock_fence.py', 'test_values.py'}
 # Looking for leaks is half the cost of each call of `curlew`. ASan replaces %b with the name of the program.
-IGNORE_LEAKS = f'include_if_exists={pathlib.Path(__file__).with_name("%b.asan")}'
+IGNORE_LEAKS = f'include_if_exists="{pathlib.Path(__file__).with_name("%b.asan")}"'
 
 
 class Choice(NamedTuple):

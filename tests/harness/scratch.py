@@ -13,6 +13,7 @@ import pytest
 from harness.schedule import suite_of
 
 MEMORY = '/dev/shm'
+PREFIX = f'curlew-test-{os.environ.get("TESTS_RUN", "")}-'  # tools/stages.sh removes these at the end of its run
 LEAST_FREE = 2 << 30
 WITHOUT_DISKS = {'browsers', 'cli', 'clients', 'console', 'examples', 'rest', 'zookeeper'}  # these suites test no disks
 # The shared nodes of these stay on the disk, because a database in a tmpfs does not use storage/db/front.c.
@@ -39,7 +40,7 @@ def directory_for(user: pytest.Item | pytest.Module, on_disk: pathlib.Path) -> I
     wait behind that. After a failure the files end up in `on_disk`, without the databases. That leaves space for later
     tests, and nodes can rebuild them from the other files."""
     failures = user.session.testsfailed
-    directory = pathlib.Path(tempfile.mkdtemp(prefix='curlew-test-', dir=MEMORY)) if may_use_memory(user) else on_disk
+    directory = pathlib.Path(tempfile.mkdtemp(prefix=PREFIX, dir=MEMORY)) if may_use_memory(user) else on_disk
     yield directory
     if user.session.testsfailed == failures:
         shutil.rmtree(on_disk, ignore_errors=True)

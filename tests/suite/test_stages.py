@@ -74,11 +74,11 @@ def test_the_background_runs_beside_the_queue_and_ends_before_the_last_lane(tmp_
     assert (tmp_path / 'order').read_text().splitlines() == ['first', 'one two', 'beside --idle', 'last']
 
 
-def test_the_background_ends_with_an_interrupted_run(tmp_path):
+def test_an_interrupted_run_ends_the_background_and_frees_the_memory_of_its_tests(tmp_path):
     os.mkfifo(tmp_path / 'pipe')
-    done = jobs(f"""{NO_BUILDS}; run_queue() {{ cat pipe >pid; kill -INT $$; }}
+    done = jobs(f"""{NO_BUILDS}; run_queue() {{ cat pipe >pid; mktemp -d /dev/shm/curlew-test-$TESTS_RUN-XXXX >left; kill -INT $$; }}
         job_a() {{ queued one; background beside sh -c 'echo $$ >pipe; exec sleep 600'; }}; run_ci a""", tmp_path)
-    assert done.returncode == 130
+    assert done.returncode == 130 and not os.path.exists((tmp_path / 'left').read_text().strip())
     program = pathlib.Path('/proc', (tmp_path / 'pid').read_text().strip(), 'exe')
     wait_until(lambda: not program.exists(), what='the end of the stage')
 
@@ -92,6 +92,13 @@ def test_check_repeats_tests_beside_busy_cores_until_they_fail(tmp_path, failing
         run_check tests/a.py --repeat 3 -k 'b or c'""", tmp_path)
     assert done.returncode == status, done.stderr
     assert (tmp_path / 'rounds').read_text().splitlines() == [f'{2 * len(os.sched_getaffinity(0))} -n 2 tests/a.py -k b or c --every-node'] * rounds
+
+
+@pytest.mark.parametrize('words, status, count', [('', 0, '2'), ('-v', 0, '2'), ('-q -k one', 0, '1'), ('-k three', 64, '')])
+def test_check_counts_the_chosen_tests(tmp_path, words, status, count):
+    (tmp_path / 'test_a.py').write_text('def test_one(): pass\ndef test_two(): pass\n', encoding='utf-8')
+    done = jobs(f'count_choice test_a.py {words}', tmp_path)
+    assert (done.returncode, done.stdout.strip(), 'no test matches' in done.stderr) == (status, count, status != 0)
 
 
 @pytest.mark.parametrize('words', ['--repeat', 'tests/a.py --repeat', '--repeat 3', '--repeat tests/a.py', '--repeat 0 tests/a.py', '--repeat= tests/a.py'])
