@@ -16,10 +16,10 @@ import subprocess
 import time
 
 from harness.node import SOURCE
-from harness.pace import patience
+from harness.pace import longest
 
 BLOCK = r'^```%s\n(.*?)^```$(?:\n```\n(.*?)^```$)?'
-DEADLINE_S = patience(60)
+DEADLINE_S = longest(60)
 END = 'end-of-command'
 PAGES = sorted(str(path.relative_to(SOURCE)) for path in (*SOURCE.glob('*.md'), *SOURCE.glob('docs/**/*.md'), *SOURCE.glob('examples/*.md')))
 

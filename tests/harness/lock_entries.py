@@ -5,9 +5,9 @@ import select
 import time
 
 from harness.client import Headers, connection_to
-from harness.pace import patience
+from harness.pace import longest
 
-DEADLINE_S = patience(20)
+DEADLINE_S = longest(20)
 
 
 class LockEntry:

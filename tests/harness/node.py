@@ -14,16 +14,16 @@ import time
 import weakref
 
 from harness.connection import Connection, Lost, NotSent
-from harness.pace import patience
+from harness.pace import longest, patience
 from harness.wait import wait_until
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 VERSION = re.search(r'AC_INIT\(\[curlew\], \[(.*?)\]', (SOURCE / 'configure.ac').read_text(encoding='utf-8'))[1]
-START_DEADLINE_S = patience(20)
+START_DEADLINE_S = longest(20)
 # The origin and the host name that the shared daemon allows.
 ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
-STOP_DEADLINE_S = patience(30)
+STOP_DEADLINE_S = longest(30)
 NEXT_START = '---- start ----\n'  # separates the starts in a log file
 IN_FORMAT = {18: ('--way-back', '0s'), 20: ()}  # the options with which a new node uses a format; for 19, switch from 18
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')

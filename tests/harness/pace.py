@@ -49,6 +49,11 @@ def patience(seconds):
     return seconds * max(slowness(), min(queue(), MOST))
 
 
+def longest(seconds: float) -> float:
+    """Scales a timeout that is computed at import, before the load of the tests has begun. It must fit any load."""
+    return seconds * MOST
+
+
 def leisure(seconds):
     """Scales a deadline that a client must meet, such as its session timeout. A busy machine delays each of the
     client's steps, but there are few, so slowness counts at most threefold."""

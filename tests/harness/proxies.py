@@ -10,10 +10,10 @@ from harness.cluster import Cluster
 from harness.loopback import Loopback, loopback_address
 from harness.needs import PATH, need
 from harness.node import SOURCE
-from harness.pace import patience
+from harness.pace import longest
 from harness.wait import wait_until
 
-DEADLINE_S = patience(20)
+DEADLINE_S = longest(20)
 NAMES = ('a.example', 'b.example', 'c.example')
 
 

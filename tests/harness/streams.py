@@ -7,9 +7,9 @@ import urllib.parse
 
 from harness import contract
 from harness.client import Headers, connection_to
-from harness.pace import patience
+from harness.pace import longest
 
-DEADLINE_S = patience(20)
+DEADLINE_S = longest(20)
 
 
 class Event:
