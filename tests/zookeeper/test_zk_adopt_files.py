@@ -278,14 +278,15 @@ def test_a_restart_and_a_backup_keep_the_tree(server, target, tmp_path):
 
 
 def test_first_start_skips_the_checkpoint_and_writes_a_new_one(server, target):
-    """The checkpoint is truncated, so a start that loaded it would fail."""
+    """The checkpoint is truncated, so a start that loaded it would fail. The new one replaces it under the same name if
+    the node has executed no entry yet."""
     History(server, 1).run(100)
     assert adopt(server.directory, '--data-dir', target).status == 0
     checkpoint, = (target / 'checkpoint').iterdir()
     checkpoint.write_bytes(checkpoint.read_bytes()[:-100])
     with running(target) as node:
         assert_same_tree(shown_tree(node.port), model_tree(server))
-        wait_until(lambda: {*(target / 'checkpoint').glob('?' * 16)} - {checkpoint}, what='another checkpoint')
+        assert node.wait_line('msg="checkpoint written"')
     assert not (target / 'live' / 'first.mdb').exists()
     assert_holds(target, server)
 
