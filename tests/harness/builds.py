@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Chooses between the build with sanitizers and the optimised one, for each test. Starting a node costs three times as
-much with ASan, and most of a run's time goes into starting nodes. So a usual run has the sanitizers in the nodes that
+much with ASan, and the tests start many nodes. So a usual run has the sanitizers in the nodes that
 the tests of a file share, and in the commands. The nodes that a test starts itself are the optimised build."""
 import os
 import pathlib
