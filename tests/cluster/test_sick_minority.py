@@ -92,7 +92,7 @@ ILLNESSES = {
 
 
 @pytest.fixture
-def patient(make_cluster, tmp_path, illness, role):
+def patient(make_cluster, tmp_path, pytestconfig, illness, role):
     """The node that will be ill. It has a small disk."""
     with contextlib.ExitStack() as stack:
         cluster = make_cluster(4 if role == 'spare' else 3, '--disk-reserve-bytes', '16MiB', initial=3)
@@ -101,6 +101,7 @@ def patient(make_cluster, tmp_path, illness, role):
         node.expected_faults = 'is nearly full|waits for space|No space left'
         if illness == 'little-memory':
             node.prefix = stack.enter_context(memory_limit(32 * MIB))
+            node.program = pytestconfig.getoption('optimised')  # ASan does not fit into this limit
         stack.callback(node.kill)
         cluster.start(1, 2, 3)
         if role == 'spare':
