@@ -202,13 +202,19 @@ def test_anonymous_client_may_read_and_authenticate_later(daemon, closed, connec
 
 
 def test_unauthenticated_clients_cannot_lock_others_out(daemon, closed):
-    """The session is opened before the credential is sent, so every client starts out unauthenticated."""
+    """The session is opened before the credential is sent, so every client starts out unauthenticated. Such a client
+    may stay for only ten seconds. So the strangers come in batches, which share the flushes of their sessions."""
     web = closed.user('comes', {'/web': 'write'})
     strangers = []
     with pytest.raises(ConnectionError):
-        for _ in range(1001):  # one more than the limit
-            strangers.append(Raw(daemon.port))
-            strangers[-1].hello(timeout_ms=40000)  # long enough that none expires during the loop
+        while len(strangers) <= 1000:  # the limit for all addresses together
+            batch = [Raw(daemon.port) for _ in range(100)]
+            strangers += batch
+            for stranger in batch:
+                stranger.socket.sendall(text(struct.pack('>iqiq', 0, 0, 40000, 0) + text(bytes(16)) + b'\0'))
+            for stranger in batch:
+                stranger.frame()
+    wait_until(lambda: 'too many other clients have not authenticated yet' in daemon.log(), what='the reason in the log')
     client = Raw(daemon.port, source='127.0.0.2')
     assert client.hello() == 10000
     assert client.ask(AUTH, integer(0) + text('digest') + text(credential(web, 'comes'))).error == 0
