@@ -32,6 +32,9 @@ def curlew(request, node, tmp_path):
     made = Curlew(f'https://{node.host}:{node.port}', home=tmp_path, program=request.param and released.programs(request.param) / 'curlew')
     made.environ['CURLEW_AUTHORITY'] = str(tmp_path / 'tls/authority.pem')
     made.gets_http2 = request.param is not None and request.param.name in ('18', '19')
+    # The same two programs read all of the system's certificates for each connection. That takes a second on a busy
+    # machine, and they need several connections within one session timeout.
+    made.short_timeout_s = leisure(10 if made.gets_http2 else 3)
     return made
 
 
@@ -64,7 +67,7 @@ def test_the_lock_passes_from_job_to_job_and_a_deleted_entry_ends_its_job(curlew
 
 
 def test_a_holder_keeps_its_lock_beyond_the_timeout_and_through_a_restart(curlew, node):
-    timeout_s = leisure(3)
+    timeout_s = curlew.short_timeout_s
     holder, before = holding(curlew, timeout_s), tokens(node)
     assert node.terminate() == 0
     node.start()
@@ -74,7 +77,7 @@ def test_a_holder_keeps_its_lock_beyond_the_timeout_and_through_a_restart(curlew
 
 
 def test_the_lock_of_a_killed_holder_becomes_free(curlew, node):
-    holder = holding(curlew, leisure(2))
+    holder = holding(curlew, curlew.short_timeout_s)
     holder.kill()
     holder.communicate()
-    wait_until(lambda: tokens(node) == [])
+    wait_until(lambda: tokens(node) == [], curlew.short_timeout_s + 20)
