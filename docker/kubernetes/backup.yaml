@@ -40,6 +40,9 @@ spec:
                 - {name: CURLEW_URL, value: "http://curlew:2181"}
                 - {name: CURLEW_TOKEN_FILE, value: /run/secrets/root/token}
                 # with TLS: - {name: CURLEW_AUTHORITY, value: /run/secrets/root/key}
+              resources: # enough for a backup of any size
+                requests: {cpu: 100m, memory: 128Mi}
+                limits: {memory: 128Mi}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true

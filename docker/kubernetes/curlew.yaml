@@ -121,8 +121,11 @@ spec:
           lifecycle:
             preStop: # let the Service stop sending clients here first
               exec: {command: [sleep, "3"]}
+          # A node sizes itself by its memory limit: see "Sizing" in docs/operations.md. Keep the request equal to the
+          # limit, because a machine that is short of memory first evicts the pods that use more than they request.
           resources:
-            requests: {cpu: 200m, memory: 512Mi}
+            requests: {cpu: 200m, memory: 1Gi}
+            limits: {memory: 1Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

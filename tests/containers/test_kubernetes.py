@@ -9,7 +9,7 @@ from harness.client import Client
 from harness.examples import page
 from harness.wait import wait_until
 from .lib import engine
-from .lib.kubelet import DEADLINE_S, MANIFESTS, ROOT_TOKEN, Pods, expand, objects
+from .lib.kubelet import DEADLINE_S, MANIFESTS, ROOT_TOKEN, Pods, amount, expand, objects
 
 # ---- The fields of the Kubernetes API that the manifests use ----
 
@@ -23,7 +23,7 @@ CONTAINER = {
     'ports': [{'name': str, 'containerPort': int}],
     'env': [{'name': str, 'value': str, 'valueFrom': {'fieldRef': {'fieldPath': str}}}],
     'livenessProbe': PROBE, 'readinessProbe': PROBE, 'lifecycle': {'preStop': {'exec': {'command': [str]}}},
-    'resources': {'requests': {'cpu': str, 'memory': str}},
+    'resources': {'requests': {'cpu': str, 'memory': str}, 'limits': {'memory': str}},
     'securityContext': {'allowPrivilegeEscalation': bool, 'readOnlyRootFilesystem': bool, 'capabilities': {'drop': [str]}},
     'volumeMounts': [{'name': str, 'mountPath': str}]}
 POD = {
@@ -87,6 +87,25 @@ def test_labels_and_port_names_match_between_objects(found):
     ports = {each['name'] for each in container['ports']}
     assert {each['targetPort'] for kind, name in found if kind == 'Service' for each in found[kind, name]['spec']['ports']} == ports
     assert container['lifecycle']['preStop']['exec']['command'][0] == 'sleep'  # a terminating pod must not remove its member
+
+
+def resources(workload):
+    container, = workload['spec']['template']['spec']['containers']
+    return container['resources']
+
+
+def test_a_node_requests_all_the_memory_that_it_may_use(found):
+    node = resources(found['StatefulSet', 'curlew'])
+    assert node['limits'] == {'memory': node['requests']['memory']}
+
+
+def test_a_quota_that_admits_a_node_admits_each_job_in_its_place(found):
+    """A quota refuses a pod that does not state a resource which the quota counts."""
+    restore, = objects((MANIFESTS / 'restore/job.yaml').read_text()).values()
+    for job in found['CronJob', 'curlew-backup']['spec']['jobTemplate'], restore:
+        for kind, quantities in resources(found['StatefulSet', 'curlew']).items():
+            for name, quantity in quantities.items():
+                assert amount(resources(job)[kind][name]) <= amount(quantity)
 
 
 def test_variables_are_expanded_as_in_a_pod():

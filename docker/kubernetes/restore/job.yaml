@@ -26,6 +26,9 @@ spec:
           image: curlew
           imagePullPolicy: IfNotPresent
           command: [sleep, "86400"]
+          resources: # at most those of a node, so that the pod fits into a quota when the nodes have stopped
+            requests: {cpu: 200m, memory: 512Mi}
+            limits: {memory: 512Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the pods of docker/kubernetes/ as containers, with the environment, names, volumes, permissions and probes
-that Kubernetes would give them. It does not simulate the scheduler, and the Service for clients is only a name of
-all pods."""
+"""Runs the pods of docker/kubernetes/ as containers, with the environment, names, volumes, permissions, memory limits
+and probes that Kubernetes would give them. It does not simulate the scheduler, and the Service for clients is only a
+name of all pods."""
 import os
 import re
 import shutil
@@ -30,6 +30,12 @@ def objects(text=None):
 def expand(text, known):
     """Expands $(NAME) as Kubernetes does in a container's variables and commands. Unknown names stay unchanged."""
     return re.sub(r'\$\$|\$\(([^)]*)\)', lambda found: '$' if found[0] == '$$' else known.get(found[1], found[0]), text)
+
+
+def amount(quantity):
+    """Returns the bytes or processors of a quantity such as 512Mi or 200m."""
+    number, unit = re.fullmatch(r'(\d+)(\D*)', quantity).groups()
+    return int(number) * {'m': 0.001, '': 1, 'Mi': 1 << 20, 'Gi': 1 << 30}[unit]
 
 
 def service_links(services):
@@ -119,10 +125,11 @@ class Pods:
         volumes = {**claims, **{each['name']: self.volume(each, rights['fsGroup']) for each in spec['volumes']}}
         mounts = [f'--volume={volumes[each["name"]]}:{each["mountPath"]}' for each in container['volumeMounts']]
         command = [expand(part, known) for part in container.get('command', [])]
+        memory = amount(container['resources']['limits']['memory'])
         return engine.docker(
             'run', '-d', '--hostname', name, '--network', self.network, '--read-only', '--cap-drop', 'ALL', '--security-opt',
             'no-new-privileges', '--user', f'{rights["runAsUser"]}:{rights["runAsGroup"]}', '--group-add', str(rights['fsGroup']),
-            *options, *mounts, *(f'--env={key}={value}' for key, value in known.items()),
+            f'--memory={memory}', f'--memory-swap={memory}', *options, *mounts, *(f'--env={key}={value}' for key, value in known.items()),
             *(f'--entrypoint={program}' for program in command[:1]), self.image, *command[1:])
 
     def start(self, ordinal):
