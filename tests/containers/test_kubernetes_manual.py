@@ -11,7 +11,7 @@ import pytest
 from harness.client import Client
 from harness.node import binary
 from harness.wait import wait_until
-from .lib.kubectl import Kubectl
+from .lib.kubectl import Kubectl, remove_patience
 from .lib.kubelet import DEADLINE_S, Pods
 from .lib.typist import Typist, damage
 
@@ -25,6 +25,7 @@ class Site(Typist):
         self.kubectl = Kubectl(self.pods, directory / 'bin')
         (directory / 'bin/curlew').symlink_to(pathlib.Path(binary()).with_name('curlew'))
         super().__init__('docs/kubernetes.md', 'bash', directory)
+        remove_patience(self.checkout)
 
     def install(self, title='Install'):
         self.type(*self.blocks(title)[0])
@@ -113,6 +114,10 @@ def test_a_backup_replaces_the_data_of_all_pods_unless_it_is_damaged(site):
     assert site.archives() == []
 
     damage(nightly)
+    site.kubectl.quota, before = 3, dict(site.pods.running)
+    advice = re.search("stop the cluster with '(.*)'", site.refused(from_claim))[1]
+    assert site.pods.running == before
+    site.type(advice)
     site.type(from_claim)
     site.serves('blue')
     assert site.archives() == ['data-curlew-0', 'data-curlew-1', 'data-curlew-2']
@@ -140,7 +145,11 @@ def test_the_last_volume_gives_a_new_cluster(site):
     for ordinal in 0, 1:
         site.pods.lose(ordinal)
     site.pods.scale(3)  # with empty volumes
-    (commands, _), = site.blocks('Recover from a lost quorum')
+    force, commands = (commands for commands, _ in site.blocks('Recover from a lost quorum'))
+    site.kubectl.lost = {'curlew-0': True}
+    assert force.strip() in site.refused(commands)
+    assert 2 in site.pods.running
+    site.type(force.replace('NAME', 'curlew-0'))
     assert 'node 2 belonged to the cluster' in site.refused(commands.replace('1,2', '1'))
     assert site.archives() == []
     site.type('kubectl delete pvc data-curlew-1 --wait=false')

@@ -31,15 +31,38 @@ await() {
 }
 
 job_runs() { kubectl exec $job -- true >/dev/null 2>&1; }
-pods_are_gone() { local pods && pods=$(kubectl get pods -l app=curlew -o name) && [ -z "$pods" ]; }
+pods_are_gone() { pods=$(kubectl get pods -l app=curlew -o "jsonpath={.items[$1].metadata.name}") && [ -z "$pods" ]; }
 delete_job() { kubectl delete $job --cascade=foreground --ignore-not-found >/dev/null; }
 scale() { kubectl scale statefulset/curlew --replicas="$1"; }
 restore_volume() { kubectl exec -i $job -- bash -c "$script" restore-volumes.sh "$@"; }
 
-mount_claim() {
+# Waits until no pod of a node matches the JSONPath filter.
+await_end_of_pods() {
+    local pods
+    await pods_are_gone "$1" ||
+        fail "some pods do not end: ${pods:-kubectl cannot list them}. If their machine is off for good, run 'kubectl delete pod NAME --force' for each, and repeat the command"
+}
+
+# Starts the Job with the volume $1. If its pod does not run, prints Kubernetes' reasons, and fails with the message $2.
+start_job() {
     delete_job
-    sed "s,image: curlew\$,image: $image,; s,CLAIM,$1," "$here/job.yaml" | kubectl create -f - >/dev/null
-    await job_runs || fail "no pod could mount $1: see 'kubectl get events'. If the volume is lost, delete the claim, and repeat the command"
+    sed "s,image: curlew\$,image: $image,; s,persistentVolumeClaim: .*,$1," "$here/job.yaml" | kubectl create -f - >/dev/null
+    await job_runs || {
+        kubectl get events --field-selector type=Warning | grep /curlew-restore >&2 || true
+        fail "$2"
+    }
+}
+
+mount_claim() {
+    start_job "persistentVolumeClaim: {claimName: $1}" \
+        "no pod could mount $1: see 'kubectl get events'. If the volume is lost, delete the claim, and repeat the command"
+}
+
+# Needs no claim, so it works while the nodes run, and a failure is not the fault of a volume.
+try_job() {
+    local advice="If a quota or the machines have no room for its pod, make room"
+    [ "$replicas" = 0 ] || advice+=", or stop the cluster with 'kubectl scale statefulset/curlew --replicas=0'"
+    start_job 'emptyDir: {}' "the Job of $here/job.yaml cannot run; nothing has changed. $advice. Then repeat the command"
 }
 
 clean_up() {
@@ -61,6 +84,8 @@ esac
 script=$(cat "$here/../../restore-volumes.sh")
 image=$(kubectl get statefulset/curlew -o 'jsonpath={.spec.template.spec.containers[0].image}')
 replicas=$(kubectl get statefulset/curlew -o 'jsonpath={.spec.replicas}')
+# The pods of a lost machine stay Terminating. Find them while the other pods still run.
+await_end_of_pods '?(@.metadata.deletionTimestamp)'
 ordinals=$(kubectl get pvc --no-headers | sed -n '/ Terminating /d; s/^data-curlew-\([0-9][0-9]*\) .*/\1/p')
 # The restored node must be in CURLEW_PEERS, where the others look for it.
 target=$(grep -x -m 1 "${target:-[012]}" <<<"$ordinals") ||
@@ -68,6 +93,8 @@ target=$(grep -x -m 1 "${target:-[012]}" <<<"$ordinals") ||
 
 fetched=$(mktemp)
 trap clean_up EXIT
+[ "$replicas" != 0 ] || stopped=yes # an earlier run may have changed the claims
+try_job
 if [ -n "$day" ]; then
     mount_claim curlew-backup
     kubectl exec $job -- curlewd check "/data/curlew-$day"
@@ -82,7 +109,7 @@ fi
 
 scale 0
 stopped=yes
-await pods_are_gone || fail "some pods do not end: see 'kubectl get pods -l app=curlew'"
+await_end_of_pods '*'
 kubectl set env statefulset/curlew CURLEW_CREATE_CLUSTER=never
 
 mount_claim "data-curlew-$target"

@@ -3,6 +3,7 @@
 
 The program passes its arguments to a thread of the test. It then executes the command that it gets back."""
 import json
+import math
 import os
 import pathlib
 import re
@@ -37,6 +38,9 @@ class Kubectl:
         """Creates the program in `directory`."""
         self.pods, self.replicas, self.variables = pods, 0, {}
         self.failing = None  # a command or its input that matches this pattern fails, as if the connection were lost
+        self.quota = math.inf  # a Job gets no pod while this many pods run
+        self.lost = {}  # the pods of a lost machine, which end only by force, as {name: whether it is Terminating}
+        self.warnings = ['9m   Warning   BackOff   pod/shop   Back-off restarting failed container']
         self.listener = socket.socket(socket.AF_UNIX)
         self.listener.bind(f'\0{pods.network}')
         self.listener.listen()
@@ -77,8 +81,12 @@ class Kubectl:
                 return printing(self.replicas)
             case ['get', 'statefulset/curlew', '-o', 'jsonpath={.spec.template.spec.containers[0].image}']:
                 return printing(pods.container['image'])
-            case ['get', 'pods', '-l', 'app=curlew', '-o', 'name']:
-                return printing(*(f'pod/{pods.name(ordinal)}' for ordinal in pods.running))
+            case ['get', 'pods', '-l', 'app=curlew', '-o', 'jsonpath={.items[*].metadata.name}']:
+                return printing(' '.join([*map(pods.name, pods.running), *self.lost]))
+            case ['get', 'pods', '-l', 'app=curlew', '-o', 'jsonpath={.items[?(@.metadata.deletionTimestamp)].metadata.name}']:
+                return printing(' '.join(name for name, terminating in self.lost.items() if terminating))
+            case ['get', 'events', '--field-selector', 'type=Warning']:
+                return printing(*self.warnings)
             case ['get', 'pvc', '--no-headers']:
                 return printing(*(f'{name}   {"Terminating" if self.is_deleted(name) else "Bound"}   10Gi' for name in pods.claims()))
             case ['create', 'secret', 'generic', name, source]:
@@ -89,7 +97,10 @@ class Kubectl:
                 job = yaml.safe_load(text)
                 name, spec = job['metadata']['name'], job['spec']['template']['spec']
                 assert name not in pods.jobs and spec['containers'][0]['image'] == pods.container['image']
-                pods.jobs[name] = pods.run(spec, name)
+                if len(pods.running) < self.quota:
+                    pods.jobs[name] = pods.run(spec, name)
+                else:
+                    self.warnings.append(f'1s   Warning   FailedCreate   job/{name}   Error creating: exceeded quota')
             case ['delete', job, '--cascade=foreground', '--ignore-not-found']:
                 if container := pods.jobs.pop(job.removeprefix('job/'), None):
                     engine.docker('rm', '-fv', container)
@@ -100,6 +111,8 @@ class Kubectl:
             case ['delete', 'pod', name]:
                 pods.delete(int(name.removeprefix('curlew-')))
                 self.scale(self.replicas)
+            case ['delete', 'pod', name, '--force']:
+                del self.lost[name]
             case ['scale', 'statefulset/curlew', replicas]:
                 self.scale(int(replicas.removeprefix('--replicas=')))
             case ['apply', '-f', file]:
@@ -128,6 +141,7 @@ class Kubectl:
 
     def scale(self, replicas):
         self.replicas = replicas
+        self.lost.update({name: True for name in self.lost if int(name.removeprefix('curlew-')) >= replicas})
         self.release_claims()
         self.pods.scale(replicas)
         self.release_claims()
@@ -144,6 +158,14 @@ class Kubectl:
             pods.delete(ordinal)
             pods.start(ordinal)
             wait_until(lambda: pods.passes(ordinal, 'readinessProbe'), DEADLINE_S, f'{pods.name(ordinal)} is ready')
+
+
+def remove_patience(checkout):
+    """Makes a copy of restore/run.sh try everything only once. The stand-in finishes each command before it answers."""
+    script = checkout / 'docker/kubernetes/restore/run.sh'
+    text, count = re.subn(r'(?m)^patience_s=\d+$', 'patience_s=0', read(script))
+    assert count == 1
+    script.write_text(text)
 
 
 def read(file):

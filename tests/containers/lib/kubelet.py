@@ -5,6 +5,7 @@ name of all pods."""
 import os
 import re
 import shutil
+import tempfile
 import uuid
 
 import yaml
@@ -106,6 +107,8 @@ class Pods:
 
     def volume(self, source, group):
         """Returns the directory of a claim or secret, which must exist. A secret's files belong to root and `group`."""
+        if 'emptyDir' in source:
+            return tempfile.mkdtemp(dir=self.directory)
         if 'persistentVolumeClaim' in source:
             assert source['persistentVolumeClaim']['claimName'] in self.claims(), source
             return self.directory / source['persistentVolumeClaim']['claimName']
