@@ -31,7 +31,8 @@ static bool wait_for_space(const char *option)
         pauses = 0;
     if (pauses++ % LOG_EVERY_PAUSES == QUIET_PAUSES)
         log_write(LOG_ERROR, "the disk is completely full: the node waits for space",
-                  "action=\"free space on the file system of %s; the node then continues\"",
+                  "action=\"free space on the file system of %s; the node then continues; "
+                  "docs/troubleshooting.md, The node waits for space\"",
                   option);
     nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
     paused_ns = clock_monotonic_ns();

@@ -77,7 +77,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
        tokens. Such a token expires, allows no more than the token that created it, ends with that \
        one, and cannot create tokens. A token with grants of its own, or one created in this way,  \
        deletes only itself and the tokens that it created. */                                      \
-    X(20, USER_PUT, ACCESS, CLIENT, 18, OP_ALONE, false, true)                                     \
+    X(20, USER_PUT, ACCESS, CLIENT, 18, OP_ALONE, false, false)                                    \
     /* Also deletes the user's tokens. */                                                          \
     X(21, USER_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false, false)                                 \
     /* Has no effect if the user already has a token with this text. */                            \
@@ -93,7 +93,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     /* Sets the znode's access list. `version` is that of the list. */                             \
     X(27, SET_ACL, ZNODE, GRANT, 18, 19, false, true)                                              \
     /* Sets or changes the limits of a subtree. */                                                 \
-    X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false, true)                                   \
+    X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false, false)                                  \
     X(29, QUOTA_DELETE, QUOTA, OPERATOR, 18, OP_ALONE, false, false)                               \
     /* Counts more of the znodes that existed when the quota was set. */                           \
     X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false, false)                                    \
@@ -116,7 +116,9 @@ struct op_entry {
     uint8_t since;       // the first format that has the operation
     uint8_t multi_since; // the first format that allows it in a multi, or OP_ALONE
     bool takes_data;
-    bool stores; // a full cluster refuses it; sessions and members are few and needed, so they pass
+    // A full cluster refuses it. Sessions and members are few and needed, so they pass. So do users
+    // and quotas, with which an operator stops the program that fills the cluster.
+    bool stores;
 };
 
 // Returns the table's row for any number. The subject is ON_NOTHING if the number is not an

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One node: each transaction has room, a node that runs can start again, and a full node has a way out."""
 import itertools
+import json
 import os
 import pathlib
 import random
@@ -16,6 +17,7 @@ from harness.node import IN_FORMAT, binary, environment
 from harness.wait import wait_until
 
 MB = 1_000_000
+ROOT = 'the-root-token-of-this-test-0123456789'
 
 
 def started(make, *options, **more):
@@ -207,3 +209,25 @@ def test_a_node_without_a_free_page_waits(make, live, tmp_path):
         deleting.join()
         expect(replies[0], 204)
         node.stop()
+
+
+def test_a_full_node_accepts_quotas_narrower_grants_and_rate_limits(make, live, tmp_path):
+    """Otherwise the program that has filled it could take all room again, as soon as there is some."""
+    (tmp_path / 'root').touch(0o600)
+    (tmp_path / 'root').write_text(ROOT)
+    node = make(*live[0], '--map-size', '32MiB', '--access', 'closed', '--root-token-file', tmp_path / 'root', directory=live[1])
+    node.expected_errors = True
+    root = Client(node.start().port, token=ROOT, timeout_s=90)
+    made = expect(root.request('PUT', '/v1/users/app', json.dumps({'grants': {'/': 'write'}}).encode()), 201)
+    app = Client(node.port, token=made.json['token'], check=False, timeout_s=90)
+    write_until_refused(app, '/big')
+    expect(root.request('PUT', '/v1/quotas/big', json.dumps({'max_nodes': 3}).encode()), 201)
+    expect(root.request('PUT', '/v1/users/app', json.dumps({'grants': {'/big': 'write'}, 'requests_per_s': 50}).encode()), 200)
+    expect(root.put('/probe', 'x'), 507)
+    for number in range(5, len(root.children('/big'))):
+        expect(root.delete(f'/big/{number}'), 204)
+    expect(root.request('DELETE', '/v1/old-changes'), 200)
+    wait_until(lambda: is_writable(root), what='room')
+    expect(app.put('/other', 'x'), 403, 'no-auth')
+    wait_until(lambda: app.put(f'/big/more-{time.monotonic_ns()}', 'x').status == 403, what='the quota', every_s=0.1)
+    node.stop()
