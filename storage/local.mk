@@ -38,6 +38,7 @@ storage_libstorage_a_SOURCES = \
 	storage/durable/journal_recovery.c \
 	storage/durable/journal_rules.c storage/durable/journal_rules.h \
 	storage/durable/journal_segments.c \
+	storage/durable/journal_skip.c \
 	storage/state/access.c storage/state/access.h \
 	storage/state/access_rows.c storage/state/access_rows.h \
 	storage/state/acl_rows.c storage/state/acl_rows.h \

@@ -21,6 +21,7 @@
 #include "server/room/growth.h"
 #include "server/room/measure.h"
 #include "storage/durable/checkpoint_transfer.h"
+#include "storage/durable/journal_read.h"
 
 enum {
     CHECK_MS = 200,
@@ -33,7 +34,8 @@ enum {
     CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
     DOWNLOAD_MAX_S = 3600,
-    STUCK_MS = 1000, // old values are dropped after the node was full for so long
+    SKIPPED_PAUSE_MS = 1000, // before each segment that the start has skipped is checked
+    STUCK_MS = 1000,         // old values are dropped after the node was full for so long
 };
 
 struct maintenance {
@@ -51,6 +53,7 @@ struct maintenance {
     uint64_t checked_ns;          // time of the last check
     uint64_t available_bytes;     // of memory
     uint64_t available_ns;        // when that was read
+    uint64_t skipped_ns;          // no skipped segment is checked before this time
     bool stays_in_file;           // the database has given its free pages to a full disk
     uint64_t no_room_ns;          // no checkpoint is tried before this time
     bool newest_is_damaged;       // the newest checkpoint is known to be damaged
@@ -407,6 +410,16 @@ static enum error verify_newest(struct maintenance *maintenance)
     return ERROR_CORRUPT;
 }
 
+// With such damage, the journal may not reach back to the older checkpoint.
+static void check_skipped_segment(struct maintenance *maintenance)
+{
+    if (clock_monotonic_ns() < maintenance->skipped_ns)
+        return;
+    if (journal_check_skipped(maintenance->ports.journal) == ERROR_CORRUPT)
+        maintenance_renew(maintenance, maintenance_newest(maintenance) + 1);
+    maintenance->skipped_ns = clock_monotonic_ns() + SKIPPED_PAUSE_MS * 1000000ull;
+}
+
 static void renew(struct maintenance *maintenance)
 {
     if (clock_monotonic_ns() < maintenance->no_room_ns)
@@ -645,6 +658,7 @@ static void *run(void *argument)
         take_installed(maintenance);
         if (checkpoint_due(maintenance))
             write_checkpoint(maintenance);
+        check_skipped_segment(maintenance);
         renew(maintenance);
         make_room(maintenance);
         serve_download_waits(maintenance);
@@ -667,6 +681,7 @@ struct maintenance *maintenance_start(const struct maintenance_settings *setting
         .live = ports->live,
         .known = {.reserve = settings->disk_reserve_bytes, .shares_disk = settings->tree_on_disk}};
     maintenance->roomy_ns = clock_monotonic_ns();
+    maintenance->skipped_ns = clock_monotonic_ns() + SKIPPED_PAUSE_MS * 1000000ull;
     maintenance->retention = (struct retention){.newest = *newest, .older = older};
     maintenance->renewed = settings->unverified ? newest->position.applied + 1 : 0;
     publish_newest(maintenance);

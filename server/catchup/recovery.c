@@ -216,6 +216,7 @@ static enum error replay_journal(struct disk *disk, struct identity *identity,
                                       .record = replay_record,
                                       .group_end = replay_group_end,
                                       .is_covered = is_covered,
+                                      .skips_covered = settings->skips_covered,
                                       .up_to_damage = settings->up_to_damage};
     enum error error =
         journal_open_sized(disk, identity, &handler, segment_bytes, &result->journal, failure);

@@ -14,6 +14,7 @@ struct recovery_settings {
     // Recover the data before damage that loses something, instead of failing. A node must not run
     // with the result, because it may have promised or accepted more.
     bool up_to_damage;
+    bool skips_covered; // see struct journal_handler
 };
 
 struct recovery_result {

@@ -29,8 +29,8 @@ enum {
 // take a reference to keep a blob. If a callback returns an error, recovery stops with it.
 struct journal_handler {
     void *context;
-    // Receives the scalars at the head of the oldest segment, before any record. They are all zero
-    // for a new journal.
+    // Receives the scalars at the head of the oldest segment that is replayed, before any record.
+    // They are all zero for a new journal.
     enum error (*start)(void *context, const struct paxos_scalars *scalars,
                         struct failure *failure);
     // Slots up to `settled` were decided when the group was written, and its records replace none
@@ -44,6 +44,9 @@ struct journal_handler {
     // skip damage and resume at a later group that needs only these slots. It then calls `start`
     // again with that group's scalars, and all earlier calls are void. NULL: nothing is covered.
     bool (*is_covered)(void *context, paxos_slot slot);
+    // If set, recovery does not replay the oldest segments that `is_covered` makes unnecessary.
+    // They stay readable, and journal_check_skipped finds damage in them.
+    bool skips_covered;
     // If set, recovery stops at the first damage that loses data, instead of failing. This salvages
     // the earlier records, but the node must not continue with this journal.
     bool up_to_damage;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Describes the contents of a damaged flush group, using whichever of its two heads survived.
+// Describes the contents of a damaged flush group, using whichever of its two heads survived, and
+// logs damage.
 #include "storage/durable/journal_internal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+#include "base/log.h"
 
 struct slot_range {
     paxos_slot first; // 0 = empty
@@ -86,4 +89,12 @@ void journal_damage_describe(const struct journal_extent *extent, char text[JOUR
                  "it holds slots %" PRIu64 " to %" PRIu64 ", of which %" PRIu64 " to %" PRIu64
                  " are damaged",
                  all.first, all.last, lost.first, lost.last);
+}
+
+void journal_damage_log_covered(const struct failure *damage)
+{
+    char quoted[LOG_QUOTED_MAX];
+
+    log_write(LOG_WARNING, "the journal is damaged, but a checkpoint has the same data",
+              "reason=%s", log_quote(quoted, damage->text));
 }

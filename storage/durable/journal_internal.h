@@ -8,17 +8,22 @@
 #include "storage/durable/journal_format.h"
 #include "storage/durable/journal_rules.h"
 
+// For a segment that recovery has skipped, see journal_skip.c: `bytes` includes the zeros after its
+// groups, and the slots are those between its head and the next.
 struct journal_segment {
     uint64_t sequence;
     uint64_t bytes;    // of its groups
     paxos_slot lowest; // lowest and highest slot of its entries; 0 if it has none
     paxos_slot highest;
+    uint64_t
+        last_flush; // that a skipped segment must end with; 0 once it is checked, and for others
 };
 
 struct journal {
     struct disk *disk; // borrowed
     struct identity identity;
     uint32_t segment_bytes;
+    uint64_t first_replayed; // recovery has skipped the segments with lower sequences
 
     // Owned by the journal thread.
     struct disk_file *file; // newest segment in use
@@ -72,6 +77,16 @@ enum error journal_latch(struct journal *journal, enum error error);
 // segments are missing, or more than 1000 in a row), IO, DISK_FULL.
 enum error journal_list(struct journal *journal, struct failure *failure);
 
+// ---- journal_skip.c ----------------------------------------------------------------------------
+
+// Returns the number of oldest segments that recovery need not read, and fills in their entries of
+// the table. `bytes` is scratch memory of the size of a segment.
+size_t journal_skip_covered(struct journal *journal, const struct journal_handler *handler,
+                            uint8_t *bytes);
+// Copies the entry of the oldest skipped segment that is not checked yet, and marks it as checked.
+// Returns false if there is none. Thread: any.
+bool journal_take_unchecked(struct journal *journal, struct journal_segment *segment);
+
 // ---- journal_recovery.c ------------------------------------------------------------------------
 
 // Lists and replays the segments, repairs a torn tail, and opens the newest segment in use.
@@ -91,3 +106,5 @@ enum { JOURNAL_DAMAGE_MAX = 200 };
 // Writes a clause that says which slots the group holds, and which of their values are in
 // unreadable sectors. Uses whichever of the two heads is intact.
 void journal_damage_describe(const struct journal_extent *extent, char text[JOURNAL_DAMAGE_MAX]);
+// Logs damage that loses nothing.
+void journal_damage_log_covered(const struct failure *damage);

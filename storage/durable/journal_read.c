@@ -22,6 +22,7 @@ enum {
 
 struct journal_reader {
     struct journal *journal; // borrowed
+    struct failure *damage;  // receives the description of damage; NULL: it is logged
 
     // The read position.
     uint64_t sequence;      // of the segment
@@ -130,6 +131,9 @@ static enum error damaged(const struct journal_reader *reader, const char *reaso
     char quoted[LOG_QUOTED_MAX];
 
     journal_segment_name(name, reader->sequence, "");
+    if (reader->damage != NULL)
+        return failure_set(reader->damage, ERROR_CORRUPT, "%s: byte %" PRIu64 ": %s", name,
+                           reader->at, reason);
     log_write(LOG_ERROR, "the journal cannot be read back as it was written",
               "file=%s offset=%" PRIu64 " reason=%s", name, reader->at, log_quote(quoted, reason));
     return ERROR_CORRUPT;
@@ -229,7 +233,23 @@ static enum error open_segment(struct journal_reader *reader)
     return disk->operations->open(disk, name, DISK_READ, &reader->file);
 }
 
-// Reads one group, or moves to the next segment. Sets *ended if all durable groups have been read.
+// The end of the groups in a skipped segment is unknown, so the reader passes over blocks of zeros.
+// If those were a group, the number of the next group shows that.
+static enum error read_group_or_zeros(struct journal_reader *reader, uint64_t end)
+{
+    static const uint8_t zeros[JOURNAL_ALIGNMENT];
+    enum error error = fill(reader, sizeof zeros, end);
+
+    if (error != ERROR_OK)
+        return error;
+    if (reader->at == JOURNAL_HEADER_BYTES ||
+        memcmp(reader->bytes + (reader->at - reader->bytes_at), zeros, sizeof zeros) != 0)
+        return read_group(reader, end);
+    reader->at += sizeof zeros;
+    return ERROR_OK;
+}
+
+// Reads one group, or moves towards the next. Sets *ended if all durable groups have been read.
 static enum error read_next(struct journal_reader *reader, bool *ended)
 {
     enum error error = ERROR_OK;
@@ -248,7 +268,10 @@ static enum error read_next(struct journal_reader *reader, bool *ended)
     }
     if (reader->file == NULL)
         error = open_segment(reader);
-    return error == ERROR_OK ? read_group(reader, end) : error;
+    if (error != ERROR_OK)
+        return error;
+    return reader->sequence < reader->journal->first_replayed ? read_group_or_zeros(reader, end)
+                                                              : read_group(reader, end);
 }
 
 // ---- Public functions --------------------------------------------------------------------------
@@ -331,4 +354,38 @@ enum error journal_reader_next(struct journal_reader *reader, paxos_slot execute
     memmove(reader->entries, reader->entries + *count, reader->count * sizeof *entries);
     reader->next += *count;
     return ERROR_OK;
+}
+
+// ---- Skipped segments --------------------------------------------------------------------------
+
+static enum error check_segment(struct journal *journal, const struct journal_segment *segment,
+                                struct failure *damage)
+{
+    struct journal_reader reader = {.journal = journal, .damage = damage, .next = UINT64_MAX};
+
+    enter_segment(&reader, segment->sequence);
+    enum error error = open_segment(&reader);
+    bool is_open = error == ERROR_OK;
+    while (error == ERROR_OK && reader.at < journal->segment_bytes)
+        error = read_group_or_zeros(&reader, journal->segment_bytes);
+    if (error == ERROR_OK && reader.flush != segment->last_flush)
+        error = damaged(&reader, "groups are missing at the end");
+    else if (!is_open || (error != ERROR_OK && error != ERROR_CORRUPT))
+        error = damaged(&reader, "it cannot be read");
+    leave_segment(&reader);
+    free(reader.bytes);
+    return error;
+}
+
+enum error journal_check_skipped(struct journal *journal)
+{
+    struct journal_segment segment;
+    struct failure damage;
+
+    if (!journal_take_unchecked(journal, &segment))
+        return ERROR_MISSING;
+    enum error error = check_segment(journal, &segment, &damage);
+    if (error != ERROR_OK)
+        journal_damage_log_covered(&damage);
+    return error;
 }

@@ -33,3 +33,7 @@ enum error journal_reader_next(struct journal_reader *reader, paxos_slot execute
                                size_t *count);
 // Returns the slot of the next entry.
 paxos_slot journal_reader_slot(const struct journal_reader *reader);
+
+// Reads one more of the segments that recovery has skipped. Errors: MISSING (none is left), CORRUPT
+// (it is damaged, which is logged; a new checkpoint is due). Thread: that of journal_trim.
+enum error journal_check_skipped(struct journal *journal);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opens a journal: reads and replays every group, and distinguishes a clean end and a torn tail
-// from damage.
+// Opens a journal: reads and replays its groups, and distinguishes a clean end and a torn tail from
+// damage.
 //
 // At most one group is ever written but not yet flushed. It directly follows the last complete
 // group, or starts the next segment if it does not fit. So after the last complete group n there
@@ -495,10 +495,8 @@ static bool is_covered(struct recovery *recovery, uint64_t at, const struct jour
 static void resume_after_damage(struct recovery *recovery, uint64_t at, uint64_t flush)
 {
     struct journal *journal = recovery->journal;
-    char quoted[LOG_QUOTED_MAX];
 
-    log_write(LOG_WARNING, "the journal is damaged, but a checkpoint has the same data",
-              "reason=%s", log_quote(quoted, recovery->damage.text));
+    journal_damage_log_covered(&recovery->damage);
     journal_rules_forget(&journal->rules);
     journal->rules = (struct journal_rules){0};
     journal->segments[recovery->index].bytes = at - JOURNAL_HEADER_BYTES;
@@ -607,12 +605,15 @@ static enum error end_at_damage(struct recovery *recovery)
 static enum error scan_segments(struct recovery *recovery)
 {
     struct journal *journal = recovery->journal;
+    const struct journal_handler *handler = recovery->handler;
+    const size_t first =
+        handler->skips_covered ? journal_skip_covered(journal, handler, recovery->bytes) : 0;
     enum error error = ERROR_OK;
 
-    recovery->used_count = 1;
+    recovery->used_count = first + 1;
     recovery->position = JOURNAL_HEADER_BYTES;
-    recovery->next_flush = journal->segments[0].sequence == 1 ? 1 : 0;
-    for (size_t i = 0; i < journal->segment_count && error == ERROR_OK; i++) {
+    recovery->next_flush = journal->segments[first].sequence == 1 ? 1 : 0;
+    for (size_t i = first; i < journal->segment_count && error == ERROR_OK; i++) {
         error = load_or_replace(recovery, i);
         if (error == ERROR_OK) {
             error = scan_segment(recovery);

@@ -11,10 +11,12 @@ import time
 
 import pytest
 
+from harness import exposition
 from harness.client import Client, expect
 from harness.faults.unreadable import BLOCK, BadPlaces
 from harness.node import LISTENING, Daemon, binary, environment
 from harness.pace import patience
+from harness.wait import wait_until
 from .ledger import LONG
 
 FLIPS = 400 if LONG else 40
@@ -159,6 +161,29 @@ def check_missing(copy, content, path, what, damage):
     if named == copy:
         named = pathlib.Path(path.name)
     start_damaged(copy, content, named, what)
+
+
+def test_damage_in_the_journal_that_a_start_skips_is_found_afterwards(make):
+    node = make('--checkpoint-journal-bytes', '1GiB').start()
+    api = Client(node.port, check=False, timeout_s=90)
+    for number in range(40):
+        expect(api.put(f'/{number % 2}', bytes([number]) * 1_000_000), 200 + (number < 2))
+    expect(api.request('GET', '/v1/snapshot'), 200)  # writes a checkpoint
+    expect(api.put('/later', 'x'), 201)
+    content = snapshot(node.port)
+    node.kill()
+    first = min(files_of(node.directory / 'journal'))
+    with open(first, 'r+b') as file:
+        file.seek(8 << 20)
+        file.write(b'damage')
+    assert snapshot(node.start().port) == content
+    assert node.wait_line('checkpoint written')
+    assert re.search(f'state recovered.*the journal is damaged, but a checkpoint has the same data.*{first.name}: byte', node.log(), re.S)
+    assert exposition.gauge(node.port, 'curlew_disk_damaged') == 1
+    wait_until(lambda: not first.exists(), what='the removal of the damaged file')
+    node.kill()
+    assert snapshot(node.start().port) == content
+    node.stop()
 
 
 def test_a_file_of_another_node_is_noticed(original, tmp_path):

@@ -457,6 +457,9 @@ void swarm_draw(struct world *world, size_t nodes)
     if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) &&
         (world->seed % 8 == 5 || world->locks))
         draw_locks(world);
+    if (world->mode != MODE_QUIET && world->seed % 4 == 2 && world->swarm.floods == 0 &&
+        world->swarm.large == 0)
+        world->swarm.segment_bytes = 256 << 10; // so that starts skip segments
     world->swarm.past_changes = PAST_CHANGES_MAX;
     world->swarm.quota_step = QUOTA_STEP_NODES;
     if (world->mode != MODE_QUIET && world->seed % 8 == 3)

@@ -269,6 +269,7 @@ struct epochs;
     N(DISK_FAILURES, disk_failures)                                                                \
     N(DISK_FULL, disk_full)                                                                        \
     N(DAMAGE, damaged_disks)                                                                       \
+    N(SKIPPED, skipped_segments)                                                                   \
     N(REFUSED_STARTS, refused_starts)                                                              \
     N(EMPTIED, emptied_disks)                                                                      \
     N(ROLLED_BACK, rolled_back_disks)                                                              \

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "server/room/fullness.h"
+#include "storage/durable/journal_read.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/network.h"
 #include "tests/sim/checks/oracle.h"
@@ -83,6 +84,20 @@ static enum error renew(struct node *node)
                                                           NULL, &info, &failure) == ERROR_OK))
         return ERROR_OK;
     return write_checkpoint(node, true);
+}
+
+static void check_skipped_segment(struct node *node)
+{
+    enum error error = journal_check_skipped(node->journal);
+
+    if (error != ERROR_MISSING)
+        world_count(node->world, COUNT_SKIPPED);
+    if (error != ERROR_CORRUPT)
+        return;
+    if (!node->damaged)
+        world_fail(node->world, SIM_CORRECTNESS, "skipped",
+                   "node %u reports damage in a segment that has none", node->id);
+    node->renewed = node->retention.newest.position.applied + 1;
 }
 
 enum error bulk_installed(struct node *node, const struct checkpoint_info *info)
@@ -174,6 +189,8 @@ void bulk_on_check(struct world *world, struct event *event)
         error = ERROR_OK;
     if (error == ERROR_OK && choose_chance(choices_of(world), world->swarm.checkpoints))
         error = write_checkpoint(node, false);
+    if (error == ERROR_OK)
+        check_skipped_segment(node);
     if (error == ERROR_OK)
         error = renew(node);
     if (error != ERROR_OK)

@@ -380,6 +380,7 @@ static struct recovery_settings settings_of(const struct world *world)
     const struct swarm *swarm = &world->swarm;
     struct recovery_settings settings = {
         .segment_bytes = swarm->segment_bytes,
+        .skips_covered = world->seed % 4 != 0, // `curlewd restore` reads all segments
         .config = {.initial_members = epochs_initial_members(world),
                    .window = swarm->window,
                    .retain = swarm->retain,

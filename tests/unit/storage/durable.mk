@@ -31,6 +31,9 @@ tests_unit_storage_durable_test_journal_damage_SOURCES = tests/unit/storage/dura
 	tests/unit/storage/durable/opened_journal.h
 tests_unit_storage_durable_test_journal_damage_LDADD = $(DISK_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/durable/test_journal_skip
+tests_unit_storage_durable_test_journal_skip_LDADD = $(DISK_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/storage/durable/test_journal_read
 tests_unit_storage_durable_test_journal_read_SOURCES = tests/unit/storage/durable/test_journal_read.c \
 	tests/unit/storage/durable/opened_journal.h
