@@ -84,5 +84,6 @@ storage_libstorage_a_SOURCES = \
 	storage/view/view_internal.h
 # `curlew` links a few files of this archive, and builds without LMDB.
 if SERVER
-storage_libstorage_a_SOURCES += storage/db/tables.c storage/db/tables_internal.h storage/db/tables_room.c
+storage_libstorage_a_SOURCES += storage/db/tables.c storage/db/tables_internal.h storage/db/tables_pages.c \
+	storage/db/tables_room.c
 endif

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "server/host/database_space.h"
-#include "server/host/memory_limit.h"
+#include "server/room/footprint.h"
 
 enum { LOCKED_TRIES = 500, LOCKED_PAUSE_NS = 10000000 };
 
@@ -119,13 +119,16 @@ static enum error open_other(const struct installer *installer, unsigned *index,
 enum error installer_load(struct installer *installer, paxos_slot slot, struct state **state,
                           struct checkpoint_info *info, struct failure *failure)
 {
+    struct footprint footprint = {.kills = installer->kills};
     unsigned index;
     enum error error = open_other(installer, &index, state, failure);
 
     if (error != ERROR_OK)
         return error;
-    state_fit_memory(*state, memory_available(""));
+    state_hide_file(*state);
+    footprint_follow_load(&footprint, *state);
     error = checkpoint_load(installer->disk, installer->identity, slot, *state, info, failure);
+    state_follow_memory(*state, NULL, NULL);
     if (error == ERROR_OK)
         error = installer_check_size(installer, *state, failure);
     if (error != ERROR_OK) {

@@ -3,6 +3,7 @@
 // checkpoints are loaded while the current one is still in use.
 #pragma once
 
+#include "server/host/kills.h"
 #include "storage/durable/checkpoint.h"
 
 enum { INSTALLER_TREES = 3 };
@@ -11,6 +12,7 @@ struct installer {
     struct disk *disk;
     const struct identity *identity;
     uint64_t map_bytes;
+    struct kills *kills;                // borrowed; may be NULL
     char *directories[INSTALLER_TREES]; // owned
     unsigned current;                   // index of the database in use
 };

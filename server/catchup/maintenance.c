@@ -17,7 +17,7 @@
 #include "base/memory.h"
 #include "server/catchup/retention.h"
 #include "server/host/fatal.h"
-#include "server/host/memory_limit.h"
+#include "server/room/footprint.h"
 #include "server/room/growth.h"
 #include "server/room/measure.h"
 #include "storage/durable/checkpoint_transfer.h"
@@ -25,7 +25,8 @@
 
 enum {
     CHECK_MS = 200,
-    // Used while a burst could fill the space within CHECK_MS, or a checkpoint's view is open.
+    // Used while a burst could fill the space within CHECK_MS, a checkpoint's view is open, or
+    // memory is given back.
     CHECK_NEAR_MS = 10,
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
     CANCELLED_PAUSE_MS = 1000,
@@ -46,13 +47,12 @@ struct maintenance {
     pthread_mutex_t kept;             // held briefly; taken after `files`
     struct retention retention;       // under `kept`, but `newest` and `older` belong to the thread
     atomic_uint_fast64_t newest_slot; // for other threads
+    struct footprint footprint;
     struct room_meter meter;
     struct room room;             // as of the last check
     uint64_t peak_bytes;          // the largest estimate for a checkpoint since the newest one
     uint64_t roomy_ns;            // time of the last check that found room
     uint64_t checked_ns;          // time of the last check
-    uint64_t available_bytes;     // of memory
-    uint64_t available_ns;        // when that was read
     uint64_t skipped_ns;          // no skipped segment is checked before this time
     bool stays_in_file;           // the database has given its free pages to a full disk
     uint64_t no_room_ns;          // no checkpoint is tried before this time
@@ -205,20 +205,26 @@ static bool checkpoint_due(struct maintenance *maintenance)
 
 static uint64_t check_pause_ns(const struct maintenance *maintenance)
 {
-    return (maintenance->room.near || maintenance->is_reading ? CHECK_NEAR_MS : CHECK_MS) *
-           1000000ull;
+    bool is_urgent =
+        maintenance->room.near || maintenance->is_reading || maintenance->footprint.is_releasing;
+
+    return (is_urgent ? CHECK_NEAR_MS : CHECK_MS) * 1000000ull;
 }
 
 // The database takes its disk space in this step, so it comes before every measurement.
 static void fit_memory(struct maintenance *maintenance)
 {
-    if (clock_monotonic_ns() - maintenance->available_ns >= CHECK_MS * 1000000ull) {
-        maintenance->available_bytes = memory_available("");
-        maintenance->available_ns = clock_monotonic_ns();
-    }
     maintenance->stays_in_file &= !room_fits_free_pages(&maintenance->room);
-    live_fit_memory(maintenance->ports.live,
-                    maintenance->stays_in_file ? 0 : maintenance->available_bytes);
+    footprint_fit(&maintenance->footprint, maintenance->ports.live, maintenance->stays_in_file);
+}
+
+static void give_back_memory(struct maintenance *maintenance)
+{
+    struct journal_statistics journal;
+
+    journal_statistics(maintenance->ports.journal, &journal);
+    footprint_give_back(&maintenance->footprint, maintenance->ports.live, journal.appended_bytes,
+                        clock_monotonic_ns());
 }
 
 // `written`: the bytes of the next checkpoint that are on the disk already.
@@ -459,7 +465,7 @@ static void release_free_pages(struct maintenance *maintenance)
         return;
     if (room.reusable_bytes >= maintenance->unreleased_bytes + ROOM_RELIEF_BYTES) {
         maintenance->stays_in_file = true;
-        live_fit_memory(live, 0);
+        live_fit_memory(live, &(struct state_memory){0});
         if (live_release_free_pages(live) && live_room(live, UINT64_MAX, &room) == ERROR_OK)
             maintenance->unreleased_bytes = room.reusable_bytes;
     } else if (room.reusable_bytes < maintenance->unreleased_bytes) {
@@ -661,6 +667,7 @@ static void *run(void *argument)
         check_skipped_segment(maintenance);
         renew(maintenance);
         make_room(maintenance);
+        give_back_memory(maintenance);
         serve_download_waits(maintenance);
         wait_for_next_check(maintenance);
     }
@@ -680,6 +687,7 @@ struct maintenance *maintenance_start(const struct maintenance_settings *setting
         .journal = ports->journal,
         .live = ports->live,
         .known = {.reserve = settings->disk_reserve_bytes, .shares_disk = settings->tree_on_disk}};
+    maintenance->footprint.kills = ports->kills;
     maintenance->roomy_ns = clock_monotonic_ns();
     maintenance->skipped_ns = clock_monotonic_ns() + SKIPPED_PAUSE_MS * 1000000ull;
     maintenance->retention = (struct retention){.newest = *newest, .older = older};

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The storage maintenance thread: keeps spare journal segments ready, writes
-// checkpoints when they are due, trims the journal before them, and watches the free space of the
-// disk and the database. Nothing urgent waits for it.
+// checkpoints when they are due, trims the journal before them, and watches the free space and the
+// memory. It also checks the part of the journal that the start has skipped. Nothing urgent waits
+// for it.
 #pragma once
 
 #include "base/metrics.h"
+#include "server/host/kills.h"
 #include "server/room/rules.h"
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/journal.h"
@@ -30,6 +32,7 @@ struct maintenance_ports {
     struct identity identity;
     struct journal *journal;
     struct live *live;
+    struct kills *kills;           // may be NULL
     struct summary *checkpoint_us; // receives the duration of each checkpoint; may be NULL
     void *context;
     // Called after every check of the free space.

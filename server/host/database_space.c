@@ -25,11 +25,11 @@ enum error database_space_read(struct live *live, uint64_t enough, struct state_
 
     if (error != ERROR_OK || !room->in_memory)
         return error;
-    if (room->free_bytes >= enough && memory_left("", room->used_bytes) < enough)
+    if (room->free_bytes >= enough && memory_left("", room->allocated_bytes) < enough)
         error = live_room(live, UINT64_MAX, room); // also counts the reusable pages
-    uint64_t left = memory_left("", room->used_bytes);
+    uint64_t left = memory_left("", room->allocated_bytes);
     room->disk_free_bytes = smaller(room->disk_free_bytes, left + room->reusable_bytes);
-    room->disk_bytes = smaller(room->disk_bytes, left + room->used_bytes);
+    room->disk_bytes = smaller(room->disk_bytes, left + room->allocated_bytes);
     room->free_bytes = smaller(room->free_bytes, room->disk_free_bytes);
     room->total_bytes = smaller(room->total_bytes, room->disk_bytes);
     return error;

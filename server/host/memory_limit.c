@@ -46,34 +46,48 @@ static uint64_t read_number(const char *directory, const char *name, const char 
     return number;
 }
 
-// Reads one figure of the cgroup with this directory. UINT64_MAX means no limit.
-typedef uint64_t group_figure(const char *directory, bool is_version_1);
+struct group {
+    const char *directory;
+    bool is_version_1;
+    bool is_nearest; // no group between it and the process is mounted
+};
+
+// Reads one figure of a cgroup. UINT64_MAX means no limit.
+typedef uint64_t group_figure(const struct group *group);
 
 // Above `high` the kernel does not kill the process, but slows it down so much that a node stops
-// answering.
-static uint64_t group_limit(const char *directory, bool is_version_1)
+// answering. Version 1 also names the limit of ancestors that are not mounted. That is in a file
+// which is slow to read for a large group, so only the nearest group is asked.
+static uint64_t group_limit(const struct group *group)
 {
-    if (is_version_1)
-        return read_number(directory, "memory.limit_in_bytes", "");
-    return least(read_number(directory, "memory.max", ""),
-                 read_number(directory, "memory.high", ""));
+    const char *directory = group->directory;
+
+    if (!group->is_version_1)
+        return least(read_number(directory, "memory.max", ""),
+                     read_number(directory, "memory.high", ""));
+    const uint64_t limit = read_number(directory, "memory.limit_in_bytes", "");
+    if (!group->is_nearest)
+        return limit;
+    return least(limit, read_number(directory, "memory.stat", "hierarchical_memory_limit "));
 }
 
 // With version 1, all of the machine's swap counts.
-static uint64_t group_swap(const char *directory, bool is_version_1)
+static uint64_t group_swap(const struct group *group)
 {
-    if (is_version_1)
+    if (group->is_version_1)
         return UINT64_MAX;
-    return least(read_number(directory, "memory.swap.max", ""),
-                 read_number(directory, "memory.swap.high", ""));
+    return least(read_number(group->directory, "memory.swap.max", ""),
+                 read_number(group->directory, "memory.swap.high", ""));
 }
 
 // The page cache counts as available. A figure that cannot be read counts against the process.
-static uint64_t group_available(const char *directory, bool is_version_1)
+static uint64_t group_available(const struct group *group)
 {
     static const char *const caches[2][2] = {{"active_file ", "inactive_file "},
                                              {"total_active_file ", "total_inactive_file "}};
-    const uint64_t limit = group_limit(directory, is_version_1);
+    const char *directory = group->directory;
+    const bool is_version_1 = group->is_version_1;
+    const uint64_t limit = group_limit(group);
 
     if (limit > UINT64_MAX / 4) // version 1 writes almost 2^63 for "no limit"
         return UINT64_MAX;
@@ -86,17 +100,19 @@ static uint64_t group_available(const char *directory, bool is_version_1)
     return limit - least(taken, limit);
 }
 
-static uint64_t least_of_ancestors(const char *root, const char *group, bool is_version_1,
+static uint64_t least_of_ancestors(const char *root, const char *path, bool is_version_1,
                                    group_figure *figure)
 {
     uint64_t result = UINT64_MAX;
     char directory[PATH_BYTES + LINE_BYTES];
+    struct group group = {.directory = directory, .is_version_1 = is_version_1, .is_nearest = true};
 
-    for (const char *end = strchr(group, '\0'); end != NULL;
-         end = memrchr(group, '/', (size_t)(end - group))) {
+    for (const char *end = strchr(path, '\0'); end != NULL;
+         end = memrchr(path, '/', (size_t)(end - path))) {
         snprintf(directory, sizeof directory, "%s/sys/fs/cgroup%s%.*s", root,
-                 is_version_1 ? "/memory" : "", (int)(end - group), group);
-        result = least(result, figure(directory, is_version_1));
+                 is_version_1 ? "/memory" : "", (int)(end - path), path);
+        result = least(result, figure(&group));
+        group.is_nearest = group.is_nearest && access(directory, F_OK) != 0;
     }
     return result;
 }
@@ -129,11 +145,10 @@ static uint64_t least_of_line(const char *root, char *line, group_figure *figure
     return least_of_ancestors(root, group, length > 0, figure);
 }
 
-// Returns the least of a line of /proc/meminfo, and of a figure of the process's cgroups.
-static uint64_t least_of_all(const char *root, const char *label, group_figure *figure)
+// Returns the least value that a figure has in the process's cgroups.
+static uint64_t least_of_groups(const char *root, group_figure *figure)
 {
-    const uint64_t kib = read_number(root, "proc/meminfo", label);
-    uint64_t result = kib != UINT64_MAX ? kib * 1024 : UINT64_MAX;
+    uint64_t result = UINT64_MAX;
     char path[PATH_BYTES], line[LINE_BYTES];
 
     snprintf(path, sizeof path, "%s/proc/self/cgroup", root);
@@ -144,6 +159,24 @@ static uint64_t least_of_all(const char *root, const char *label, group_figure *
         result = least(result, least_of_line(root, line, figure));
     fclose(file);
     return result;
+}
+
+// Returns the least of a line of /proc/meminfo, and of a figure of the process's cgroups.
+static uint64_t least_of_all(const char *root, const char *label, group_figure *figure)
+{
+    const uint64_t kib = read_number(root, "proc/meminfo", label);
+
+    return least(kib != UINT64_MAX ? kib * 1024 : UINT64_MAX, least_of_groups(root, figure));
+}
+
+uint64_t memory_group_limit(const char *root)
+{
+    return least_of_groups(root, group_limit);
+}
+
+uint64_t memory_kernel_kills(const char *root)
+{
+    return read_number(root, "proc/vmstat", "oom_kill ");
 }
 
 uint64_t memory_limit(const char *root, uint64_t address_space)
@@ -175,8 +208,7 @@ static uint64_t limit_with_swap(const char *root)
     return swap < UINT64_MAX - memory ? memory + swap : UINT64_MAX;
 }
 
-// Returns the resident memory of the process that is not backed by a file.
-static uint64_t own_memory(const char *root)
+uint64_t memory_own(const char *root)
 {
     char path[PATH_BYTES];
     uint64_t resident, shared;
@@ -192,7 +224,7 @@ static uint64_t own_memory(const char *root)
 
 uint64_t memory_left(const char *root, uint64_t tmpfs_bytes)
 {
-    uint64_t limit = limit_with_swap(root), own = own_memory(root);
+    uint64_t limit = limit_with_swap(root), own = memory_own(root);
     uint64_t taken = tmpfs_bytes + (own > OWN_BYTES ? own : OWN_BYTES);
 
     return limit > taken ? limit - taken : 0;

@@ -10,6 +10,13 @@
 // ignored. `root` is "" except in tests, which put their own files below it. `address_space` is
 // RLIMIT_AS.
 uint64_t memory_limit(const char *root, uint64_t address_space);
+// Returns the limit of the cgroups alone. Without one, the result is above 2^62.
+uint64_t memory_group_limit(const char *root);
+// Returns how many processes the kernel has killed for lack of memory since the machine's boot, in
+// all cgroups. Returns UINT64_MAX if that is unknown.
+uint64_t memory_kernel_kills(const char *root);
+// Returns the resident memory of the process that is not backed by a file, or 0 if it is unknown.
+uint64_t memory_own(const char *root);
 // Returns how much memory the process could take at this moment, beside all other processes of its
 // machine and its cgroups, and without swap. Returns 0 if that is unknown, or if mapped pages count
 // before they are used (vm.overcommit_memory=2, RLIMIT_DATA).

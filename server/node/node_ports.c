@@ -186,7 +186,7 @@ static enum error database_space(void *context, uint64_t *bytes)
         error = live_room(node->live, 0, &room);
     if (error != ERROR_OK || !room.in_memory)
         return error;
-    uint64_t left = memory_left("", room.used_bytes);
+    uint64_t left = memory_left("", room.allocated_bytes);
     if (left < *bytes)
         *bytes = left;
     return ERROR_OK;

@@ -106,3 +106,27 @@ void front_reserve(struct front *front, uint64_t used)
     if (end > from && fallocate(front->file, 0, (off_t)from, (off_t)(end - from)) == 0)
         front->reserved_bytes = end;
 }
+
+static bool advise(const struct front *front, uint64_t from, uint64_t end, int advice)
+{
+    end = smaller(end, front->bytes);
+    return from < end && madvise(front->map + from, end - from, advice) == 0;
+}
+
+void front_forbid_huge_pages(struct front *front, uint64_t from, uint64_t end)
+{
+    front->has_small_pages |=
+        advise(front, whole_pieces(from), whole_pieces(end + PIECE_BYTES - 1), MADV_NOHUGEPAGE);
+}
+
+void front_split_huge_pages(const struct front *front, uint64_t from, uint64_t end)
+{
+    advise(front, from, end, MADV_FREE);
+}
+
+void front_allow_huge_pages(struct front *front)
+{
+    if (front->has_small_pages)
+        advise(front, 0, UINT64_MAX, MADV_HUGEPAGE);
+    front->has_small_pages = false;
+}

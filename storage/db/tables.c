@@ -74,7 +74,8 @@ static void remove_files(const struct tables *tables)
 }
 
 // MDB_WRITEMAP makes the file as long as the map. A limit may forbid that, and a file system
-// without sparse files would allocate all of it. Leaves no file.
+// without sparse files would allocate all of it. The file must also work without a name, for
+// tables_hide_file. Leaves no file.
 static bool allows_sparse_file(const char *name, size_t length)
 {
     struct stat probe;
@@ -82,10 +83,10 @@ static bool allows_sparse_file(const char *name, size_t length)
 
     if (file < 0)
         return false;
+    unlink(name);
     bool allowed = ftruncate(file, PROBE_BYTES) == 0 && fstat(file, &probe) == 0 &&
                    probe.st_blocks * 512 < PROBE_BYTES && ftruncate(file, (off_t)length) == 0;
     close(file);
-    unlink(name);
     return allowed;
 }
 
@@ -159,9 +160,11 @@ static void prepare_front(struct tables *tables)
     ASSERT(front->bytes == 0);
     mdb_version(&major, &minor, &patch);
     mdb_env_info(tables->environment, &info);
-    bool suits = tables->in_place != 0 && front_suits_lmdb(major, minor, patch) &&
-                 mdb_env_get_fd(tables->environment, &front->file) == 0 &&
-                 fstatfs(front->file, &disk) == 0 && disk.f_type != TMPFS_MAGIC;
+    bool is_known =
+        mdb_env_get_fd(tables->environment, &front->file) == 0 && fstatfs(front->file, &disk) == 0;
+    tables->in_tmpfs = is_known && disk.f_type == TMPFS_MAGIC;
+    bool suits = is_known && !tables->in_tmpfs && tables->in_place != 0 &&
+                 front_suits_lmdb(major, minor, patch);
     front->map = suits ? tables->map : NULL;
     front->map_bytes = info.me_mapsize;
 }
@@ -286,6 +289,13 @@ enum error tables_save(struct tables *tables, const char *name)
                       renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0))
         code = errno;
     return code == 0 ? ERROR_OK : tables_error(code);
+}
+
+// Without MDB_WRITEMAP, the file is only as long as its content.
+void tables_hide_file(struct tables *tables)
+{
+    if (tables->in_place != 0)
+        unlink(tables->data_name);
 }
 
 static int reopen_environment(struct tables *tables, size_t map)

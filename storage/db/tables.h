@@ -88,14 +88,17 @@ void tables_close(struct tables *tables);
 // See state_save and state_resume. No transaction may be open. A truncated file gives empty tables.
 enum error tables_save(struct tables *tables, const char *name);
 enum error tables_resume(struct tables *tables, const char *name);
+// See state_hide_file.
+void tables_hide_file(struct tables *tables);
 
 // See state_limit, state_room, state_release_free_pages and state_lacks_space_at.
 void tables_limit(struct tables *tables, uint64_t bytes);
 enum error tables_room(struct tables *tables, uint64_t enough, struct state_room *room);
 bool tables_release_free_pages(struct tables *tables);
 bool tables_lacks_space_at(const struct tables *tables, const void *address);
-// See state_fit_memory.
-void tables_fit_memory(struct tables *tables, uint64_t available);
+// See state_fit_memory and state_release_memory.
+void tables_fit_memory(struct tables *tables, const struct state_memory *memory);
+bool tables_release_memory(struct tables *tables, uint64_t *position);
 
 // Begin a read transaction once, and then reset and renew it, which is much cheaper.
 enum error transaction_read(struct tables *tables, struct transaction *transaction);

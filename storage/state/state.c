@@ -18,7 +18,7 @@
 #include "storage/state/state_internal.h"
 
 enum {
-    LOAD_COMMIT_BYTES = 64 << 20, // per transaction of a load, to limit its dirty pages
+    LOAD_COMMIT_BYTES = 4 << 20, // per transaction of a load; pages can move only between two
     UNDO_BYTES = 2 << 20,
     // A transaction is large with this many changed rows, each of which may copy a page, or with
     // this many bytes of entries.
@@ -127,9 +127,25 @@ bool state_lacks_space_at(const struct state *state, const void *address)
     return tables_lacks_space_at(state->tables, address);
 }
 
-void state_fit_memory(struct state *state, uint64_t available)
+void state_fit_memory(struct state *state, const struct state_memory *memory)
 {
-    tables_fit_memory(state->tables, available);
+    tables_fit_memory(state->tables, memory);
+}
+
+void state_follow_memory(struct state *state, state_memory_source *source, void *context)
+{
+    state->memory_source = source;
+    state->memory_context = context;
+}
+
+bool state_release_memory(struct state *state, uint64_t *position)
+{
+    return tables_release_memory(state->tables, position);
+}
+
+void state_hide_file(struct state *state)
+{
+    tables_hide_file(state->tables);
 }
 
 void state_bootstrap(struct state *state, const struct paxos_members *members)
@@ -175,6 +191,16 @@ bool state_changed_members(const struct state *state)
     return state->members_changed;
 }
 
+static enum error begin_writing(struct state *state)
+{
+    const struct state_memory *memory =
+        state->memory_source != NULL ? state->memory_source(state->memory_context) : NULL;
+
+    if (memory != NULL)
+        tables_fit_memory(state->tables, memory);
+    return transaction_begin(state->tables, &state->writer);
+}
+
 enum error state_begin(struct state *state)
 {
     state->committed = state->position;
@@ -186,7 +212,7 @@ enum error state_begin(struct state *state)
     state->writer.changed_rows = 0;
     state->writer.digest = state->position.digest;
     state->writer.bytes = state->position.data_bytes;
-    return transaction_begin(state->tables, &state->writer);
+    return begin_writing(state);
 }
 
 static enum error write_position(struct state *state)
@@ -458,7 +484,7 @@ enum error state_load_row(struct state *state, uint8_t table, const void *key, s
     if (state->loaded_bytes > LOAD_COMMIT_BYTES) {
         error = transaction_commit(&state->writer);
         if (error == ERROR_OK)
-            error = transaction_begin(state->tables, &state->writer);
+            error = begin_writing(state);
         state->loaded_bytes = 0;
     }
     if (error == ERROR_OK)

@@ -67,11 +67,22 @@ bool state_release_free_pages(struct state *state);
 // Returns whether a SIGBUS at this address means that the file system has no space for a page of
 // the environment. The write can then be repeated. Thread: the writer, in its signal handler.
 bool state_lacks_space_at(const struct state *state, const void *address);
-// Moves pages between the file and the process's own memory (storage/db/front.h). `available` is
-// the memory that the process could still take. Call it before the state is filled, and regularly
-// afterwards. It rules out state_save and state_resume. Thread: any, one at a time, that has no
-// write transaction open.
-void state_fit_memory(struct state *state, uint64_t available);
+// Moves pages between the file and the process's own memory (storage/db/front.h). Call it before
+// the state is filled, and regularly afterwards. It rules out state_save and state_resume. Thread:
+// any, one at a time, that has no write transaction open.
+void state_fit_memory(struct state *state, const struct state_memory *memory);
+// Returns a new measurement, or NULL if the last one is recent enough.
+typedef const struct state_memory *state_memory_source(void *context);
+// Makes the writer call state_fit_memory before each transaction, for a state that is being
+// loaded. A `source` of NULL ends this. Thread: the writer.
+void state_follow_memory(struct state *state, state_memory_source *source, void *context);
+// Gives back the memory of some free pages at or after `*position`, and advances that. Begin at 0,
+// and repeat until it returns false. The writer waits for about a millisecond in each call. Thread:
+// that of state_fit_memory.
+bool state_release_memory(struct state *state, uint64_t *position);
+// Removes the name of the state's file. The file is as long as the map, and tools that measure or
+// copy a directory would count all of it. This rules out state_save.
+void state_hide_file(struct state *state);
 
 // Receives the result of each command of an entry, in order. The receiver borrows `result` and may
 // take a reference. It is NULL if the command was skipped: it was already executed, an earlier one

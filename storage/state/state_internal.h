@@ -13,6 +13,8 @@
 
 struct state {
     struct tables *tables;
+    state_memory_source *memory_source; // see state_follow_memory
+    void *memory_context;
     struct transaction writer;
     struct state_position position;  // inside the open write transaction, else the visible one
     struct state_position committed; // the position that state_abort restores

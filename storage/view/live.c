@@ -124,12 +124,21 @@ bool live_release_free_pages(struct live *live)
     return released;
 }
 
-void live_fit_memory(struct live *live, uint64_t available)
+void live_fit_memory(struct live *live, const struct state_memory *memory)
 {
     struct holder *holder = enter(live);
 
-    state_fit_memory(holder->state, available);
+    state_fit_memory(holder->state, memory);
     leave(live, holder);
+}
+
+bool live_release_memory(struct live *live, uint64_t *position)
+{
+    struct holder *holder = enter(live);
+    bool has_more = state_release_memory(holder->state, position);
+
+    leave(live, holder);
+    return has_more;
 }
 
 struct state *live_state(struct live *live)

@@ -29,7 +29,9 @@ uint32_t live_format(struct live *live);
 enum error live_room(struct live *live, uint64_t enough, struct state_room *room);
 // Calls state_release_free_pages for the current state. Thread: any.
 bool live_release_free_pages(struct live *live);
-// Calls state_fit_memory for the current state. Thread: storage maintenance.
-void live_fit_memory(struct live *live, uint64_t available);
+// Call state_fit_memory and state_release_memory for the current state. Thread: storage
+// maintenance.
+void live_fit_memory(struct live *live, const struct state_memory *memory);
+bool live_release_memory(struct live *live, uint64_t *position);
 // Returns the current state, for writing. Thread: apply.
 struct state *live_state(struct live *live);

@@ -18,6 +18,7 @@ from harness.faults.cramped import IN_FILE, MIB, fill, free_bytes, tmpfs
 from harness.needs import find, need
 from harness.node import binary, environment
 from harness.sessions import Session
+from harness.processes import database_of
 from harness.wait import wait_until
 
 
@@ -237,7 +238,7 @@ def test_truncated_database_ends_the_node_with_a_message(make, tmp_path):
     node.expected_errors = True
     api = Client(node.start().port)
     expect(api.put('/a', 'kept'), 201)
-    os.truncate(node.directory / 'live' / 'curlew.mdb', 0)
+    os.truncate(database_of(node), 0)
     with pytest.raises(OSError):
         api.get('/a')
     assert node.finish() == 71

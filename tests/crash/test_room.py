@@ -14,6 +14,7 @@ import pytest
 from harness.client import Client, expect
 from harness.faults.cramped import MIB, exfat, ext4, fill, memory_limit, tmpfs
 from harness.node import IN_FORMAT, binary, environment
+from harness.processes import database_of
 from harness.wait import wait_until
 
 MB = 1_000_000
@@ -176,7 +177,7 @@ def test_old_values_stay_if_dropping_them_would_not_help(make, tmp_path):
         for number in range(10):
             expect(api.delete(f'/{number}'), 204)
         zxid = expect(api.put('/probe', 'x'), 201).zxid
-        database = disk / 'data' / 'live' / 'curlew.mdb'
+        database = database_of(node)
         for number in range(7):
             expect(api.request('DELETE', f'/v1/old-values/{number}'), 200)
         expect(api.put('/probe', 'y'), 200)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the state of a process from /proc."""
+import contextlib
 import pathlib
 
 
@@ -7,6 +8,15 @@ def processor_s(daemon):
     """Returns the CPU time that all threads of the daemon have used so far, in seconds."""
     tasks = pathlib.Path(f'/proc/{daemon.process.pid}/task').glob('*/schedstat')
     return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
+
+
+def database_of(daemon):
+    """Returns a path that leads to the file of the running daemon's database, or None. That file has no name."""
+    for descriptor in pathlib.Path(f'/proc/{daemon.process.pid}/fd').iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            if descriptor.readlink().name == 'curlew.mdb (deleted)':
+                return descriptor
+    return None
 
 
 def runs(pid):

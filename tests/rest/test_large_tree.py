@@ -4,6 +4,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.node import Daemon
+from harness.processes import database_of
 
 MB = 1000000
 VALUES = 100
@@ -24,7 +25,7 @@ def test_a_start_loses_no_data_and_leaves_no_unused_pages(start):
         assert api.get(f'/v{number}', raw=True).body == bytes([number + (number < VALUES * 2 // 3)]) * MB
     used = next(float(line.split()[1]) for line in api.request('GET', '/metrics').body.decode().splitlines()
                 if line.startswith('curlew_store_bytes '))
-    assert (daemon.directory / 'live' / 'curlew.mdb').stat().st_blocks * 512 < used + 4 * MB
+    assert database_of(daemon).stat().st_blocks * 512 < used + 4 * MB
 
 
 @pytest.mark.parametrize('source', ['checkpoint', 'journal'])

@@ -13,6 +13,7 @@ from harness.needs import find, need
 from harness.wait import wait_until
 
 GROUPS = pathlib.Path('/sys/fs/cgroup')
+IS_VERSION_1 = (GROUPS / 'memory').is_dir()
 MIB = 1 << 20
 IN_FILE = ('prlimit', f'--data={1 << 50}')  # with any such limit, a node keeps its whole database in the file
 EXT4_IOC_SHUTDOWN, NOLOGFLUSH = 0x8004587d, 2
@@ -82,14 +83,13 @@ def fill(disk, leave):
 
 
 @contextlib.contextmanager
-def memory_limit(limit, name=''):
-    """Creates a cgroup with a memory limit. Yields the prefix that runs a command in it."""
-    old = GROUPS / 'memory'
-    group = (old if old.is_dir() else GROUPS) / f'curlew-{os.getpid()}-{limit}{name}'
+def control_group(group, settings):
+    """Creates a cgroup, and writes the files in `settings`. Yields the prefix that runs a command in it."""
     try:
         try:
             group.mkdir()
-            (group / ('memory.limit_in_bytes' if old.is_dir() else 'memory.max')).write_text(str(limit))
+            for name, value in settings.items():
+                (group / name).write_text(str(value))
         except OSError as error:
             pytest.skip(f'NO CGROUPS: no small container was tried ({error})')
         yield ['sh', '-c', f'echo $$ >{group}/cgroup.procs && exec "$@"', 'sh']
@@ -99,3 +99,36 @@ def memory_limit(limit, name=''):
                 group.rmdir()
             return not group.exists()
         wait_until(is_removed, 30, 'the end of all processes in the cgroup')
+
+
+def memory_group(limit, name=''):
+    return (GROUPS / 'memory' if IS_VERSION_1 else GROUPS) / f'curlew-{os.getpid()}-{limit}{name}'
+
+
+def memory_limit(limit, name=''):
+    """Returns a control_group with a memory limit."""
+    return control_group(memory_group(limit, name), {'memory.limit_in_bytes' if IS_VERSION_1 else 'memory.max': limit})
+
+
+def with_mounts(script):
+    """Returns the prefix that runs a command after the script, with mounts of its own."""
+    return ['unshare', '--mount', 'sh', '-c', f'{script} && exec "$@"', 'sh']
+
+
+@contextlib.contextmanager
+def hidden_memory_limit(limit, shows_own_group):
+    """Yields the prefix for a container whose parent has the limit. It sees only its own cgroup, or none."""
+    own = memory_group(limit) / 'container'
+    with memory_limit(limit), control_group(own, {}) as prefix:
+        yield prefix + with_mounts(f'mount --bind {own} {own.parents[1]}' if shows_own_group else f'mount -t tmpfs none {GROUPS}')
+
+
+def disk_speed(directory, bytes_per_s):
+    """Returns a control_group that reads the disk of the directory no faster than that, nor writes it."""
+    number = os.stat(directory).st_dev
+    device = pathlib.Path(f'/sys/dev/block/{os.major(number)}:{os.minor(number)}').resolve()
+    disk = ((device.parent if (device / 'partition').exists() else device) / 'dev').read_text().strip()
+    name = f'curlew-{os.getpid()}-disk'
+    if IS_VERSION_1:
+        return control_group(GROUPS / 'blkio' / name, {f'blkio.throttle.{way}_bps_device': f'{disk} {bytes_per_s}' for way in ('read', 'write')})
+    return control_group(GROUPS / name, {'io.max': f'{disk} rbps={bytes_per_s} wbps={bytes_per_s}'})

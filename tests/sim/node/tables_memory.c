@@ -169,10 +169,22 @@ bool tables_lacks_space_at(const struct tables *tables, const void *address)
     return false;
 }
 
-void tables_fit_memory(struct tables *tables, uint64_t available)
+void tables_fit_memory(struct tables *tables, const struct state_memory *memory)
 {
     (void)tables;
-    (void)available;
+    (void)memory;
+}
+
+bool tables_release_memory(struct tables *tables, uint64_t *position)
+{
+    (void)tables;
+    *position = 0;
+    return false;
+}
+
+void tables_hide_file(struct tables *tables)
+{
+    (void)tables;
 }
 
 // ---- Transactions ------------------------------------------------------------------------------

@@ -1,52 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Memory limits, read from fake /proc and /sys files that are laid out as on hosts and in
 // containers.
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "server/host/memory_limit.h"
-#include "tests/unit/cmocka_test.h"
-
-enum { ROOT_PATH_MAX = 32 };
+#include "tests/unit/server/host/fake_root.h"
 
 static const uint64_t mib = 1 << 20;
-
-struct file {
-    const char *path;
-    const char *text;
-};
-
-// Writes the files below a new directory, which becomes the root.
-static void write_files(const struct file *files, char root[ROOT_PATH_MAX])
-{
-    char path[256];
-
-    strcpy(root, "/tmp/memory-limit-XXXXXX");
-    assert_non_null(mkdtemp(root));
-    for (; files->path != NULL; files++) {
-        snprintf(path, sizeof path, "%s%s", root, files->path);
-        for (char *slash = path + strlen(root) + 1; (slash = strchr(slash, '/')) != NULL; slash++) {
-            *slash = '\0';
-            mkdir(path, 0700);
-            *slash = '/';
-        }
-        FILE *file = fopen(path, "w");
-        assert_non_null(file);
-        fputs(files->text, file);
-        fclose(file);
-    }
-}
-
-static void remove_files(const char *root)
-{
-    char command[64];
-
-    snprintf(command, sizeof command, "rm -r %s", root);
-    assert_int_equal(system(command), 0);
-}
 
 // Returns the memory limit that `files` and `address_space` impose.
 static uint64_t limit_in(const struct file *files, uint64_t address_space)
@@ -162,6 +120,21 @@ static void a_container_finds_its_own_limit(void **state)
     assert_int_equal(limit_in(second, UINT64_MAX), 256 * mib);
 }
 
+static void version_1_names_the_limit_of_a_parent_that_is_not_mounted(void **state)
+{
+    const struct file files[] = {
+        {"/proc/meminfo", "MemTotal: 2097152 kB\nMemAvailable: 1048576 kB\n"},
+        {"/proc/self/cgroup", "4:memory:/task/0123\n"},
+        {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n"},
+        {"/sys/fs/cgroup/memory/memory.usage_in_bytes", "58720256\n"},
+        {"/sys/fs/cgroup/memory/memory.stat", "cache 0\nhierarchical_memory_limit 268435456\n"},
+        {0}};
+
+    (void)state;
+    assert_int_equal(limit_in(files, UINT64_MAX), 256 * mib);
+    assert_int_equal(available_in(files), 200 * mib);
+}
+
 // The process itself uses 32 of the 256 MiB, if pages have 4 KiB.
 static void tmpfs_takes_memory_and_swap(void **state)
 {
@@ -254,6 +227,7 @@ int main(void)
         cmocka_unit_test(cgroup_v2_limit_is_found),
         cmocka_unit_test(the_lower_of_high_and_max_counts),
         cmocka_unit_test(a_container_finds_its_own_limit),
+        cmocka_unit_test(version_1_names_the_limit_of_a_parent_that_is_not_mounted),
         cmocka_unit_test(tmpfs_takes_memory_and_swap),
         cmocka_unit_test(other_processes_reduce_the_available_memory),
         cmocka_unit_test(no_memory_is_available_in_case_of_doubt),
