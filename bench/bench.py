@@ -25,6 +25,7 @@ import beside_etcd
 import beside_zookeeper
 import browser
 import edge_costs
+import footprint
 import growth
 import locks
 import nodes
@@ -272,6 +273,8 @@ def table(directory, arguments, most_files):
         checkpoints(directory)
     if arguments.only in (None, "million"):
         million(directory, arguments.znodes)
+    if arguments.only in (None, "footprint"):
+        footprint.table(directory, arguments.znodes)
 
 
 def parts_of(arguments):
@@ -279,7 +282,7 @@ def parts_of(arguments):
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "undo", "long", "checkpoints", "million"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "undo", "long", "checkpoints", "million", "footprint"])
 
 
 def main():

@@ -56,11 +56,12 @@ class Member:
                         "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                         "--auth-token", "simple", "--logger", "zap", "--log-level", "error",
                         *(tls_options(files) if files else LARGE), *([HTTP_APART, url(http_port, files)] if apart else [])]
+        self.prefix: list[str] = []
         self.spawn()
 
     def spawn(self) -> None:
         with self.log.open("a") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen([*self.prefix, *self.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def connect(self) -> http.client.HTTPConnection:
         if self.trust:

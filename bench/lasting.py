@@ -9,26 +9,28 @@ import contextlib
 import ctypes
 import os
 import pathlib
-import re
 import statistics
 import tempfile
 import threading
 import time
 from typing import Callable, Iterable, Iterator, NamedTuple, Optional
 
+from harness.faults.cramped import disk_speed
 from harness.node import LISTENING
+from harness.processes import database_of
 from harness.wait import wait_until
 import api_load
 import etcd
 import plot
 from api_load import Figures
-from measure import BUILD, fill, request, resident_mib
+from measure import BUILD, disk_bytes, fill, request, resident_mib
 from nodes import Measured, leader_first
 
 NODES = 3
 SCALE = float(os.environ.get("BENCH_SCALE", "1"))
 WRITE_BACK_S = 30 * SCALE  # Linux's default for vm.dirty_expire_centisecs
 RESTART_S = 120
+SLOW_DISK = 125_000_000  # bytes per second, as the cheaper disks of clouds have
 SYNC_FILE_RANGE_WRITE = 2
 LIBC = ctypes.CDLL(None)
 
@@ -45,11 +47,12 @@ LOADS = {"200": Load("200 writes/s", 200, 63, 30 * SCALE, {"rate": "", "p99_ms":
          "2000": Load("2,000 writes/s", 2000, 63, 60 * SCALE, {"rate": "", "p99_ms": "<= 0.75", "p999_ms": "", "cost_us": "", "disk": ""}),
          "full": Load("256 writes in flight", 0, 256, 60 * SCALE,
                       {"rate": ">= 4.00", "slowest": ">= 1.20", "p99_ms": "", "p999_ms": "<= 0.33", "pause_ms": "<= 1.00",
-                       "cost_us": "<= 0.25", "disk": "<= 1.00", "memory_before": "", "memory": "", "restart_s": "<= 1.00"})}
+                       "cost_us": "<= 0.25", "disk": "<= 1.00", "memory_before": "", "memory": "", "restart_s": "<= 0.85",
+                       "slow_restart_s": "<= 0.85"})}
 NAMES = {"rate": "writes per second", "slowest": "writes in the slowest second", "p99_ms": "p99, ms", "p999_ms": "p99.9, ms",
          "pause_ms": "longest pause, ms", "cost_us": "processor per write, three nodes, us", "disk": "disk bytes per write, one node",
          "memory_before": "memory of a node before the load, MiB", "memory": "memory of a node after the load, MiB",
-         "restart_s": "a killed follower serves again, s"}
+         "restart_s": "a killed follower serves again, s", "slow_restart_s": "the same, uncached and at 125 MB/s (root only), s"}
 
 
 def line(name: str, *cells: str) -> None:
@@ -72,13 +75,12 @@ def compare(name: str, ours: float, theirs: float, target: str = "") -> None:
 def on_files(servers: Iterable, action: Callable[[int], object]) -> None:
     """Calls `action` with a descriptor of each file of the servers."""
     for server in servers:
-        for parent, _, names in os.walk(server.directory):
-            for name in names:
-                path = pathlib.Path(parent, name)
-                with contextlib.suppress(FileNotFoundError):
-                    if path.is_file():
-                        with path.open("rb") as file:
-                            action(file.fileno())
+        paths = [pathlib.Path(parent, name) for parent, _, names in os.walk(server.directory) for name in names]
+        for path in paths + [database_of(server) if server.process.poll() is None else None]:
+            with contextlib.suppress(FileNotFoundError):
+                if path is not None and path.is_file():
+                    with path.open("rb") as file:
+                        action(file.fileno())
 
 
 @contextlib.contextmanager
@@ -102,12 +104,6 @@ def writing_back(servers: Iterable) -> Iterator[None]:
         writer.result()
 
 
-def disk_bytes(server) -> int:
-    """Returns the bytes that the process has written or made dirty, without those that it deleted before write-back."""
-    counters = dict(re.findall(r"(\w+): (\d+)", pathlib.Path(f"/proc/{server.process.pid}/io").read_text()))
-    return int(counters["write_bytes"]) - int(counters["cancelled_write_bytes"])
-
-
 def memory_mib(servers: Iterable) -> float:
     return statistics.mean(resident_mib(server.process) for server in servers)
 
@@ -124,28 +120,42 @@ def run(servers: Iterable, protocol: str, load: Load, keys: int) -> Figures:
             "disk": (sum(map(disk_bytes, servers)) - before) / NODES / figures["requests"]}
 
 
-def restart_s(servers, reads: Callable[..., object]) -> float:
-    """Kills a follower, and returns the time from its start until it serves a linearizable read."""
-    leader = servers.leader()
-    follower = next(server for server in servers if server is not leader)
-
+def serves_after_s(follower, reads: Callable[..., object]) -> float:
+    """Starts a follower, and returns the time until it serves a linearizable read."""
     def serves() -> object:
         with contextlib.suppress(OSError):
             return reads(follower)
         return False
 
-    follower.kill()
     began = time.monotonic()
     follower.spawn()
     wait_until(serves, RESTART_S, "the follower serves a read", every_s=0.02)
     return time.monotonic() - began
 
 
+def restarts(servers, reads: Callable[..., object]) -> dict[str, float]:
+    leader = servers.leader()
+    follower = next(server for server in servers if server is not leader)
+    follower.kill()
+    figures = {"restart_s": serves_after_s(follower, reads)}
+    if os.geteuid() != 0:
+        return figures
+    follower.kill()
+    os.sync()
+    on_files([follower], lambda file: os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED))
+    with disk_speed(follower.directory, SLOW_DISK) as follower.prefix, contextlib.ExitStack() as stack:
+        stack.callback(follower.kill)
+        figures["slow_restart_s"] = serves_after_s(follower, reads)
+    follower.prefix = []
+    serves_after_s(follower, reads)  # so that it stops like the others
+    return figures
+
+
 def run_all(servers: Iterable, protocol: str, reads: Callable[..., object], keys: int, names: Iterable[str]) -> dict[str, Figures]:
     os.sync()
     results = {name: run(servers, protocol, LOADS[name], keys) for name in names}
     if "full" in results:
-        results["full"]["restart_s"] = restart_s(servers, reads)
+        results["full"].update(restarts(servers, reads))
     return results
 
 
@@ -189,6 +199,8 @@ def print_loads(ours: dict[str, Figures], theirs: Optional[dict[str, Figures]]) 
         load = LOADS[name]
         line(f"{load.title}, {load.seconds:g} s")
         for key, target in load.targets.items():
+            if key not in figures:
+                continue
             if theirs:
                 compare(NAMES[key], figures[key], theirs[name][key], target)
             else:

@@ -29,6 +29,12 @@ def resident_mib(process):
     return int(re.search(r"VmRSS:\s+(\d+)", text).group(1)) / 1024
 
 
+def disk_bytes(server) -> int:
+    """Returns the bytes that the process has written or made dirty, without those that it deleted before write-back."""
+    counters = dict(re.findall(r"(\w+): (\d+)", pathlib.Path(f"/proc/{server.process.pid}/io").read_text()))
+    return int(counters["write_bytes"]) - int(counters["cancelled_write_bytes"])
+
+
 def processor_s(process):
     """Returns user plus system processor time. Reads the CPU clock of the process, because /proc has a resolution of
     only 10 ms."""
