@@ -24,12 +24,13 @@ def write(connection: http.client.HTTPConnection, path: str) -> None:
 
 
 def rest(server: Daemon) -> float:
-    """Sends about 100 writes a second while the node gives memory back. Returns the longest one, in ms."""
-    longest, end = 0.0, time.monotonic() + REST_S
+    """Sends about 100 writes a second. Returns the longest one of those during which the memory has shrunk, in ms."""
+    longest, end, before = 0.0, time.monotonic() + REST_S, 0.0
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=60)) as connection:
         while (began := time.monotonic()) < end:
             write(connection, "/probe")
-            longest = max(longest, time.monotonic() - began)
+            took, held = time.monotonic() - began, resident_mib(server.process)
+            longest, before = max(longest, took if held < before else 0), held
             time.sleep(PROBE_PAUSE_S)
     return longest * 1000
 
@@ -55,7 +56,7 @@ def memory(directory: str, znodes: int) -> None:
         longest_ms = rest(server)
         held = resident_mib(server.process)
         row(f"  {name} for {REST_S} s", held, "MiB", peak, held / peak, aim)
-        row("    the longest write in that time", longest_ms, "ms")
+        row("    the longest write while it shrinks", longest_ms, "ms")
     server.stop()
 
 

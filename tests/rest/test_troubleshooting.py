@@ -157,6 +157,7 @@ def test_a_disk_is_full(idle, tmp_path):
         site.run('for n in $(seq 300); do curlew put /web/cache/$n @large || break; done')
         site.expect(full, 'curlew put /web/cache/$((++n)) @large; curlew status')
         site.follow('Find what takes the room')
+        site.follow('Stop the program that fills it')
         *repair, check = examples(section(PAGE, 'Delete znodes'), 'bash')
         execute(site.shell, repair, lambda text: f'{text} --wait 60s </dev/null')  # with a sanitizer, the delete takes seconds
         site.await_well()
