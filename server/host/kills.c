@@ -121,7 +121,7 @@ struct kills *kills_open(const char *root, const char *directory)
                   "the database stays in its file: the node was killed twice, probably for lack "
                   "of memory",
                   "action=\"" SET_A_LIMIT
-                  "; if it has more memory in another way, stop the node "
+                  "; if you have added memory elsewhere, stop the node "
                   "and delete this file\" file=%s",
                   log_quote(quoted, kills->name));
     else if (was_killed)

@@ -190,8 +190,8 @@ static void write_disk(struct buffer *text, const struct node *node)
     exposition_counter(text, "curlew_journal_written_bytes_total", "Bytes written to the journal.",
                        journal.appended_bytes);
     if (live_room(node->live, 0, &room) == ERROR_OK) {
-        exposition_gauge(text, "curlew_store_bytes", "Size of the database pages that are in use.",
-                         room.used_bytes);
+        exposition_gauge(text, "curlew_store_bytes",
+                         "Size of the database, including its free pages.", room.used_bytes);
         exposition_gauge(text, "curlew_store_file_bytes",
                          "The part of the database that is in its file, not in the node's memory.",
                          room.used_bytes - room.front_bytes);
