@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -265,10 +266,11 @@ def resident(node):
 @pytest.mark.real_time
 def test_a_quiet_node_gives_memory_back(make, disk):
     """That takes a minute. The memory is that of deleted znodes, and of clients that have left."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     node = make(directory=disk / 'data').start()
     at_first, api = resident(node), Client(node.port, check=False, timeout_s=90)
     store(node.port, 150)
-    clients = [Client(node.port, check=False, timeout_s=90) for _ in range(900)]
+    clients = [Client(node.port, check=False, timeout_s=90) for _ in range(1500)]
     for client in clients:
         expect(client.request('GET', '/livez'), 200)
     for number in range(5, 150):

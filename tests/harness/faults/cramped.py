@@ -120,6 +120,9 @@ def hidden_memory_limit(limit, shows_own_group):
     """Yields the prefix for a container whose parent has the limit. It sees only its own cgroup, or none."""
     own = memory_group(limit) / 'container'
     with memory_limit(limit), control_group(own, {}) as prefix:
+        no_swap = own / 'memory.swappiness' if IS_VERSION_1 else own.parent / 'memory.swap.max'
+        if no_swap.exists():  # with swap, the kernel would slow the process down instead of killing it
+            no_swap.write_text('0')
         yield prefix + with_mounts(f'mount --bind {own} {own.parents[1]}' if shows_own_group else f'mount -t tmpfs none {GROUPS}')
 
 
