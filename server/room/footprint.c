@@ -59,12 +59,17 @@ void footprint_fit(struct footprint *footprint, struct live *live, bool stays_in
     live_fit_memory(live, stays_in_file ? &(struct state_memory){0} : &footprint->memory);
 }
 
-// Returns by how much the journal has grown in the last QUIET_S.
+// Returns by how much the journal has grown in the last QUIET_S. The caller pauses while it writes
+// a checkpoint, and all growth of such a pause counts as new.
 static uint64_t recent_growth(struct footprint *footprint, uint64_t journal_bytes, uint64_t second)
 {
+    uint64_t *ring = footprint->journal_bytes;
+    const uint64_t before = ring[footprint->second % QUIET_S];
+
     while (footprint->second < second)
-        footprint->journal_bytes[++footprint->second % QUIET_S] = journal_bytes;
-    return journal_bytes - footprint->journal_bytes[(second + 1) % QUIET_S];
+        ring[++footprint->second % QUIET_S] = before;
+    ring[second % QUIET_S] = journal_bytes;
+    return journal_bytes - ring[(second + 1) % QUIET_S];
 }
 
 // LMDB uses the oldest free pages first, so even a few writes touch all of them again over time.

@@ -149,6 +149,15 @@ static void only_a_quiet_node_gives_back(void **context)
     check_rows(begin_read(store), 1, 2);
 }
 
+static void a_long_checkpoint_hides_no_load(void **context)
+{
+    struct store *store = *context;
+
+    change_rows(store, 0);
+    store->now_ns += second_ns * 2 * QUIET_S;
+    assert_true(pass(store, 1, QUIET_BYTES) < FREED_BYTES);
+}
+
 static void a_reader_keeps_its_pages(void **context)
 {
     struct store *store = *context;
@@ -181,6 +190,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TESTS(only_a_quiet_node_gives_back),
+        TESTS(a_long_checkpoint_hides_no_load),
         TESTS(a_reader_keeps_its_pages),
         TESTS(pages_that_are_used_again_between_two_steps_stay),
     };
