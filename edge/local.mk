@@ -30,6 +30,7 @@ edge_libedge_a_SOURCES = \
 	edge/door/door.c edge/door/door.h \
 	edge/door/door_connections.c edge/door/door_connections.h \
 	edge/door/door_log.c edge/door/door_log.h \
+	edge/door/handshake_queue.c edge/door/handshake_queue.h \
 	edge/door/handshaker.c edge/door/handshaker.h \
 	edge/door/listen_address.c edge/door/listen_address.h \
 	edge/door/listener.c edge/door/listener.h \

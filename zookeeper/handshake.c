@@ -206,6 +206,12 @@ static bool is_admitted(struct zk_client *client, struct view *view)
     return zk_identity_renew(&client->identity, view) == ERROR_OK && zk_join_count(client);
 }
 
+static bool has_left(const struct zk_client *client)
+{
+    return rebind_is_abandoned(rebind_inspect(client->transport.fd, client->heard_ns),
+                               clock_monotonic_ns());
+}
+
 void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view,
              struct buffer *command)
 {
@@ -215,7 +221,7 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
     bool is_hello = zk_hello_read(frame, length, &hello);
     if (!is_hello)
         zk_refusal_log(client, ZK_REFUSED_MALFORMED, "its handshake is cut off");
-    if (!is_hello || !is_admitted(client, view)) {
+    if (!is_hello || has_left(client) || !is_admitted(client, view)) {
         client->phase = ZK_LOST;
         return;
     }

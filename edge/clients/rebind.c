@@ -23,7 +23,7 @@ struct rebind_request rebind_inspect(int wire, uint64_t read_ns)
 }
 
 // A client may close its sending half directly after the request, and still read the reply.
-static bool is_abandoned(struct rebind_request request, uint64_t now_ns)
+bool rebind_is_abandoned(struct rebind_request request, uint64_t now_ns)
 {
     return request.closed && now_ns > request.sent_ns + REBIND_PATIENCE_MS * ns_per_ms;
 }
@@ -32,10 +32,12 @@ bool rebind_is_allowed(struct rebind_request request, uint64_t bound_ns, uint64_
 {
     uint64_t news_ms = request.closed ? REBIND_CLOSED_NEWS_MS : REBIND_NEWS_MS;
 
-    return !is_abandoned(request, now_ns) && bound_ns <= request.sent_ns + news_ms * ns_per_ms;
+    return !rebind_is_abandoned(request, now_ns) &&
+           bound_ns <= request.sent_ns + news_ms * ns_per_ms;
 }
 
 uint32_t rebind_grace_ms(struct rebind_request request, uint32_t grace_ms, uint64_t now_ns)
 {
-    return is_abandoned(request, now_ns) && grace_ms < REBIND_GRACE_MS ? REBIND_GRACE_MS : grace_ms;
+    return rebind_is_abandoned(request, now_ns) && grace_ms < REBIND_GRACE_MS ? REBIND_GRACE_MS
+                                                                              : grace_ms;
 }

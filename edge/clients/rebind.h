@@ -33,6 +33,8 @@ struct rebind_request {
 
 // Describes the request that this node read at `read_ns` from `wire`, the client's real socket.
 struct rebind_request rebind_inspect(int wire, uint64_t read_ns);
+// Returns whether the client has given the request up.
+bool rebind_is_abandoned(struct rebind_request request, uint64_t now_ns);
 // Returns whether the request may replace a binding. `bound_ns` is from the backend (backend.h).
 bool rebind_is_allowed(struct rebind_request request, uint64_t bound_ns, uint64_t now_ns);
 // Returns the grace period for a request whose bind was executed. If its client has abandoned it in

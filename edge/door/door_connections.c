@@ -4,7 +4,7 @@
 // processor time.
 //
 // One epoll reports all sockets. First bytes are cheap and are handled immediately. Handshakes wait
-// in a queue, and an iteration does at most one, however many are waiting.
+// in a queue (handshake_queue.h), and an iteration does at most one step, however many are waiting.
 #include "edge/door/door_connections.h"
 
 #include <errno.h>
@@ -18,8 +18,10 @@
 #include "base/clock.h"
 #include "base/credentials/java_subject.h"
 #include "base/credentials/subject.h"
+#include "base/fifo.h"
 #include "base/memory.h"
 #include "edge/clients/admission.h"
+#include "edge/door/handshake_queue.h"
 #include "storage/command/principal.h"
 
 enum {
@@ -52,10 +54,9 @@ struct door_connection {
     uint64_t since_ns;  // when the phase began
     enum error refusal; // OK: the admission counts it
     struct transport transport;
-    bool tls_only; // it must begin with TLS
-    bool enrolled; // in the epoll set
-    bool queued;   // its handshake can continue
-    TAILQ_ENTRY(door_connection) queue_link;
+    bool tls_only;              // it must begin with TLS
+    bool enrolled;              // in the epoll set
+    struct handshake_turn turn; // in the queue while its handshake can continue
 };
 
 struct door_connections {
@@ -70,7 +71,7 @@ struct door_connections {
         size_t count;
         uint64_t timeout_ms; // 0: none
     } phases[PHASES];
-    TAILQ_HEAD(, door_connection) queue;
+    struct handshake_queue queue;
     uint8_t scratch[TRANSPORT_READ_LEAST];
 };
 
@@ -129,8 +130,7 @@ static struct transport forget(struct door_connections *connections,
 
     if (connection->enrolled)
         epoll_ctl(connections->epoll, EPOLL_CTL_DEL, transport.fd, NULL);
-    if (connection->queued)
-        TAILQ_REMOVE(&connections->queue, connection, queue_link);
+    handshake_queue_remove(&connection->turn);
     leave_phase(connections, connection);
     free(connection);
     return transport;
@@ -164,12 +164,13 @@ static void linger(struct door_connections *connections, struct door_connection 
     watch(connections, connection, EPOLLIN);
 }
 
+// Until the handshake begins, the only event is that its client has left.
 static void queue_handshake(struct door_connections *connections,
                             struct door_connection *connection)
 {
-    if (!connection->queued)
-        TAILQ_INSERT_TAIL(&connections->queue, connection, queue_link);
-    connection->queued = true;
+    change_phase(connections, connection, HANDSHAKING);
+    watch(connections, connection, EPOLLRDHUP);
+    handshake_queue_add(&connections->queue, &connection->turn, false, connection->since_ns);
 }
 
 // ---- First bytes -------------------------------------------------------------------------------
@@ -263,7 +264,6 @@ static void decide(struct door_connections *connections, struct door_connection 
     } else if (connections->pass != NULL) {
         connections->pass(connections->context, forget(connections, connection));
     } else {
-        change_phase(connections, connection, HANDSHAKING);
         queue_handshake(connections, connection);
     }
 }
@@ -371,8 +371,6 @@ static void continue_handshake(struct door_connections *connections,
 {
     struct transport *transport = &connection->transport;
 
-    TAILQ_REMOVE(&connections->queue, connection, queue_link);
-    connection->queued = false;
     if (transport->tls == NULL)
         transport->tls = tls_new(connections->settings->tls, transport->fd, NULL);
     enum tls_step step = tls_handshake(transport->tls);
@@ -389,6 +387,19 @@ static void continue_handshake(struct door_connections *connections,
     }
 }
 
+static void take_handshake_event(struct door_connections *connections,
+                                 struct door_connection *connection)
+{
+    uint64_t now_ns = clock_monotonic_ns();
+
+    if (connection->transport.tls != NULL) {
+        handshake_queue_add(&connections->queue, &connection->turn, true, now_ns);
+        return;
+    }
+    handshake_queue_note_departure(&connections->queue, &connection->turn, now_ns);
+    dismiss(connections, connection);
+}
+
 // ---- One iteration -----------------------------------------------------------------------------
 
 // An event can free only its own connection, so no later event in the array refers to a freed one.
@@ -403,7 +414,7 @@ static void take_events(struct door_connections *connections)
             check_first_bytes(connections, connection,
                               (events[i].events & ~(uint32_t)EPOLLIN) != 0);
         else if (connection->phase == HANDSHAKING)
-            queue_handshake(connections, connection);
+            take_handshake_event(connections, connection);
         else if (!drop_bytes(connections, connection))
             dismiss(connections, connection);
     }
@@ -448,8 +459,9 @@ static uint64_t deadline_ns(const struct door_connections *connections, enum pha
 void door_connections_serve(struct door_connections *connections)
 {
     take_events(connections);
-    if (!TAILQ_EMPTY(&connections->queue))
-        continue_handshake(connections, TAILQ_FIRST(&connections->queue));
+    struct handshake_turn *turn = handshake_queue_take(&connections->queue, clock_monotonic_ns());
+    if (turn != NULL)
+        continue_handshake(connections, CONTAINER_OF(turn, struct door_connection, turn));
     uint64_t now_ns = clock_monotonic_ns();
     for (enum phase phase = 0; phase < PHASES; phase++) {
         while (deadline_ns(connections, phase) <= now_ns)
@@ -470,7 +482,7 @@ int door_connections_wait_ms(const struct door_connections *connections, int mos
     uint64_t now_ns = clock_monotonic_ns();
     uint64_t until_ns = now_ns + (uint64_t)most_ms * ns_per_ms;
 
-    if (!TAILQ_EMPTY(&connections->queue))
+    if (!handshake_queue_is_empty(&connections->queue))
         return 0;
     for (enum phase phase = 0; phase < PHASES; phase++) {
         if (deadline_ns(connections, phase) < until_ns)
@@ -494,7 +506,7 @@ struct door_connections *door_connections_new(const struct door_settings *settin
     connections->context = context;
     connections->epoll = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(connections->epoll >= 0);
-    TAILQ_INIT(&connections->queue);
+    handshake_queue_init(&connections->queue);
     for (enum phase phase = 0; phase < PHASES; phase++)
         TAILQ_INIT(&connections->phases[phase].list);
     connections->phases[SILENT].timeout_ms = settings->silence_ms;
