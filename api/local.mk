@@ -20,6 +20,7 @@ api_libapi_a_SOURCES = \
 	api/route.c api/route.h \
 	api/routes.h \
 	api/submit.c api/submit.h \
+	api/body_turn.c api/body_turn.h \
 	api/timing.c api/timing.h \
 	api/turns.c api/turns.h \
 	api/denied.c api/denied.h \

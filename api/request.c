@@ -85,6 +85,7 @@ void request_reset(struct request *request)
     request->path_length = 0;
     request->trailing_slash = false;
     request->has_body = false;
+    memset(&request->turn, 0, sizeof request->turn);
     request->finish = request->gone = NULL;
     request->may = NULL;
     request->revises = false;
@@ -146,8 +147,9 @@ enum error request_deadline(const struct request *request, uint64_t *deadline_ns
     uint64_t wait_ms = limits->wait_default_ms;
 
     enum error error = prefer_wait_parse(&request->headers, limits->wait_max_ms, &wait_ms, problem);
-    *deadline_ns = request->deadline_ns != 0 ? request->deadline_ns
-                                             : clock_monotonic_ns() + wait_ms * NS_PER_MS;
+    uint64_t since_ns = clock_monotonic_ns() - request->turn.waited_ns;
+    *deadline_ns =
+        request->deadline_ns != 0 ? request->deadline_ns : since_ns + wait_ms * NS_PER_MS;
     return error;
 }
 

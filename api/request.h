@@ -163,10 +163,16 @@ struct request {
     uint64_t held;      // bytes charged to the frontend's memory budget
     uint64_t expected;  // the part of `held` that is reserved for the reply
     bool has_body;      // Content-Length or Transfer-Encoding was given
+    struct {
+        uint64_t asked_ns;  // 0: the body has needed no turn so far
+        uint64_t waited_ns; // counts against the deadline
+        uint64_t bytes;     // of the ticket that was granted, until a command uses it
+    } turn;                 // see body_turn.h
     struct reply reply;
     struct timing timing;
     // While parked:
     struct submission submission;
+    atomic_bool abandoned; // for the submission
     struct read_wait read;
     request_step next;                    // the step after a wait, if it needs no view
     read_answer answer;                   // the step after a wait, if it needs a view

@@ -120,7 +120,7 @@ static void complete(struct submission *submission, enum error error, struct blo
 {
     struct request *request = CONTAINER_OF(submission, struct request, submission);
 
-    ASSERT((error == ERROR_OK) == (result != NULL));
+    ASSERT((error == ERROR_OK && !submission_is_ticket(submission)) == (result != NULL));
     request->timing.completed_ns = clock_monotonic_ns();
     if (error != ERROR_OK)
         counter_add(&request->service->metrics.submissions_failed[error], 1);
@@ -169,9 +169,9 @@ static bool fill_submission(struct request *request, struct buffer *encoded,
     blob_unref(submission->command); // this request's previous command
     blob_unref(request->result);
     request->result = NULL;
-    submission->received_ns = clock_monotonic_ns();
     classify(request, command, encoded->length);
-    submission->complete = complete;
+    submission->announced = request->turn.bytes;
+    request->turn.bytes = 0;
     submission->command = blob_copy(encoded->data, encoded->length);
     if (encoded->length > BUDGET_SMALL_BYTES) { // keep only one copy of a large write
         buffer_deinit(encoded);
@@ -183,13 +183,43 @@ static bool fill_submission(struct request *request, struct buffer *encoded,
 
 static void abandon(struct request *request)
 {
-    atomic_store(&request->submission.abandoned, true);
+    atomic_store(&request->abandoned, true);
+}
+
+// Parks the request, and passes its submission on. Returns false if the api is stopping.
+static bool hand_over(struct request *request)
+{
+    const struct backend *backend = &request->service->backend;
+    struct submission *submission = &request->submission;
+
+    submission->received_ns = clock_monotonic_ns();
+    submission->complete = complete;
+    submission->abandoned = &request->abandoned;
+    atomic_store(&request->abandoned, false);
+    request->gone = submission->bulk ? abandon : NULL;
+    if (!request->carrier->park(request)) {
+        request->gone = NULL;
+        return false;
+    }
+    backend->submit(backend->context, submission);
+    return true;
+}
+
+bool submit_ticket(struct request *request, uint64_t bytes)
+{
+    struct requester requester = auth_requester(&request->auth, request_format(request));
+    struct submission *ticket = &request->submission;
+    struct problem problem = {0};
+
+    *ticket = (struct submission){
+        .announced = bytes, .bulk = true, .client = submission_client(&requester)};
+    return request_deadline(request, &ticket->deadline_ns, &problem) == ERROR_OK &&
+           hand_over(request);
 }
 
 void submit_command(struct request *request, struct buffer *encoded,
                     void (*finish)(struct request *request))
 {
-    struct service *service = request->service;
     struct problem problem = {0};
 
     if (!fill_submission(request, encoded, &problem)) {
@@ -197,13 +227,8 @@ void submit_command(struct request *request, struct buffer *encoded,
         return;
     }
     request->finish = finish;
-    atomic_store(&request->submission.abandoned, false);
-    request->gone = request->submission.bulk ? abandon : NULL;
-    if (request->carrier->park(request)) {
-        service->backend.submit(service->backend.context, &request->submission);
+    if (hand_over(request))
         return;
-    }
-    request->gone = NULL;
     problem_set(&problem, ERROR_DRAINING, "the server is shutting down and takes no more writes");
     reply_problem(request, &problem);
 }

@@ -14,6 +14,9 @@ enum error submit_prepare(struct request *request, struct command *command,
 // If the command cannot be submitted, the reply is a problem.
 void submit_command(struct request *request, struct buffer *encoded,
                     void (*finish)(struct request *request));
+// Submits a ticket for a body of this size, and parks the request: see body_turn.h. Returns false
+// if that is not possible, for a reason that the command will report.
+bool submit_ticket(struct request *request, uint64_t bytes);
 // Like submit_command, but prepares and encodes a command with the single operation `op`.
 void submit_op(struct request *request, const struct op *op,
                void (*finish)(struct request *request));

@@ -31,6 +31,8 @@ bool submission_stores_data(const struct submission *submission)
     struct command command;
     struct op op;
 
+    if (submission_is_ticket(submission))
+        return false;
     if (command_decode(submission->command->data, submission->command->length, &command) !=
         ERROR_OK)
         return true;

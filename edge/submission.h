@@ -20,14 +20,23 @@ enum { SUBMISSION_SMALL_BYTES = 2 << 10 };
 // what that client has written since. A client may also close right after sending.
 enum { SUBMISSION_ABANDONED_MS = 250 };
 
+// A ticket is refused at most this long after its deadline. The node then has no time for its body.
+enum { SUBMISSION_OVERDUE_MS = 1500 };
+
+// A submission without a command is a *ticket*. It waits in the queue of bulk for a request whose
+// body is still unread, and completes with OK and no result when its turn has come. The command
+// then repeats `announced`, and need not queue again.
 struct submission {
     struct fifo_link link; // used by the backend while it holds the submission
     struct blob *command;  // encoded (storage/command/command.h); the submission owns a reference
+    uint64_t announced;    // the bytes of its ticket; 0: there is none
     uint64_t deadline_ns;  // clock_monotonic_ns by which it must be answered
     bool bulk;             // it waits until the cluster has room, and other commands overtake it
     bool heavy;            // bulk that can take long to execute although it is short
     uint64_t client;       // for bulk: clients share the cluster equally; see submission_client
-    atomic_bool abandoned; // for bulk: its client has disconnected; any thread may set it
+    // Set by any thread if the client has disconnected, so that waiting bulk is dropped. All
+    // submissions of a `connection` must share it. May be NULL.
+    const atomic_bool *abandoned;
     // Not 0: the submissions with this number are executed in their order. None is refused for
     // overload or has a deadline, so the submitter must limit how many there are.
     uint64_t connection;
@@ -40,6 +49,28 @@ struct submission {
     // NO_LEADER, OUTCOME_UNKNOWN, DISK_FULL, OVERLOADED, DRAINING, ...
     void (*complete)(struct submission *submission, enum error error, struct blob *result);
 };
+
+static inline bool submission_is_ticket(const struct submission *submission)
+{
+    return submission->command == NULL;
+}
+
+static inline bool submission_is_overdue(const struct submission *ticket, uint64_t now_ns)
+{
+    return now_ns > ticket->deadline_ns + SUBMISSION_OVERDUE_MS * UINT64_C(1000000);
+}
+
+// Returns the bytes of the command that are in memory.
+static inline uint64_t submission_held_bytes(const struct submission *submission)
+{
+    return submission_is_ticket(submission) ? 0 : submission->command->length;
+}
+
+// Returns the bytes of the command, or those that a ticket announces.
+static inline uint64_t submission_bytes(const struct submission *submission)
+{
+    return submission_is_ticket(submission) ? submission->announced : submission->command->length;
+}
 
 enum { READ_IDS_MAX = 4 };
 
@@ -71,7 +102,7 @@ struct read_wait {
 struct blob *submission_encode(const struct op *op);
 // The same for a requester that needs no user.
 struct blob *submission_encode_as(enum requester_kind requester, const struct op *op);
-// Returns whether the command needs room, so that a full cluster refuses it.
+// Returns whether the command needs room, so that a full cluster refuses it. A ticket needs none.
 bool submission_stores_data(const struct submission *submission);
 // Returns the number of the client: the same for one user, or for one address if there is no user.
 uint64_t submission_client(const struct requester *requester);

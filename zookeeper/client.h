@@ -96,6 +96,7 @@ struct zk_client {
     size_t waiting_bytes;
     size_t submitted_bytes; // of the commands in flight
     size_t under_way;       // submissions, barriers and login steps in flight
+    atomic_bool abandoned;  // for its submissions
     size_t held;            // bytes counted in the budget (edge/clients/budget.h)
     uint64_t asked_ns;      // when the next request arrived; 0: there is none
     bool asks;              // a barrier is in flight for the next request

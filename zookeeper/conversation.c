@@ -721,6 +721,7 @@ bool zk_conversation_wants_input(const struct zk_client *client)
 
 void zk_conversation_leave(struct zk_client *client)
 {
+    zk_queue_abandon(client);
     if (client->session != 0 && !client->ignores_input)
         counter_add(&client->ports->service->dropped, 1);
     if (client->is_anonymous && client->is_new && client->session != 0)

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "storage/command/path.h"
 #include "zookeeper/auditing.h"
@@ -222,6 +223,8 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
                             .client = submission_client(requester),
                             .connection = (uintptr_t)client,
                             .complete = complete};
+    if (pending->written.type != ZK_CLOSE_SESSION)
+        pending->submission.abandoned = &client->abandoned;
     push(client, pending, command->length);
     client->under_way++;
     atomic_fetch_add(&ports->service->waiting, 1);
@@ -243,6 +246,17 @@ void zk_queue_close_session(struct zk_client *client, int32_t xid)
     client->is_new = false; // do not close the session a second time
     zk_queue_submit(client, pending, &command);
     buffer_deinit(&command);
+}
+
+// The client cannot learn the outcomes any more, and repeats the requests that it still wants.
+void zk_queue_abandon(struct zk_client *client)
+{
+    const struct fifo_link *first = client->waiting.head;
+    uint64_t limit_ns = clock_monotonic_ns() - SUBMISSION_ABANDONED_MS * UINT64_C(1000000);
+
+    if (first != NULL &&
+        CONTAINER_OF(client->waiting.head, struct zk_pending, link)->heard_ns < limit_ns)
+        atomic_store(&client->abandoned, true);
 }
 
 void zk_queue_settle(struct zk_client *client, struct zk_pending *pending)

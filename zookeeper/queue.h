@@ -14,5 +14,7 @@ void zk_queue_add_done(struct zk_client *client, struct zk_pending *pending);
 bool zk_queue_is_full(const struct zk_client *client);
 // Submits the end of the session. No later request of the connection is handled.
 void zk_queue_close_session(struct zk_client *client, int32_t xid);
+// Called when the connection ends. Drops its bulk that still waits, if that has waited for long.
+void zk_queue_abandon(struct zk_client *client);
 // Handles a completed submission. It is answered and freed once all earlier requests are.
 void zk_queue_settle(struct zk_client *client, struct zk_pending *pending);

@@ -18,7 +18,7 @@
 enum connection_phase {
     PHASE_IDLE,    // between requests
     PHASE_READING, // the request line has arrived, the rest has not
-    PHASE_BUSY,    // the request is complete; the sender's deadline does not apply
+    PHASE_BUSY,    // the request is complete or awaits its turn; the sender has no deadline
     PHASE_EXPIRED, // timed out or refused; the socket is shut down
 };
 

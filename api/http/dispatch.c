@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "api/access.h"
+#include "api/body_turn.h"
 #include "api/http/early.h"
 #include "api/read.h"
 #include "api/handlers.h"
@@ -259,6 +260,7 @@ static void admit(struct request *request)
 
 void dispatch_run(struct request *request)
 {
+    body_turn_check_client(request);
     if (request->reply.status != STATUS_NONE)
         return;
     if (early_is(request))

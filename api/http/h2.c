@@ -15,14 +15,13 @@
 #include "edge/protocol.h"
 
 enum {
-    STREAM_WINDOW = 1 << 20, // bodies are charged to the budget as they arrive, so these are large
-    CONNECTION_WINDOW = 4 << 20,
-    WRITE_BYTES = 64 << 10,    // per connection and iteration
-    QUEUED_MAX = 64,           // frames that wait for a full socket; with more, input waits too
-    QUEUED_BYTES = 512,        // memory of such a frame
-    LAST_READS = 256,          // enough for a full receive buffer
-    PAUSE_MS = 3 * H2_TICK_MS, // a thread that has not run for this long was paused
-    WARNING_MS = 250,          // for requests that cross the news of a stop
+    CONNECTION_WINDOW = 4 << 20, // large, because bodies are charged to the budget as they arrive
+    WRITE_BYTES = 64 << 10,      // per connection and iteration
+    QUEUED_MAX = 64,             // frames that wait for a full socket; with more, input waits too
+    QUEUED_BYTES = 512,          // memory of such a frame
+    LAST_READS = 256,            // enough for a full receive buffer
+    PAUSE_MS = 3 * H2_TICK_MS,   // a thread that has not run for this long was paused
+    WARNING_MS = 250,            // for requests that cross the news of a stop
     SECOND_MS = 1000,
 };
 
@@ -336,7 +335,7 @@ static void start_session(struct h2_connection *connection)
     struct h2 *h2 = connection->h2;
     const nghttp2_settings_entry settings[] = {
         {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, H2_STREAMS_MAX},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, STREAM_WINDOW},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, H2_FIRST_WINDOW},
         {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
 
     ASSERT(nghttp2_session_server_new2(&connection->session, h2->callbacks, connection,
@@ -387,6 +386,7 @@ struct h2 *h2_new(struct service *service, struct worker *worker)
     h2_set_callbacks(h2->callbacks);
     ASSERT(nghttp2_option_new(&h2->options) == 0);
     nghttp2_option_set_no_closed_streams(h2->options, 1);
+    nghttp2_option_set_no_auto_window_update(h2->options, 1);
 #ifdef HAVE_NGHTTP2_OPTION_SET_STREAM_RESET_RATE_LIMIT
     // Releasing a lock is a reset, and the default would end a connection after 1,000 quick ones.
     nghttp2_option_set_stream_reset_rate_limit(h2->options, UINT32_MAX, UINT32_MAX);

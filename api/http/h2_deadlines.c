@@ -127,7 +127,7 @@ static bool check_streams(struct h2_connection *connection, struct check *check)
     for (struct h2_stream *stream = LIST_FIRST(&connection->streams); stream != NULL;
          stream = next) {
         next = LIST_NEXT(stream, link);
-        if (stream->closed || stream->phase == H2_BUSY)
+        if (stream->closed || stream->phase == H2_WAITING || stream->phase == H2_BUSY)
             continue;
         if (stream->phase == H2_REPLYING)
             check_reply(stream, check);

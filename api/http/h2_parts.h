@@ -13,12 +13,15 @@ enum {
     H2_STREAMS_MAX = 1000, // per connection, including cancelled ones whose work has not ended
     H2_TICK_MS = 100,      // between checks of the deadlines
     H2_DATE_MAX = 32,
+    H2_FIRST_WINDOW = BUDGET_SMALL_BYTES, // of a stream; a larger body needs its turn first
+    H2_BODY_WINDOW = 1 << 20,
 };
 
 enum h2_phase {
     H2_HEAD,     // the head is arriving
     H2_UNFRAMED, // the head has no Content-Length, so the next frame shows if there is a body
     H2_BODY,     // the head was dispatched, and the body is arriving
+    H2_WAITING,  // the body awaits its turn, and its window stays as it is
     H2_BUSY,     // the handler has the request
     H2_REPLYING,
 };
@@ -51,7 +54,8 @@ struct h2_stream {
     uint64_t earliest_ns;    // when the client's previous data arrived
     uint64_t length;         // of a body that is not a stream
     uint64_t sent;
-    size_t unread; // its part of the connection's `unread`
+    size_t withheld; // bytes received in H2_WAITING, for which the client has no new window yet
+    size_t unread;   // its part of the connection's `unread`
 };
 
 enum h2_state {

@@ -5,10 +5,12 @@
 #include <string.h>
 #include <strings.h>
 
+#include "api/body_turn.h"
 #include "api/http/dispatch.h"
 #include "api/http/exchange.h"
 #include "api/http/h2_parts.h"
 #include "api/reply.h"
+#include "base/clock.h"
 
 enum {
     DROPPED_MAX = 1 << 20, // bytes of a refused head to decode, so that the client sees the reply
@@ -31,20 +33,6 @@ static void advance(struct h2_stream *stream)
         request->finish(request);
     if (!stream->parked)
         h2_reply(stream);
-}
-
-static void resume(struct worker_task *task)
-{
-    struct h2_stream *stream = CONTAINER_OF(task, struct h2_stream, resume);
-
-    stream->parked = false;
-    exchange_leave_park(&stream->request);
-    if (stream->phase != H2_REPLYING)
-        advance(stream);
-    else if (stream->closed)
-        h2_stream_close(stream, stream->left);
-    else
-        h2_pump(stream);
 }
 
 // Ends the reading of a request, which is complete or refused.
@@ -71,6 +59,42 @@ static void run_ready(struct h2_connection *connection)
         stream->request.finish = dispatch_run;
         advance(stream);
     }
+}
+
+// A refused body gets its window too, because some clients read no reply before they have sent it.
+static void end_waiting(struct h2_stream *stream)
+{
+    struct h2_connection *connection = stream->connection;
+
+    body_turn_resume(&stream->request);
+    stream->phase = H2_BODY;
+    stream->since_ns = clock_monotonic_ns();
+    if (!stream->closed) {
+        nghttp2_session_consume_stream(connection->session, stream->id, stream->withheld);
+        nghttp2_session_set_local_window_size(connection->session, NGHTTP2_FLAG_NONE, stream->id,
+                                              H2_BODY_WINDOW);
+        h2_touch(connection);
+    }
+    if (stream->complete || stream->closed || stream->request.reply.status != STATUS_NONE) {
+        queue(stream);
+        run_ready(connection);
+    }
+}
+
+static void resume(struct worker_task *task)
+{
+    struct h2_stream *stream = CONTAINER_OF(task, struct h2_stream, resume);
+
+    stream->parked = false;
+    exchange_leave_park(&stream->request);
+    if (stream->phase == H2_WAITING)
+        end_waiting(stream);
+    else if (stream->phase != H2_REPLYING)
+        advance(stream);
+    else if (stream->closed)
+        h2_stream_close(stream, stream->left);
+    else
+        h2_pump(stream);
 }
 
 bool h2_take_input(struct h2_connection *connection, const uint8_t *data, size_t length)
@@ -266,6 +290,25 @@ static void end_head(struct h2_stream *stream)
 
 // ---- The body and the end ----------------------------------------------------------------------
 
+// The first window of a body arrives even while it waits. The backend then has only the request's
+// submission, so the worker may use the rest.
+static void take_body(struct h2_stream *stream, const uint8_t *data, size_t length)
+{
+    if (stream->phase == H2_UNFRAMED)
+        dispatch_unframed(stream, true);
+    if ((stream->phase != H2_BODY && stream->phase != H2_WAITING) ||
+        stream->request.reply.status != STATUS_NONE)
+        return;
+    stream->since_ns = exchange_credit(stream->since_ns, length);
+    bool is_taken = exchange_take_body(&stream->request, data, length);
+    if (stream->phase == H2_WAITING)
+        return;
+    if (!is_taken)
+        queue(stream);
+    else if (body_turn_await(&stream->request, 0))
+        stream->phase = H2_WAITING;
+}
+
 static int take_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *data,
                      size_t length, void *context)
 {
@@ -273,15 +316,13 @@ static int take_data(nghttp2_session *session, uint8_t flags, int32_t id, const 
 
     (void)flags;
     (void)context;
-    if (stream == NULL || length == 0)
-        return 0;
-    if (stream->phase == H2_UNFRAMED)
-        dispatch_unframed(stream, true);
-    if (stream->phase != H2_BODY)
-        return 0;
-    stream->since_ns = exchange_credit(stream->since_ns, length);
-    if (!exchange_take_body(&stream->request, data, length))
-        queue(stream);
+    if (stream != NULL && length > 0)
+        take_body(stream, data, length);
+    nghttp2_session_consume_connection(session, length);
+    if (stream != NULL && stream->phase == H2_WAITING)
+        stream->withheld += length;
+    else
+        nghttp2_session_consume_stream(session, id, length);
     return 0;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The callbacks for libmicrohttpd. A reply that is queued in the first call for a request closes
 // the connection, so that is done only when the connection must be closed. Otherwise a request is
-// suspended or answered only in the last call.
+// answered only in the last call.
 #include "api/http/http1.h"
 
 #include <microhttpd.h>
@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 
+#include "api/body_turn.h"
 #include "api/http/api.h"
 #include "api/http/dispatch.h"
 #include "api/http/exchange.h"
@@ -146,6 +147,27 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
     return queue_reply(connection);
 }
 
+// The sender's deadline stops while its body waits.
+static bool awaits_turn(struct connection *connection, size_t arriving)
+{
+    if (!body_turn_await(&connection->request, arriving))
+        return false;
+    connection_enter(connection, PHASE_READING, PHASE_BUSY);
+    return true;
+}
+
+// Returns false if the connection must be closed. The library can reply only after the whole body.
+static bool end_waiting(struct connection *connection)
+{
+    connection_leave_park(connection);
+    connection_enter(connection, PHASE_BUSY, PHASE_READING);
+    if (body_turn_resume(&connection->request))
+        return true;
+    connection_refuse(connection, PHASE_READING, connection->request.reply.error,
+                      "the node had no time to read this large request; send it again later");
+    return false;
+}
+
 static enum MHD_Result take_body(struct connection *connection, const char *data, size_t length)
 {
     struct request *request = &connection->request;
@@ -197,6 +219,10 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, con
         return answer_head(context, connection, method, version);
     if (*length == 0)
         return answer(connection);
+    if (connection->parked && !end_waiting(connection))
+        return MHD_NO;
+    if (awaits_turn(connection, *length))
+        return MHD_YES;
     size_t taken = *length;
     *length = 0;
     return take_body(connection, data, taken);

@@ -1,173 +1,261 @@
 // SPDX-License-Identifier: Apache-2.0
-// Small submissions and bulk have separate limits, so bulk cannot make a small one fail.
+// Small submissions and bulk have separate limits, so bulk cannot make a small one fail. Bulk that
+// misses its turn is refused no earlier than at its deadline, because that would only bring the
+// client's next attempt sooner.
 #include "server/replication/backlog.h"
 
 enum {
     COUNT_MAX = 16384,     // submissions of each class
     BYTES_MAX = 128 << 20, // of their commands
     SHORT_BYTES = 8 << 10, // bulk up to this size is exempt from BYTES_MAX
-    MEASURED_SECONDS = 2,  // before any bulk is refused early
-    MARGIN_TARGETS = 2,    // time that is left for the way through the window, in targets
+    MARGIN_WAYS = 2,       // after its turn, bulk needs about so many ways through the window
+    MEASURED_MS = 250, // after this wait, the time of the last way says something about the next
+    REFUSALS_MAX = 8,  // of tickets, in one call of backlog_take_late
+    STALL_MS = 75,     // between two such calls; then the node is short of processor time
+    STALLED_MS = 1000, // for how long it counts as such
 };
 
 #define NS_PER_MS UINT64_C(1000000)
-#define NS_PER_S  UINT64_C(1000000000)
-
-static struct submission *submission_of(struct fifo_link *link)
-{
-    return CONTAINER_OF(link, struct submission, link);
-}
 
 void backlog_deinit(struct backlog *backlog)
 {
     bulk_queue_deinit(&backlog->bulk);
 }
 
+// ---- Lines --------------------------------------------------------------------------------------
+
+static struct submission *first_of(const struct backlog_line *line)
+{
+    return line->count > 0 ? CONTAINER_OF(line->submissions.head, struct submission, link) : NULL;
+}
+
+static void push(struct backlog_line *line, struct submission *submission)
+{
+    fifo_push(&line->submissions, &submission->link);
+    line->count++;
+    line->bytes += submission_bytes(submission);
+}
+
+static struct submission *pop(struct backlog_line *line)
+{
+    struct submission *submission = first_of(line);
+
+    fifo_pop(&line->submissions);
+    line->count--;
+    line->bytes -= submission_bytes(submission);
+    return submission;
+}
+
+static void take_if(struct backlog_line *line, submission_test test, uint64_t now_ns,
+                    struct fifo *taken)
+{
+    for (size_t left = line->count; left > 0; left--) {
+        struct submission *submission = pop(line);
+        if (test(submission, now_ns))
+            fifo_push(taken, &submission->link);
+        else
+            push(line, submission);
+    }
+}
+
+// ---- Arriving -----------------------------------------------------------------------------------
+
 static bool is_full(const struct backlog *backlog, const struct submission *submission)
 {
     const struct bulk_queue *bulk = &backlog->bulk;
 
     if (!submission->bulk)
-        return backlog->small_count >= COUNT_MAX || backlog->small_bytes >= BYTES_MAX;
+        return backlog->small.count >= COUNT_MAX || backlog->small.bytes >= BYTES_MAX;
     return bulk->refusable_count >= COUNT_MAX ||
-           (bulk->refusable_bytes >= BYTES_MAX && submission->command->length > SHORT_BYTES);
+           (bulk->refusable_bytes >= BYTES_MAX && submission_held_bytes(submission) > SHORT_BYTES);
 }
 
-static void push_small(struct backlog *backlog, struct submission *submission)
+// All commands of a `connection` count as abandoned from one moment on, so none is executed after
+// an earlier one was dropped.
+static bool is_abandoned(const struct submission *submission, uint64_t now_ns)
 {
-    fifo_push(&backlog->small, &submission->link);
-    backlog->small_count++;
-    backlog->small_bytes += submission->command->length;
-}
-
-static struct submission *pop_small(struct backlog *backlog)
-{
-    struct submission *submission = submission_of(fifo_pop(&backlog->small));
-
-    backlog->small_count--;
-    backlog->small_bytes -= submission->command->length;
-    return submission;
+    return submission->abandoned != NULL && atomic_load(submission->abandoned) &&
+           (submission->connection != 0 ||
+            now_ns > submission->received_ns + SUBMISSION_ABANDONED_MS * NS_PER_MS);
 }
 
 bool backlog_add(struct backlog *backlog, struct submission *submission)
 {
-    if (submission->connection == 0 && is_full(backlog, submission))
+    bool has_had_turn = submission->announced != 0 && !submission_is_ticket(submission);
+
+    if (has_had_turn)
+        bulk_tickets_redeem(&backlog->tickets, submission->announced);
+    else if (submission->connection != 0 ? is_abandoned(submission, 0)
+                                         : is_full(backlog, submission))
         return false;
-    if (submission->bulk || bulk_queue_has_earlier(&backlog->bulk, submission))
+    if (has_had_turn && submission->bulk)
+        push(&backlog->ticketed, submission);
+    else if (submission->bulk || bulk_queue_has_earlier(&backlog->bulk, submission))
         bulk_queue_add(&backlog->bulk, submission);
     else
-        push_small(backlog, submission);
+        push(&backlog->small, submission);
     return true;
 }
+
+// ---- Leaving ------------------------------------------------------------------------------------
 
 void backlog_update(struct backlog *backlog, const struct paxos_status *status, uint64_t oldest,
                     uint64_t now_ns)
 {
-    if (backlog->bulk.count > 0 || backlog->window.count > 0)
+    if (backlog_waiting_bulk(backlog).count > 0 || backlog->window.count > 0)
         bulk_window_update(&backlog->window, status, oldest, now_ns);
 }
 
-// Returns the bulk submission that may leave, or NULL.
+struct backlog_size backlog_waiting_bulk(const struct backlog *backlog)
+{
+    return (struct backlog_size){.count = backlog->bulk.count + backlog->ticketed.count,
+                                 .bytes = backlog->bulk.bytes + backlog->ticketed.bytes};
+}
+
+// Returns the command of bulk that may leave, or NULL.
 static struct submission *next_bulk(const struct backlog *backlog)
 {
-    struct submission *first = bulk_queue_first(&backlog->bulk);
+    struct submission *first = backlog->ticketed.count > 0 ? first_of(&backlog->ticketed)
+                                                           : bulk_queue_first(&backlog->bulk);
 
-    return first != NULL && bulk_window_admits(&backlog->window, first) ? first : NULL;
+    if (first == NULL || submission_is_ticket(first))
+        return NULL;
+    return bulk_window_admits(&backlog->window, first) ? first : NULL;
 }
 
 struct backlog_size backlog_ready(const struct backlog *backlog)
 {
-    bool open = next_bulk(backlog) != NULL;
+    struct backlog_size bulk =
+        next_bulk(backlog) != NULL ? backlog_waiting_bulk(backlog) : (struct backlog_size){0};
 
-    return (struct backlog_size){.count = backlog->small_count + (open ? backlog->bulk.count : 0),
-                                 .bytes = backlog->small_bytes + (open ? backlog->bulk.bytes : 0)};
+    return (struct backlog_size){.count = backlog->small.count + bulk.count,
+                                 .bytes = backlog->small.bytes + bulk.bytes};
 }
 
-static bool is_abandoned(const struct submission *submission, uint64_t now_ns)
+// Returns whether bulk that got its turn now would probably be executed only after its deadline.
+static bool is_too_late(const struct backlog *backlog, const struct submission *submission,
+                        uint64_t now_ns)
 {
-    return atomic_load(&submission->abandoned) &&
-           now_ns > submission->received_ns + SUBMISSION_ABANDONED_MS * NS_PER_MS;
+    return now_ns + MARGIN_WAYS * backlog->window.took_ns > submission->deadline_ns &&
+           now_ns > submission->received_ns + MEASURED_MS * NS_PER_MS;
+}
+
+// Sets the first submission of the queue aside if it is of no use, and returns whether it has. The
+// last one that is left always gets a chance, so that the way is measured again.
+static bool passes_over(struct backlog *backlog, struct submission *first, uint64_t now_ns)
+{
+    bool has_chance = backlog->bulk.count == 1 || !is_too_late(backlog, first, now_ns);
+
+    if (has_chance && !is_abandoned(first, now_ns))
+        return false;
+    bulk_queue_pop(&backlog->bulk);
+    push(&backlog->missed, first);
+    return true;
 }
 
 struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, uint64_t now_ns)
 {
     struct submission *submission;
 
-    if (backlog->small_count > 0)
-        return pop_small(backlog);
+    if (backlog->small.count > 0)
+        return pop(&backlog->small);
     while ((submission = next_bulk(backlog)) != NULL) {
-        bulk_queue_pop(&backlog->bulk);
+        if (backlog->ticketed.count == 0 && passes_over(backlog, submission, now_ns))
+            continue;
+        if (backlog->ticketed.count > 0)
+            pop(&backlog->ticketed);
+        else
+            bulk_queue_pop(&backlog->bulk);
         if (!is_abandoned(submission, now_ns)) {
             bulk_window_take(&backlog->window, submission, sequence);
             break;
         }
-        fifo_push(&backlog->dropped, &submission->link);
+        push(&backlog->missed, submission);
     }
     return submission;
 }
 
+struct fifo backlog_take_tickets(struct backlog *backlog, uint64_t now_ns)
+{
+    struct fifo granted = {0};
+    struct submission *first;
+
+    while ((first = bulk_queue_first(&backlog->bulk)) != NULL && submission_is_ticket(first)) {
+        if (passes_over(backlog, first, now_ns))
+            continue;
+        if (!bulk_tickets_grant(&backlog->tickets, first->announced, backlog->ticketed.bytes,
+                                &backlog->window, now_ns))
+            break;
+        bulk_queue_pop(&backlog->bulk);
+        fifo_push(&granted, &first->link);
+    }
+    return granted;
+}
+
 // ---- Refusing -----------------------------------------------------------------------------------
 
-// The rate follows a faster second immediately, and a slower one by a quarter. It is never below
-// that of the slowest link that the core allows for. So a short stall refuses little.
-static void measure(struct backlog *backlog, bool waits, uint64_t now_ns)
+static bool is_late(const struct submission *submission, uint64_t now_ns)
 {
-    const uint64_t least = PAXOS_BYTES_PER_US * 1000;
-    uint64_t passed_ns = now_ns - backlog->second_ns;
-
-    if (waits && passed_ns < NS_PER_S)
-        return;
-    if (waits) {
-        uint64_t rate = (backlog->window.passed - backlog->second_passed) / (passed_ns / NS_PER_MS);
-        uint64_t kept = backlog->seconds > 0 ? backlog->bytes_per_ms * 3 / 4 : 0;
-        rate = rate > kept ? rate : kept;
-        backlog->bytes_per_ms = rate > least ? rate : least;
-    }
-    backlog->seconds = waits ? backlog->seconds + 1 : 0;
-    backlog->second_ns = now_ns;
-    backlog->second_passed = backlog->window.passed;
+    return submission->deadline_ns <= now_ns;
 }
 
-// The queue is assumed to move a quarter faster than measured. A submission that stays can still be
-// refused later, but one that is refused has lost its turn.
-static void take_late_bulk(struct backlog *backlog, uint64_t now_ns, struct fifo *late)
+static bool is_late_bulk(const struct submission *submission, uint64_t now_ns)
 {
-    const struct bulk_window *window = &backlog->window;
-    uint64_t rate = backlog->seconds >= MEASURED_SECONDS ? backlog->bytes_per_ms : 0;
-    uint64_t margin_ns =
-        rate != 0 ? window->used / rate * NS_PER_MS + MARGIN_TARGETS * window->target_ns : 0;
-
-    if (backlog->bulk.refusable_count > 0)
-        bulk_queue_take_late(&backlog->bulk, now_ns + margin_ns, rate + rate / 4, late);
+    return is_late(submission, now_ns) || is_abandoned(submission, now_ns);
 }
 
-struct fifo backlog_take_late(struct backlog *backlog, bool has_leader, uint64_t now_ns)
+// The refusal of a ticket costs the reading of its body. A node that is short of processor time
+// could spend all of it on that.
+static size_t count_refusals(struct backlog *backlog, uint64_t now_ns)
 {
-    struct fifo late = fifo_take(&backlog->dropped);
+    if (now_ns > backlog->checked_ns + STALL_MS * NS_PER_MS)
+        backlog->stalled_ns = now_ns;
+    backlog->checked_ns = now_ns;
+    return now_ns < backlog->stalled_ns + STALLED_MS * NS_PER_MS ? 1 : REFUSALS_MAX;
+}
 
-    for (size_t left = backlog->small_count; left > 0; left--) {
-        struct submission *submission = pop_small(backlog);
-        if (submission->deadline_ns <= now_ns)
-            fifo_push(&late, &submission->link);
-        else
-            push_small(backlog, submission);
+// Bulk returns to the queue if the way has become quicker, as after a stall.
+static void take_missed(struct backlog *backlog, uint64_t now_ns, struct fifo *late)
+{
+    size_t refusals = count_refusals(backlog, now_ns);
+
+    for (size_t left = backlog->missed.count; left > 0; left--) {
+        struct submission *missed = pop(&backlog->missed);
+        bool is_due = is_late_bulk(missed, now_ns);
+        bool is_costly = submission_is_ticket(missed) && !is_abandoned(missed, now_ns) &&
+                         !submission_is_overdue(missed, now_ns);
+        if (is_due && (!is_costly || refusals > 0)) {
+            refusals -= is_costly;
+            fifo_push(late, &missed->link);
+        } else if (is_due || is_too_late(backlog, missed, now_ns)) {
+            push(&backlog->missed, missed);
+        } else {
+            bulk_queue_add(&backlog->bulk, missed);
+        }
     }
-    measure(backlog, has_leader && backlog->bulk.count > 0, now_ns);
-    take_late_bulk(backlog, now_ns, &late);
+}
+
+struct fifo backlog_take_late(struct backlog *backlog, uint64_t now_ns)
+{
+    struct fifo late = {0}, missed = {0};
+    struct fifo_link *link;
+
+    take_if(&backlog->small, is_late, now_ns, &late);
+    take_if(&backlog->ticketed, is_late_bulk, now_ns, &late);
+    bulk_queue_take_if(&backlog->bulk, is_late_bulk, is_late_bulk, now_ns, &missed);
+    while ((link = fifo_pop(&missed)) != NULL)
+        push(&backlog->missed, CONTAINER_OF(link, struct submission, link));
+    take_missed(backlog, now_ns, &late);
     return late;
 }
 
 struct fifo backlog_take_if(struct backlog *backlog, submission_test test)
 {
-    struct fifo taken = fifo_take(&backlog->dropped);
+    struct fifo taken = {0};
 
-    for (size_t left = backlog->small_count; left > 0; left--) {
-        struct submission *submission = pop_small(backlog);
-        if (test(submission))
-            fifo_push(&taken, &submission->link);
-        else
-            push_small(backlog, submission);
-    }
-    bulk_queue_take_if(&backlog->bulk, test, &taken);
+    take_if(&backlog->small, test, 0, &taken);
+    take_if(&backlog->missed, test, 0, &taken);
+    take_if(&backlog->ticketed, test, 0, &taken);
+    bulk_queue_take_if(&backlog->bulk, NULL, test, 0, &taken);
     return taken;
 }

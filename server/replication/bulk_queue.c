@@ -12,7 +12,7 @@ enum { HEAVY_BYTES = 256 << 10 }; // what a heavy command counts as, besides its
 
 struct lane {
     struct deadline turn;  // in the unit of `served`, not a time
-    struct fifo_link link; // used by take_lanes
+    struct fifo_link link; // used by bulk_queue_take_if
     struct fifo submissions;
     uint64_t connection;
     uint64_t cost; // its part of `round_of`
@@ -31,7 +31,7 @@ static struct submission *submission_of(struct fifo_link *link)
 
 static uint64_t cost_of(const struct submission *submission)
 {
-    return submission->command->length + (submission->heavy ? HEAVY_BYTES : 0);
+    return submission_bytes(submission) + (submission->heavy ? HEAVY_BYTES : 0);
 }
 
 void bulk_queue_deinit(struct bulk_queue *queue)
@@ -94,20 +94,20 @@ void bulk_queue_add(struct bulk_queue *queue, struct submission *submission)
     else
         open_lane(queue, submission);
     queue->count++;
-    queue->bytes += submission->command->length;
+    queue->bytes += submission_bytes(submission);
     if (submission->connection == 0) {
         queue->refusable_count++;
-        queue->refusable_bytes += submission->command->length;
+        queue->refusable_bytes += submission_held_bytes(submission);
     }
 }
 
 static void count_out(struct bulk_queue *queue, const struct submission *submission)
 {
     queue->count--;
-    queue->bytes -= submission->command->length;
+    queue->bytes -= submission_bytes(submission);
     if (submission->connection == 0) {
         queue->refusable_count--;
-        queue->refusable_bytes -= submission->command->length;
+        queue->refusable_bytes -= submission_held_bytes(submission);
     }
 }
 
@@ -133,74 +133,34 @@ void bulk_queue_pop(struct bulk_queue *queue)
     schedule(queue, lane);
 }
 
-// Estimates what pipelines send before this lane's turn: no more than all shares get until then,
-// and no more than they hold.
-static uint64_t pipelined_before(const struct bulk_queue *queue, const struct lane *lane)
+static void take_from(struct bulk_queue *queue, struct lane *lane, submission_test test,
+                      uint64_t now_ns, struct fifo *taken)
 {
-    uint64_t turn = lane->turn.at_ns;
-    uint64_t shared = turn > queue->served ? (turn - queue->served) * queue->shares : 0;
-    uint64_t held = queue->bytes - queue->refusable_bytes;
+    struct fifo all = fifo_take(&lane->submissions);
+    struct fifo_link *link;
 
-    return shared < held ? shared : held;
-}
-
-// Takes the lanes out of the heap, and returns them in the order of their turns.
-static struct fifo take_lanes(struct bulk_queue *queue)
-{
-    struct fifo lanes = {0};
-    struct deadline *turn;
-
-    while ((turn = deadlines_first(&queue->lanes)) != NULL) {
-        deadlines_remove(&queue->lanes, turn);
-        fifo_push(&lanes, &lane_of(turn)->link);
+    while ((link = fifo_pop(&all)) != NULL) {
+        bool takes = test(submission_of(link), now_ns);
+        if (takes)
+            count_out(queue, submission_of(link));
+        fifo_push(takes ? taken : &lane->submissions, link);
     }
-    return lanes;
-}
-
-static void put_back(struct bulk_queue *queue, struct lane *lane)
-{
     if (fifo_empty(&lane->submissions))
         close_lane(queue, lane);
-    else
-        deadlines_add(&queue->lanes, &lane->turn);
 }
 
-void bulk_queue_take_late(struct bulk_queue *queue, uint64_t until_ns, uint64_t bytes_per_ms,
-                          struct fifo *taken)
+// Collects the lanes first, because closing one reorders the heap.
+void bulk_queue_take_if(struct bulk_queue *queue, submission_test of_first, submission_test test,
+                        uint64_t now_ns, struct fifo *taken)
 {
-    struct fifo lanes = take_lanes(queue);
-    struct fifo_link *link;
-    uint64_t single = 0; // bytes of the lanes so far that stay, and are no pipelines
-
-    while ((link = fifo_pop(&lanes)) != NULL) {
-        struct lane *lane = CONTAINER_OF(link, struct lane, link);
-        struct submission *first = submission_of(lane->submissions.head);
-        uint64_t bytes = single + pipelined_before(queue, lane) + first->command->length;
-        uint64_t wait_ns = bytes_per_ms != 0 ? bytes / bytes_per_ms * 1000000 : 0;
-        if (lane->connection == 0 && first->deadline_ns <= until_ns + wait_ns) {
-            count_out(queue, first);
-            fifo_append(taken, &lane->submissions);
-        } else if (lane->connection == 0) {
-            single += first->command->length;
-        }
-        put_back(queue, lane);
-    }
-}
-
-void bulk_queue_take_if(struct bulk_queue *queue, submission_test test, struct fifo *taken)
-{
-    struct fifo lanes = take_lanes(queue);
+    struct fifo lanes = {0};
     struct fifo_link *link;
 
-    while ((link = fifo_pop(&lanes)) != NULL) {
-        struct lane *lane = CONTAINER_OF(link, struct lane, link);
-        struct fifo all = fifo_take(&lane->submissions);
-        while ((link = fifo_pop(&all)) != NULL) {
-            bool takes = test(submission_of(link));
-            if (takes)
-                count_out(queue, submission_of(link));
-            fifo_push(takes ? taken : &lane->submissions, link);
-        }
-        put_back(queue, lane);
+    for (size_t i = 0; i < queue->lanes.count; i++) {
+        struct lane *lane = lane_of(queue->lanes.items[i]);
+        if (of_first == NULL || of_first(submission_of(lane->submissions.head), now_ns))
+            fifo_push(&lanes, &lane->link);
     }
+    while ((link = fifo_pop(&lanes)) != NULL)
+        take_from(queue, CONTAINER_OF(link, struct lane, link), test, now_ns, taken);
 }

@@ -19,7 +19,7 @@ struct bulk_queue {
     size_t shares;                  // how many of them have a lane
     uint64_t served; // the bytes that a client would have got if it had always been waiting
     size_t count, bytes;
-    size_t refusable_count, refusable_bytes; // the same without those that have a `connection`
+    size_t refusable_count, refusable_bytes; // of those without a `connection`; bytes in memory
 };
 
 // Requires that the queue is empty.
@@ -31,11 +31,8 @@ void bulk_queue_add(struct bulk_queue *queue, struct submission *submission);
 struct submission *bulk_queue_first(const struct bulk_queue *queue);
 // Removes that submission. Requires that there is one.
 void bulk_queue_pop(struct bulk_queue *queue);
-// Moves submissions without a `connection` to `taken` if their deadline is no later than `until_ns`
-// plus their expected wait. `bytes_per_ms` is the rate at which the queue is served; 0: no wait is
-// expected.
-void bulk_queue_take_late(struct bulk_queue *queue, uint64_t until_ns, uint64_t bytes_per_ms,
-                          struct fifo *taken);
-typedef bool (*submission_test)(const struct submission *submission);
-// Moves the submissions for which `test` is true to `taken`.
-void bulk_queue_take_if(struct bulk_queue *queue, submission_test test, struct fifo *taken);
+typedef bool (*submission_test)(const struct submission *submission, uint64_t now_ns);
+// Moves the submissions for which `test` is true to `taken`. Unless `of_first` is NULL, it skips a
+// connection if that is false for its first submission, because a connection can have thousands.
+void bulk_queue_take_if(struct bulk_queue *queue, submission_test of_first, submission_test test,
+                        uint64_t now_ns, struct fifo *taken);

@@ -227,6 +227,11 @@ static bool allows_pair(const struct bulk_window *window)
            window->gate == BULK_FREE && window->took_ns < PAIR_TARGETS * window->target_ns;
 }
 
+uint64_t bulk_window_size(const struct bulk_window *window)
+{
+    return LEAST_BYTES + window->recent;
+}
+
 bool bulk_window_admits(const struct bulk_window *window, const struct submission *submission)
 {
     if (submission->heavy && window->heavy[window->heavy_count % BULK_HEAVY] > window->oldest)
@@ -238,7 +243,7 @@ bool bulk_window_admits(const struct bulk_window *window, const struct submissio
         return true;
     return window->gate != BULK_CLOSED &&
            window->next_ns <= window->faded_ns + RETURN_BURST_MS * NS_PER_MS &&
-           (window->used < LEAST_BYTES + window->recent || allows_pair(window));
+           (window->used < bulk_window_size(window) || allows_pair(window));
 }
 
 // Short commands of one millisecond share a grant. So do all commands while the ring is full.

@@ -90,9 +90,10 @@ void bulk_window_note_flush(struct bulk_window *window, uint64_t flush_ns, uint6
 // Its own clients would get almost nothing otherwise, and small commands would gain nothing.
 void bulk_window_note_entry(struct bulk_window *window, const struct entry *entry, uint64_t now_ns);
 // Frees what is executed everywhere. This node has executed its sequences below `oldest`. Call it
-// before the next two functions.
+// before the next three functions.
 void bulk_window_update(struct bulk_window *window, const struct paxos_status *status,
                         uint64_t oldest, uint64_t now_ns);
+uint64_t bulk_window_size(const struct bulk_window *window);
 // Returns whether the submission may pass. If any room is left, a command of any size does.
 bool bulk_window_admits(const struct bulk_window *window, const struct submission *submission);
 void bulk_window_take(struct bulk_window *window, const struct submission *submission,

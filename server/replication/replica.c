@@ -53,6 +53,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     replica->heartbeat_ns = settings->heartbeat_us * 1000;
     replica->round.timeout_ns = settings->round_us * 1000;
     replica->random = settings->seed;
+    replica->backlog.tickets.most = settings->bodies_bytes / 2; // the rest is for replies
     fitness_expect(&replica->fitness.flush, settings->flush_us * 1000);
     replica->pending = pending_new();
     replica->changes = recent_changes_new(settings->changes_kept);
@@ -93,7 +94,7 @@ static bool is_too_new(const struct replica *replica, const struct blob *encoded
 void replica_submit(struct replica *replica, struct submission *submission)
 {
     atomic_fetch_add(&replica->outstanding, 1);
-    if (is_too_new(replica, submission->command))
+    if (!submission_is_ticket(submission) && is_too_new(replica, submission->command))
         answer(replica, submission, ERROR_UPGRADE_UNFINISHED, NULL);
     else if (replica->full && submission_stores_data(submission))
         answer(replica, submission, ERROR_DISK_FULL, NULL);
@@ -326,19 +327,34 @@ static void ask_for_shortcuts(struct replica *replica, uint64_t now_ns)
     }
 }
 
+static bool send_once(struct replica *replica, struct replica_time now)
+{
+    return replica->status.role == PAXOS_LEADER ? propose_once(replica, now)
+                                                : forward_once(replica, now);
+}
+
+// Returns whether the queue of bulk has moved, so that a command may be its first.
+static bool grant_tickets(struct replica *replica, uint64_t now_ns)
+{
+    size_t before = replica->backlog.bulk.count;
+    struct fifo granted = backlog_take_tickets(&replica->backlog, now_ns);
+    bool has_moved = replica->backlog.bulk.count != before;
+
+    answer_each(replica, granted, ERROR_OK);
+    return has_moved;
+}
+
+// Tickets need no leader, because a request may turn out to be invalid, or a local read.
 void replica_run(struct replica *replica, struct replica_time now)
 {
-    if (replica->status.leader != 0) {
+    if (replica->status.leader != 0)
         rewind_if_needed(replica, now);
-        if (replica->status.role == PAXOS_LEADER) {
-            while (propose_once(replica, now))
-                ;
-        } else {
-            while (forward_once(replica, now))
-                ;
-        }
+    do {
+        while (replica->status.leader != 0 && send_once(replica, now))
+            ;
+    } while (grant_tickets(replica, now.monotonic_ns));
+    if (replica->status.leader != 0)
         ask_reads(replica, now);
-    }
     read_queue_complete(&replica->reads, replica->status.applied);
     replica->awaited = count_awaited(replica, now);
 }
@@ -554,10 +570,16 @@ static enum error cause_of_delay(const struct replica *replica, uint64_t now_ns)
     return hangs ? ERROR_BEHIND : ERROR_OVERLOADED;
 }
 
-static bool is_any(const struct submission *submission)
+static bool is_any(const struct submission *submission, uint64_t now_ns)
 {
-    (void)submission;
+    (void)submission, (void)now_ns;
     return true;
+}
+
+static bool stores_data(const struct submission *submission, uint64_t now_ns)
+{
+    (void)now_ns;
+    return submission_stores_data(submission);
 }
 
 // Waiting submissions are refused too, because they might not fit into the remaining reserve.
@@ -569,8 +591,7 @@ void replica_set_room(struct replica *replica, bool full, uint64_t bulk_bytes)
     replica->backlog.window.has_room_limit = true;
     replica->backlog.window.room_bytes = bulk_bytes;
     if (full && !was_full)
-        answer_each(replica, backlog_take_if(&replica->backlog, submission_stores_data),
-                    ERROR_DISK_FULL);
+        answer_each(replica, backlog_take_if(&replica->backlog, stores_data), ERROR_DISK_FULL);
 }
 
 void replica_retire(struct replica *replica)
@@ -615,7 +636,7 @@ void replica_tick(struct replica *replica, struct replica_time now)
         read_queue_ask_again(&replica->reads);
     answer_each(replica,
                 retired ? backlog_take_if(backlog, is_any)
-                        : backlog_take_late(backlog, has_leader(replica), now.monotonic_ns),
+                        : backlog_take_late(backlog, now.monotonic_ns),
                 cause_of_delay(replica, now.monotonic_ns));
     answer_each(replica, pending_take_expired(replica->pending, late_ns),
                 retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
@@ -662,15 +683,15 @@ const struct fitness *replica_fitness(const struct replica *replica)
 bool replica_blocked(const struct replica *replica)
 {
     const struct backlog *backlog = &replica->backlog;
-    bool waiting = backlog->small_count > 0 || replica->sent < pending_next(replica->pending);
+    bool waiting = backlog->small.count > 0 || replica->sent < pending_next(replica->pending);
 
-    return ((waiting || backlog->bulk.count > 0) && replica->awaited == 0) ||
+    return ((waiting || backlog_waiting_bulk(backlog).count > 0) && replica->awaited == 0) ||
            !fifo_empty(&replica->reads.ready);
 }
 
 struct backlog_size replica_waiting_bulk(const struct replica *replica)
 {
-    return (struct backlog_size){replica->backlog.bulk.count, replica->backlog.bulk.bytes};
+    return backlog_waiting_bulk(&replica->backlog);
 }
 
 bool replica_is_asking(const struct replica *replica)

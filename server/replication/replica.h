@@ -51,6 +51,7 @@ struct replica_settings {
     uint64_t seed;         // for the random numbers that the core gets
     uint64_t round_us;     // the timeout of server/replication/round.h
     uint64_t flush_us;     // first estimate of a flush: the time of a few at startup; 0: unknown
+    uint64_t bodies_bytes; // the memory for the requests of clients; 0: there is no limit
     size_t changes_kept;   // see recent_changes_new
 };
 

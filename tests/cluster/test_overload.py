@@ -2,7 +2,6 @@
 """Other clients overload the cluster, or one node lags. Holders keep their locks, and small requests are served."""
 import json
 import select
-import socket
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -192,24 +191,19 @@ def test_small_requests_overtake_pipelines_which_keep_their_order(make_cluster):
         expect_only_ok(clients + load)
 
 
-def test_waiting_large_write_neither_delays_a_ping_nor_outlives_its_connection(make_cluster):
-    """A ZooKeeper client would take its connection for dead. An HTTP client's old value would replace its new one."""
+def test_waiting_large_write_does_not_delay_a_ping(make_cluster):
+    """A ZooKeeper client would take its connection for dead."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     narrow(cluster)
     client = overloading.zookeeper(leader)
     patient = {'Prefer': 'wait=30'}
-    with overloading.writers(leader, 24, 1000000, patient), leader.connection().socket as given_up:
+    with overloading.writers(leader, 24, 1000000, patient):
         cluster.wait(lambda: metric(leader, 'curlew_bulk_waiting_commands') >= 20, 'bulk waits')
         client.send((1, raw.CREATE, raw.create('/own', bytes(999000))))
-        given_up.sendall(f'PUT /v1/znodes/value HTTP/1.1\r\nHost: {leader.address}\r\nPrefer: wait=30\r\n'
-                         'Content-Length: 999000\r\n\r\n'.encode() + bytes(999000))
-        time.sleep(1)  # the pause after which a client sends a ping, or gives up
-        given_up.shutdown(socket.SHUT_WR)
+        time.sleep(1)  # the pause after which a client sends a ping
         client.send((-2, raw.PING, b''))
         assert [client.reply().xid for _ in range(2)] == [-2, 1]
-    cluster.wait(lambda: metric(leader, 'curlew_proposals_pending') == 0, 'nothing waits')
-    assert leader.ask('GET', '/v1/znodes/value').status == 404
 
 
 def test_busy_zookeeper_client_hears_from_its_node_while_its_large_write_waits(make_cluster):

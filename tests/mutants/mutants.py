@@ -158,7 +158,7 @@ MUTANTS = [
     # Saturated links.
     ('heartbeats_wait_behind_values', 'server/replication/replica_step.c', E, 'overtakes_values(message->type)', 'false'),
     ('decisions_are_sent_to_lagging_followers', 'paxos/replication.c', E, 'peer->next <= paxos->decided', 'false'),
-    ('bulk_has_no_window', 'server/replication/bulk_window.c', E, 'window->used < LEAST_BYTES + window->recent', 'true'),
+    ('bulk_has_no_window', 'server/replication/bulk_window.c', E, 'window->used < bulk_window_size(window)', 'true'),
     ('bulk_does_not_wait_for_slow_voters', 'server/replication/bulk_window.c', E, 'grant_at(window, 0)->slot <= slowest', 'true'),
     # Renewals on a node that lags.
     ('renewal_waits_for_unrelated_slots', 'server/replication/shortcut.c', E, 'last < read->slot', 'false'),

@@ -17,6 +17,7 @@ MARKED = \
 	server/catchup/transfer.c \
 	server/replication/backlog.c \
 	server/replication/bulk_queue.c \
+	server/replication/bulk_tickets.c \
 	server/replication/bulk_window.c \
 	server/replication/fitness.c \
 	server/replication/flush_group.c \

@@ -53,6 +53,7 @@ struct workload {
 // One attempt of an operation at one node.
 struct request {
     struct submission submission;
+    struct submission ticket;
     struct read_wait read;
     struct read_wait renewal;
     struct node *node;
@@ -381,6 +382,27 @@ static void on_complete(struct submission *submission, enum error error, struct 
         finish_refused(world, client, error);
 }
 
+static void on_ticket(struct submission *ticket, enum error error, struct blob *result)
+{
+    struct request *request = CONTAINER_OF(ticket, struct request, ticket);
+
+    if (error == ERROR_OK)
+        replica_submit(request->node->replica, &request->submission);
+    else
+        on_complete(&request->submission, error, result);
+}
+
+// Asks for a turn first, as a node does before it reads a large body.
+static void submit_ticket(struct request *request)
+{
+    request->submission.announced = request->submission.command->length;
+    request->ticket = request->submission;
+    request->ticket.command = NULL;
+    request->ticket.heavy = false;
+    request->ticket.complete = on_ticket;
+    replica_submit(request->node->replica, &request->ticket);
+}
+
 uint64_t workload_read(struct view *view, uint32_t key, uint64_t *value)
 {
     struct znode znode;
@@ -604,7 +626,10 @@ static void submit(struct node *node, struct client *client, const struct operat
     request->submission.client = client->index % 3;
     request->submission.received_ns = now.monotonic_ns;
     request->submission.complete = on_complete;
-    replica_submit(node->replica, &request->submission);
+    if (request->submission.bulk && operation->command_hash % 3 == 0)
+        submit_ticket(request);
+    else
+        replica_submit(node->replica, &request->submission);
 }
 
 static void send_request(struct world *world, struct client *client)

@@ -56,8 +56,9 @@ static int setup(void **state)
     return 0;
 }
 
-static bool is_any(const struct submission *submission)
+static bool is_any(const struct submission *submission, uint64_t now_ns)
 {
+    (void)now_ns;
     return submission != NULL;
 }
 
@@ -66,7 +67,7 @@ static int teardown(void **state)
     struct fixture *fixture = *state;
 
     backlog_take_if(&fixture->backlog, is_any);
-    assert_int_equal(fixture->backlog.bulk.bytes + fixture->backlog.small_bytes, 0);
+    assert_int_equal(fixture->backlog.bulk.bytes + fixture->backlog.small.bytes, 0);
     backlog_deinit(&fixture->backlog);
     blob_unref(fixture->small);
     blob_unref(fixture->medium);
@@ -84,6 +85,7 @@ static struct submission *add(struct fixture *fixture, struct submission submiss
 
     *made = submission;
     made->bulk = made->heavy || made->command != fixture->small;
+    made->received_ns = fixture->now_ns;
     made->deadline_ns = made->deadline_ns != 0 ? made->deadline_ns : UINT64_MAX;
     return backlog_add(&fixture->backlog, made) ? made : NULL;
 }
@@ -373,7 +375,7 @@ static void bulk_waits_while_the_leader_has_closed_its_gate(void **state)
     assert_non_null(pass(fixture));
 }
 
-// ---- Refusals -----------------------------------------------------------------------------------
+// ---- Tickets ------------------------------------------------------------------------------------
 
 static size_t count_of(struct fifo submissions)
 {
@@ -384,25 +386,130 @@ static size_t count_of(struct fifo submissions)
     return count;
 }
 
+static void add_tickets(struct fixture *fixture, size_t count, uint64_t client,
+                        uint64_t deadline_ns)
+{
+    for (size_t i = 0; i < count; i++)
+        add(fixture,
+            (struct submission){.announced = LARGE, .client = client, .deadline_ns = deadline_ns});
+}
+
+// Adds the commands of the tickets that are granted, and returns their number.
+static size_t redeem(struct fixture *fixture)
+{
+    struct fifo granted = backlog_take_tickets(&fixture->backlog, fixture->now_ns);
+    struct fifo_link *link;
+    size_t count = 0;
+
+    for (; (link = fifo_pop(&granted)) != NULL; count++) {
+        struct submission command = *CONTAINER_OF(link, struct submission, link);
+        command.command = fixture->large;
+        add(fixture, command);
+    }
+    return count;
+}
+
+static void tickets_are_granted_for_about_one_window(void **state)
+{
+    struct fixture *fixture = *state;
+
+    add_tickets(fixture, 1000, 0, 0);
+    assert_null(take(fixture));
+    assert_int_equal(redeem(fixture), 1);
+    assert_int_equal(redeem(fixture), 0);
+    assert_non_null(take(fixture));
+    assert_int_equal(redeem(fixture), 1);
+    fixture->now_ns += 500 * MS;
+    assert_null(take(fixture));
+    assert_int_equal(redeem(fixture), 0);
+    assert_int_equal(backlog_waiting_bulk(&fixture->backlog).count, 999);
+}
+
+static void tickets_wait_for_memory(void **state)
+{
+    struct fixture *fixture = *state;
+
+    add_tickets(fixture, 10, 0, 0);
+    update(fixture);
+    fixture->backlog.window.recent = 100 * (uint64_t)LARGE;
+    fixture->backlog.tickets.most = 3 * (uint64_t)LARGE;
+    assert_int_equal(redeem(fixture), 3);
+    assert_int_equal(redeem(fixture), 0);
+    assert_non_null(pass(fixture));
+    update(fixture);
+    assert_int_equal(redeem(fixture), 1);
+}
+
+static void tickets_share_the_queue_with_commands(void **state)
+{
+    struct fixture *fixture = *state;
+    size_t passed[3] = {0};
+
+    add_tickets(fixture, 300, 0, 0);
+    add_tickets(fixture, 300, 1, 0);
+    for (size_t i = 0; i < 300; i++)
+        add(fixture, (struct submission){.command = fixture->large, .client = 2, .connection = 1});
+    for (size_t i = 0; i < 300; i++) {
+        redeem(fixture);
+        passed[pass(fixture)->client]++;
+    }
+    for (size_t client = 0; client < 3; client++)
+        assert_in_range(passed[client], 90, 110);
+}
+
+static void senders_that_stall_soon_hold_up_no_other_ticket(void **state)
+{
+    struct fixture *fixture = *state;
+    size_t granted = 0;
+
+    add_tickets(fixture, 1000, 0, 0);
+    for (size_t step = 0; step < 10; step++, fixture->now_ns += 100 * MS)
+        granted += count_of(backlog_take_tickets(&fixture->backlog, fixture->now_ns));
+    assert_int_equal(granted, 1000);
+}
+
+// ---- Refusals -----------------------------------------------------------------------------------
+
+static size_t refuse(struct fixture *fixture)
+{
+    return count_of(backlog_take_late(&fixture->backlog, fixture->now_ns));
+}
+
 // The link carries 50 of the 100 commands by their deadline.
-static void bulk_that_would_be_late_is_refused_early(void **state)
+static void bulk_that_would_be_late_is_not_sent(void **state)
 {
     enum { RATE = 5000, COUNT = 100 };
     struct fixture *fixture = *state;
-    uint64_t began_ns = fixture->now_ns, deadline_ns = began_ns + 10000 * MS;
-    size_t early = 0, refused = count_of(backlog_take_late(&fixture->backlog, true, began_ns));
+    uint64_t deadline_ns = fixture->now_ns + 10000 * MS;
 
     for (size_t i = 0; i < COUNT; i++)
         add(fixture, (struct submission){.command = fixture->large, .deadline_ns = deadline_ns});
-    while (fixture->backlog.bulk.count > 0) {
+    while (fixture->now_ns < deadline_ns) {
+        assert_int_equal(refuse(fixture), 0);
         tick(fixture, RATE, 10);
-        refused += count_of(backlog_take_late(&fixture->backlog, true, fixture->now_ns));
-        early = fixture->now_ns < began_ns + 3000 * MS ? refused : early;
     }
-    assert_true(early >= 35);
-    assert_in_range(fixture->sequence, 38, 50);
-    assert_int_equal(fixture->sequence + refused, COUNT);
-    assert_true(fixture->arrives_ns[fixture->sequence] < deadline_ns);
+    assert_in_range(fixture->sequence, 44, 50);
+    assert_int_equal(fixture->sequence + refuse(fixture), COUNT);
+    assert_true(fixture->arrives_ns[fixture->sequence] < deadline_ns + 100 * MS);
+}
+
+static void bulk_that_has_waited_through_a_stall_is_sent(void **state)
+{
+    struct fixture *fixture = *state;
+    uint64_t deadline_ns = fixture->now_ns + 10000 * MS;
+
+    for (size_t i = 0; i < 10; i++)
+        add(fixture, (struct submission){.command = fixture->large, .deadline_ns = deadline_ns});
+    update(fixture);
+    backlog_take(&fixture->backlog, 0, fixture->now_ns);
+    fixture->now_ns += 5000 * MS;
+    fixture->report.executed = fixture->status.applied = fixture->status.decided =
+        ++fixture->sequence;
+    while (fixture->now_ns < deadline_ns) {
+        tick(fixture, 100000, 1);
+        assert_int_equal(refuse(fixture), 0);
+    }
+    assert_int_equal(fixture->sequence, 10);
 }
 
 static void without_a_leader_bulk_waits_until_its_deadline(void **state)
@@ -413,22 +520,63 @@ static void without_a_leader_bulk_waits_until_its_deadline(void **state)
     for (size_t i = 0; i < 100; i++)
         add(fixture, (struct submission){.command = fixture->large, .deadline_ns = deadline_ns});
     for (; fixture->now_ns < deadline_ns; fixture->now_ns += TICK_MS * MS)
-        assert_int_equal(count_of(backlog_take_late(&fixture->backlog, false, fixture->now_ns)), 0);
-    assert_int_equal(count_of(backlog_take_late(&fixture->backlog, false, fixture->now_ns)), 100);
+        assert_int_equal(refuse(fixture), 0);
+    assert_int_equal(refuse(fixture), 100);
+}
+
+// Returns how many of 200 tickets are refused before they are overdue.
+static size_t refuse_in_time(struct fixture *fixture, uint64_t tick_ms)
+{
+    uint64_t deadline_ns = fixture->now_ns + 2000 * MS;
+    size_t refused = 0;
+
+    add_tickets(fixture, 200, 0, deadline_ns);
+    for (; fixture->now_ns <= deadline_ns + SUBMISSION_OVERDUE_MS * MS;
+         fixture->now_ns += tick_ms * MS)
+        refused += refuse(fixture);
+    assert_int_equal(refused + refuse(fixture), 200);
+    return refused;
+}
+
+static void node_that_is_short_of_time_refuses_few_tickets(void **state)
+{
+    assert_int_equal(refuse_in_time(*state, TICK_MS), 200);
+    assert_in_range(refuse_in_time(*state, 100), 10, 20);
 }
 
 static void abandoned_bulk_is_dropped_only_if_it_has_waited(void **state)
 {
+    static const atomic_bool has_left = true;
     struct fixture *fixture = *state;
-    struct submission left = {
-        .command = fixture->large, .abandoned = true, .received_ns = fixture->now_ns};
+    struct submission left = {.command = fixture->large, .abandoned = &has_left};
 
     add(fixture, left);
     add(fixture, left);
     assert_non_null(pass(fixture));
     fixture->now_ns += 300 * MS;
     assert_null(pass(fixture));
-    assert_int_equal(count_of(backlog_take_late(&fixture->backlog, true, fixture->now_ns)), 1);
+    assert_int_equal(refuse(fixture), 1);
+    left.announced = LARGE;
+    add(fixture, left);
+    fixture->now_ns += 300 * MS;
+    assert_null(pass(fixture));
+    assert_int_equal(refuse(fixture), 1);
+}
+
+// A later write must not be executed without an earlier one.
+static void all_writes_of_a_lost_connection_are_dropped(void **state)
+{
+    static atomic_bool has_left;
+    struct fixture *fixture = *state;
+    struct submission write = {.command = fixture->large, .connection = 1, .abandoned = &has_left};
+
+    add(fixture, write);
+    write.command = fixture->small;
+    add(fixture, write);
+    has_left = true;
+    assert_null(pass(fixture));
+    assert_null(add(fixture, write));
+    assert_int_equal(refuse(fixture), 2);
 }
 
 static void full_backlog_refuses_only_long_bulk(void **state)
@@ -442,6 +590,7 @@ static void full_backlog_refuses_only_long_bulk(void **state)
     assert_in_range(fixture->backlog.bulk.refusable_count, 128, 136);
     assert_non_null(add(fixture, (struct submission){.command = fixture->small}));
     assert_non_null(add(fixture, (struct submission){.command = fixture->large, .connection = 1}));
+    assert_non_null(add(fixture, (struct submission){.announced = LARGE}));
     assert_non_null(add(fixture, (struct submission){.command = fixture->medium}));
     while (add(fixture, (struct submission){.command = fixture->medium}) != NULL)
         continue;
@@ -468,7 +617,14 @@ int main(void)
         TEST(few_heavy_commands_are_in_flight),
         TEST(there_is_no_limit_while_an_older_release_sends_bulk),
         TEST(bulk_waits_while_the_leader_has_closed_its_gate),
-        TEST(bulk_that_would_be_late_is_refused_early),
+        TEST(tickets_are_granted_for_about_one_window),
+        TEST(tickets_wait_for_memory),
+        TEST(tickets_share_the_queue_with_commands),
+        TEST(senders_that_stall_soon_hold_up_no_other_ticket),
+        TEST(bulk_that_would_be_late_is_not_sent),
+        TEST(bulk_that_has_waited_through_a_stall_is_sent),
+        TEST(node_that_is_short_of_time_refuses_few_tickets),
+        TEST(all_writes_of_a_lost_connection_are_dropped),
         TEST(without_a_leader_bulk_waits_until_its_deadline),
         TEST(abandoned_bulk_is_dropped_only_if_it_has_waited),
         TEST(full_backlog_refuses_only_long_bulk),
