@@ -121,6 +121,8 @@ bool call_prepare(struct call *call)
         .agent = is_agent(call),
         .show_requests = common->show_requests};
     client_init(&call->client, &call->settings, &options);
+    if (options.agent || strcmp(call->subcommand->name, "lock") == 0)
+        client_spread(&call->client);
     call->slip =
         slips_find(call->subcommand->name, &call->operands, call->after_dashes, &call->client);
     if (call->slip.refused || common->dry_run)

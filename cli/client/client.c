@@ -21,7 +21,6 @@ enum {
     SLACK_MS = 1000,     // added to that time to get the reply timeout
     SHORT_MIN_MS = 1000, // limits for an attempt of client_hasten
     SHORT_MAX_MS = 10000,
-    ROUND_TRIPS = 4, // a new connection with TLS needs as many for its first reply
     FENCE_MAX = 512,
     PAUSE_MS = 100,       // between two rounds over all nodes
     LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
@@ -46,9 +45,31 @@ void client_deinit(struct client *client)
     explicit_bzero(client->token, sizeof client->token);
 }
 
+static unsigned node_after(const struct client *client, unsigned node)
+{
+    unsigned stride = client->options.stride != 0 ? client->options.stride : 1;
+
+    return (node + stride) % client->settings->node_count;
+}
+
 void client_next_node(struct client *client)
 {
-    client->at = (client->at + 1) % client->settings->node_count;
+    client->at = node_after(client, client->at);
+}
+
+static unsigned common_divisor(unsigned a, unsigned b)
+{
+    return b == 0 ? a : common_divisor(b, a % b);
+}
+
+// Only a stride that has no divisor in common with the number of nodes reaches them all.
+void client_spread(struct client *client)
+{
+    unsigned count = client->settings->node_count;
+
+    do
+        client->options.stride = 1 + (unsigned)(random_u64() % count);
+    while (common_divisor(client->options.stride, count) != 1);
 }
 
 static unsigned at_most(uint64_t value, unsigned most)
@@ -64,16 +85,12 @@ void client_hasten(const struct client *client, struct request *request)
     request->haste_ms = client->is_direct ? 0 : 6 * part_ms;
 }
 
-// The first renewal has no short attempts, because it shows how long one takes.
-void client_plan_renewal(struct client *client, struct request *request, unsigned timeout_ms)
+void client_plan_renewal(struct client *client, const struct request *request, unsigned timeout_ms)
 {
-    unsigned least_ms = timeout_ms / 50 > PAUSE_MS ? timeout_ms / 50 : PAUSE_MS;
-
     client->options.show_requests = false;
     client->options.retry_connect = true;
-    client->options.wait_ms = timeout_ms / 3;
-    client->options.node_ms = request->haste_ms = timeout_ms / 6;
-    request->short_ms = client->has_sent ? least_ms + ROUND_TRIPS * client->took_ms : 0;
+    client->options.wait_ms = request->patient ? timeout_ms : timeout_ms / 3;
+    client->options.node_ms = request->patient ? 0 : timeout_ms / 6;
 }
 
 bool request_changes(const struct request *request)
@@ -424,10 +441,11 @@ static enum round ask_nodes(struct client *client, const struct request *request
 
     for (unsigned i = 0; i < count; i++) {
         uint64_t now = clock_monotonic_ns();
-        client->at = (first + i) % count;
+        client->at = i == 0 ? first : node_after(client, client->at);
         if (reply->status == 507)
             move_reply(&causes->no_space, reply);
-        attempt_node(client, request, client->at, i + 1 < count ? OTHERS_LEFT : before_last,
+        enum others others = i + 1 < count ? OTHERS_LEFT : before_last;
+        attempt_node(client, request, client->at, request->patient ? OTHERS_NONE : others,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
         note_cause(causes, reply);
         if (reply->status == 507)
@@ -531,10 +549,8 @@ static bool send_until_known(struct client *client, const struct request *reques
         renewed |= renews;
     }
     take_cause(&causes, reply);
-    client->has_sent = true;
     if (round != ROUND_SETTLED)
         return false;
-    client->took_ms = reply->took_ms;
     // Without a stored outcome, the retry of a delete cannot tell whether an earlier attempt has
     // done it. Nodes store no outcomes for a user without any write permission.
     client->in_doubt &= (client->key[0] == '\0' || is_about_access(request)) &&

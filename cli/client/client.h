@@ -17,6 +17,7 @@ struct client_options {
     const char *cluster;     // the name after @; NULL: none
     unsigned wait_ms;        // timeout for a request, including all retries
     unsigned node_ms;        // timeout for one node while others remain; 0: the default
+    unsigned stride;         // after a failure, go so many nodes further; 0: one
     bool retry_connect;      // keep retrying even if no node accepts a connection
     bool agent;              // with one node, do not retry after a bad URL or certificate
     const atomic_bool *stop; // cancels requests when it becomes true; may be NULL
@@ -35,8 +36,6 @@ struct client {
     char key[KEY_MAX]; // Idempotency-Key of the last request; "": none
     uint64_t haste_ns; // the request's short attempts must end by this time
     enum fence fence;
-    bool has_sent;                // any request
-    unsigned took_ms;             // of the last reply with an outcome; see struct reply
     atomic_bool is_direct;        // the reply with the cluster's id showed no proxy
     bool in_doubt;                // the last change may have been applied, but no node confirmed it
     atomic_bool in_outage;        // the caller retries: one round over the nodes, unless `in_doubt`
@@ -58,10 +57,13 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 bool client_read_cluster_id(struct client *client, char id[CLUSTER_ID_MAX], struct reply *reply);
 // Makes the next request start with the next node, if there are several.
 void client_next_node(struct client *client);
+// Chooses the order of the nodes at random. A program that runs for long needs that, or else all
+// such programs would move to the same node after a failure.
+void client_spread(struct client *client);
 // If the only address may be a proxy, gives the request up to five short attempts before the last
 // one. The request must be safe to repeat, and its reply must usually begin immediately.
 void client_hasten(const struct client *client, struct request *request);
-// Sets the limits of the client and of a request that renews an entry with this timeout. They leave
-// time for other nodes if one hangs (rule 7 of docs/writing-a-client.md).
-void client_plan_renewal(struct client *client, struct request *request, unsigned timeout_ms);
+// Sets the client's limits for a request that renews an entry with this timeout. Unless it is
+// patient, they leave time for other nodes if one hangs (rule 7 of docs/writing-a-client.md).
+void client_plan_renewal(struct client *client, const struct request *request, unsigned timeout_ms);
 bool request_changes(const struct request *request);

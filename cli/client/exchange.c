@@ -52,7 +52,6 @@ struct transfer {
     const struct request *request;
     struct reply *reply;
     struct reply_check check;
-    uint64_t began_ns;
     uint64_t heard_ns; // time of the last activity
     uint64_t silence_ns;
     const atomic_bool *stop;
@@ -138,12 +137,8 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
 {
     struct transfer *transfer = context;
     struct reply *reply = transfer->reply;
-    curl_off_t connected_us = 0;
 
     transfer->heard_ns = clock_monotonic_ns();
-    curl_easy_getinfo(transfer->exchange->curl, CURLINFO_PRETRANSFER_TIME_T, &connected_us);
-    int64_t took_us = (int64_t)((transfer->heard_ns - transfer->began_ns) / 1000) - connected_us;
-    reply->took_ms = took_us > 0 ? (unsigned)(took_us / 1000) : 0;
     if (transfer->request->silence_ms != 0)
         transfer->silence_ns = transfer->request->silence_ms * 1000000ull;
     reply_check_header(&transfer->check, line, size * count);
@@ -443,7 +438,7 @@ static void run_transfer(struct transfer *transfer, const struct attempt *attemp
     if (reused && attempt->reused_ms != 0 && attempt->reused_ms < silence_ms)
         silence_ms = attempt->reused_ms;
     transfer->silence_ns = silence_ms * 1000000ull;
-    transfer->began_ns = transfer->heard_ns = clock_monotonic_ns();
+    transfer->heard_ns = clock_monotonic_ns();
     exchange->error[0] = '\0';
     exchange->resent = false;
     set_policy(exchange->curl);

@@ -28,6 +28,7 @@ struct request {
     bool secret;         // --curl must not print the body
     unsigned silence_ms; // idle timeout for the reply; 0: that of the attempt
     bool prompt;         // the reply starts promptly: silence_ms applies only after that
+    bool patient;        // each attempt gets all the time that is left
     // If set, the client calls it before each attempt, and sends nothing if it is stopped then.
     void (*before_attempt)(void *context);
     // The only address may be a proxy, which sends each attempt to any node, even one that hangs.
@@ -46,7 +47,6 @@ struct reply {
     char denied[8];         // the header Curlew-Denied; "": none
     char wider_rights[16];  // the header Curlew-Wider-Rights; "": none
     unsigned retry_after_s; // the header Retry-After; 0: none
-    unsigned took_ms;       // from sending the request to the last header of the reply
     bool arrived;           // the node may have received the request
     bool resent;        // libcurl sent it again, because a reused connection ended without a reply
     bool delivered;     // a sink took some of the reply

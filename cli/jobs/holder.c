@@ -12,7 +12,9 @@ enum {
     NO_STREAM_MS = 30000,      // how long a waiting entry is renewed without a stream
     REFUSED_MS = 30000,        // a member's pause after a refusal
     PAUSE_MS = 100,
-    RENEWALS = 4, // per timeout
+    YIELD_FACTOR = 8, // a new stream waits so many times as long as the renewal before it has taken
+    RENEWALS = 4,     // per timeout
+    ROUND_TRIPS = 4,  // a new connection with TLS needs as many for its first reply
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -30,6 +32,17 @@ bool holder_has_lease(const struct holder *holder)
 {
     return !holder->rules.member &&
            (holder->state == HOLDER_GRANTED || holder->state == HOLDER_HELD);
+}
+
+// Returns how long a holder puts a new stream off, and then waits for it.
+static uint64_t stream_patience_ms(const struct holder *holder)
+{
+    return least(holder->rules.timeout_ms, LOCK_ENTRY_WAITING_MS) / 3;
+}
+
+static bool is_wanted(const struct holder_request *request)
+{
+    return request->work != HOLDER_IDLE && !request->cancelled;
 }
 
 // Returns when all wanted requests will be silent, apart from that at the index `except`.
@@ -60,10 +73,10 @@ bool holder_is_done(const struct holder *holder)
            count_open(holder, HOLDER_REQUESTS) == 0;
 }
 
-// Cancels the streams and the renewal of the entry with this token, or all if it is 0.
+// Cancels the streams and the renewals of the entry with this token, or all if it is 0.
 static void cancel(struct holder *holder, uint64_t token)
 {
-    for (unsigned i = 0; i <= HOLDER_RENEWAL; i++) {
+    for (unsigned i = 0; i < HOLDER_REMOVAL; i++) {
         if (token == 0 || holder->requests[i].token == token)
             holder->requests[i].cancelled = true;
     }
@@ -79,6 +92,7 @@ static void enter_again(struct holder *holder, uint64_t at_ms)
     holder->key++;
     holder->token = 0;
     holder->streamless = false;
+    holder->defer_ms = 0;
     holder->open_ms = at_ms;
 }
 
@@ -168,12 +182,16 @@ static void take_attempt(struct holder *holder, unsigned index, unsigned node, u
         return;
     holder->node = holder->stream_node = node;
     stream->silent_ms = now_ms + (uint64_t)ANSWER_MS * count_open(holder, HOLDER_RENEWAL);
+    if (stream->patient && stream->silent_ms < now_ms + stream_patience_ms(holder))
+        stream->silent_ms = now_ms + stream_patience_ms(holder);
 }
 
 static void avoid(struct holder *holder, unsigned node)
 {
+    unsigned stride = holder->rules.stride != 0 ? holder->rules.stride : 1;
+
     if (holder->node == node)
-        holder->node = (node + 1) % holder->rules.nodes;
+        holder->node = (node + stride) % holder->rules.nodes;
 }
 
 static void end_stream(struct holder *holder, const struct holder_request *stream,
@@ -188,9 +206,30 @@ static void end_stream(struct holder *holder, const struct holder_request *strea
     } else if (event->kind == HOLDER_UNKNOWN && all_silent_ms(holder, event->index) <= now_ms) {
         avoid(holder, event->node);
         holder->open_ms = now_ms + event->pause_ms;
-        if (holder->rules.member && stream->token != 0)
-            holder->renew_ms = 0; // the node may have failed to renew it for long
+        if (holder->state == HOLDER_HELD && stream->token != 0) { // a renewal comes first (rule 5)
+            holder->defer_ms = now_ms + stream_patience_ms(holder);
+            if (!is_wanted(&holder->requests[HOLDER_RENEWAL]) &&
+                !is_wanted(&holder->requests[HOLDER_OTHER_RENEWAL]))
+                holder->renew_ms = 0;
+        }
     }
+}
+
+static void take_confirmation(struct holder *holder, const struct holder_request *renewal,
+                              unsigned index, uint64_t now_ms)
+{
+    struct holder_request *other =
+        &holder->requests[index == HOLDER_RENEWAL ? HOLDER_OTHER_RENEWAL : HOLDER_RENEWAL];
+
+    other->cancelled |= renewal->proves || !other->proves;
+    holder->prefers_other = index == HOLDER_OTHER_RENEWAL;
+    holder->took_ms = 1 + now_ms - renewal->began_ms;
+    if (!renewal->proves)
+        return;
+    holder->state = HOLDER_HELD;
+    holder->proven_ms = renewal->began_ms;
+    if (renewal->work == HOLDER_RENEW)
+        holder->ttl_ms = renewal->began_ms;
 }
 
 static void end_renewal(struct holder *holder, const struct holder_request *renewal,
@@ -200,15 +239,13 @@ static void end_renewal(struct holder *holder, const struct holder_request *rene
     uint64_t due_ms = HOLDER_NEVER; // after a refusal, the stream's next line resumes them
 
     holder->node = event->node;
+    if (event->kind != HOLDER_UNKNOWN) // if it was slow, other holders still wait for theirs
+        holder->defer_ms =
+            least(holder->defer_ms, now_ms + YIELD_FACTOR * (now_ms - renewal->began_ms));
     if (event->kind == HOLDER_ENDED) {
         end_entry(holder, now_ms);
     } else if (event->kind == HOLDER_DONE) {
-        if (renewal->proves) {
-            holder->state = HOLDER_HELD;
-            holder->proven_ms = renewal->began_ms;
-            if (renewal->work == HOLDER_RENEW)
-                holder->ttl_ms = renewal->began_ms;
-        }
+        take_confirmation(holder, renewal, event->index, now_ms);
         due_ms = renewal->began_ms + holder_timeout_ms(holder) / RENEWALS;
     } else if (holder->state == HOLDER_GRANTED && overdue) {
         holder->state = HOLDER_LOST;
@@ -268,7 +305,11 @@ static void start(struct holder *holder, unsigned index, enum holder_work work, 
                   uint64_t now_ms)
 {
     holder->requests[index] = (struct holder_request){
-        .work = work, .token = token, .began_ms = now_ms, .proves = holder_has_lease(holder)};
+        .work = work,
+        .token = token,
+        .began_ms = now_ms,
+        .proves = holder_has_lease(holder),
+        .patient = work == HOLDER_ENTER && holder->state == HOLDER_HELD && holder->rules.nodes > 1};
 }
 
 // Returns the index for a new stream, or HOLDER_RENEWAL if there are too many. The oldest is then
@@ -293,7 +334,7 @@ static void keep_stream(struct holder *holder, uint64_t now_ms)
     unsigned index;
 
     while (is_due(holder, all_silent_ms(holder, HOLDER_RENEWAL), now_ms) &&
-           is_due(holder, holder->open_ms, now_ms) &&
+           is_due(holder, holder->open_ms, now_ms) && is_due(holder, holder->defer_ms, now_ms) &&
            (index = make_room(holder)) < HOLDER_RENEWAL) {
         if (count_open(holder, HOLDER_RENEWAL) > 0)
             avoid(holder, holder->stream_node);
@@ -305,6 +346,38 @@ static void keep_stream(struct holder *holder, uint64_t now_ms)
     }
 }
 
+// Returns when the second renewal must begin. The only address may be a proxy, which sends each
+// attempt to any node, even one that hangs. The first renewal of all shows how long one takes.
+static uint64_t plan_renewal(struct holder *holder, uint64_t now_ms)
+{
+    uint64_t timeout_ms = holder_timeout_ms(holder), sixth_ms = timeout_ms / 6;
+    bool is_first = holder->took_ms == 0;
+
+    holder->renewal_node = holder->node;
+    holder->short_ms =
+        (timeout_ms / 50 > PAUSE_MS ? timeout_ms / 50 : PAUSE_MS) + ROUND_TRIPS * holder->took_ms;
+    holder->haste_ms = now_ms + (is_first ? 2 * sixth_ms : sixth_ms);
+    return now_ms +
+           (is_first || holder->rules.nodes > 1 ? sixth_ms : least(holder->short_ms, sixth_ms));
+}
+
+// Returns the index for a renewal that is due, or HOLDER_REMOVAL. *slow is the one that is open.
+static unsigned find_due_renewal(struct holder *holder, struct holder_request **slow,
+                                 uint64_t now_ms)
+{
+    unsigned index = holder->prefers_other ? HOLDER_OTHER_RENEWAL : HOLDER_RENEWAL;
+
+    if (holder->requests[index].work != HOLDER_IDLE)
+        index = HOLDER_RENEWAL + HOLDER_OTHER_RENEWAL - index;
+    struct holder_request *other = &holder->requests[HOLDER_RENEWAL + HOLDER_OTHER_RENEWAL - index];
+    *slow = is_wanted(other) ? other : NULL;
+    if (holder->requests[index].work != HOLDER_IDLE || (*slow != NULL && !other->patient))
+        return HOLDER_REMOVAL;
+    // While the open one is not silent yet, a renewal that is due waits for it.
+    uint64_t due_ms = *slow != NULL && other->silent_ms != 0 ? other->silent_ms : holder->renew_ms;
+    return is_due(holder, due_ms, now_ms) ? index : HOLDER_REMOVAL;
+}
+
 static void keep_renewing(struct holder *holder, uint64_t now_ms)
 {
     const struct holder_rules *rules = &holder->rules;
@@ -314,15 +387,23 @@ static void keep_renewing(struct holder *holder, uint64_t now_ms)
     bool late = holder->state == HOLDER_HELD && !rules->member &&
                 now_ms >= holder->proven_ms + HOLDER_LEASE(rules->timeout_ms);
     bool ttl_suffices = now_ms + rules->timeout_ms < holder->ttl_ms + rules->keep_ms;
+    struct holder_request *slow;
+    unsigned index;
 
     if (holder->token == 0 || deaf || late ||
-        holder->requests[HOLDER_RENEWAL].work != HOLDER_IDLE ||
-        !is_due(holder, holder->renew_ms, now_ms))
+        (index = find_due_renewal(holder, &slow, now_ms)) == HOLDER_REMOVAL)
         return;
-    start(holder, HOLDER_RENEWAL, ttl_suffices ? HOLDER_CHECK : HOLDER_RENEW, holder->token,
-          now_ms);
+    start(holder, index, ttl_suffices ? HOLDER_CHECK : HOLDER_RENEW, holder->token, now_ms);
     holder->renewed |= !ttl_suffices;
     holder->renew_ms = HOLDER_NEVER;
+    if (slow != NULL) {
+        slow->silent_ms = 0;
+        avoid(holder, holder->renewal_node);
+        return;
+    }
+    holder->requests[index].patient = true;
+    holder->requests[index].silent_ms = plan_renewal(holder, now_ms);
+    is_due(holder, holder->requests[index].silent_ms, now_ms);
 }
 
 // A stream that is under way first reveals the token. A member needs none, because it ends with

@@ -11,14 +11,16 @@
 // The age of a proof at which the command is killed. A process needs some time to die.
 #define HOLDER_LEASE(timeout) ((timeout) / 8 * 7)
 
-// Indexes of holder.requests. Those below HOLDER_RENEWAL are streams or the poll.
-enum { HOLDER_RENEWAL = 9, HOLDER_REMOVAL, HOLDER_REQUESTS };
+// Indexes of holder.requests. Those below HOLDER_RENEWAL are streams or the poll. A renewal stays
+// open while it can succeed. If it is slow, a second one tries the other nodes.
+enum { HOLDER_RENEWAL = 9, HOLDER_OTHER_RENEWAL, HOLDER_REMOVAL, HOLDER_REQUESTS };
 
 struct holder_rules {
     uint64_t timeout_ms; // how long the entry survives without contact
     uint64_t until_ms;   // when to stop waiting for the lock, or HOLDER_NEVER
     uint64_t keep_ms;    // the ttl of a "kept" lock, which has no stream; 0: none
     unsigned nodes;      // the number of addresses
+    unsigned stride;     // after a failure, go so many addresses further; 0: one
     bool member;         // of a group: it needs no proof, and joins again if its entry ends
 };
 
@@ -53,8 +55,9 @@ struct holder_request {
     bool cancelled; // close it; it stays here until its last event
     uint64_t token; // of the entry that it is about; 0: not known yet
     uint64_t began_ms;
-    uint64_t silent_ms; // when a stream counts as silent
+    uint64_t silent_ms; // when a stream or renewal counts as silent
     bool proves;        // a renewal that began after the grant
+    bool patient;       // its attempts have no limits of their own, because the holder has one
 };
 
 enum holder_event_kind {
@@ -95,17 +98,23 @@ struct holder {
     uint64_t token;     // 0: not known
     uint64_t proven_ms; // when the last renewal of a held lock was sent that a node has confirmed
     uint64_t wake_ms;   // the next event must come by then
+    // With one address, a second renewal makes attempts of `short_ms` until `haste_ms` (rule 7).
+    uint64_t short_ms, haste_ms;
     bool leaving;
     enum holder_removal removal;
 
     uint64_t open_ms, renew_ms, remove_ms; // when the next request of each kind is due
     uint64_t heard_ms, granted_ms;
-    unsigned stream_node; // where a stream has gone last
-    uint64_t ttl_ms;      // the ttl of a kept lock has last started after this time
-    uint64_t stray;       // the token of a second or earlier entry, which must be removed; 0: none
-    bool streamless;      // no stream can hold this entry
-    bool renewed;         // the ttl may have been restarted
-    bool missed_grant;    // an earlier entry has ended between its grant and its first renewal
+    uint64_t defer_ms;  // until then, a new stream waits for a renewal
+    uint64_t took_ms;   // of the last renewal that a node has confirmed, plus 1; 0: there is none
+    bool prefers_other; // HOLDER_OTHER_RENEWAL has sent that one, and so has the connection
+    unsigned renewal_node; // where the last patient renewal has begun
+    unsigned stream_node;  // where a stream has gone last
+    uint64_t ttl_ms;       // the ttl of a kept lock has last started after this time
+    uint64_t stray;        // the token of a second or earlier entry, which must be removed; 0: none
+    bool streamless;       // no stream can hold this entry
+    bool renewed;          // the ttl may have been restarted
+    bool missed_grant;     // an earlier entry has ended between its grant and its first renewal
 };
 
 void holder_step(struct holder *holder, struct holder_event event, uint64_t now_ms);

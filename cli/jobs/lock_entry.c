@@ -114,6 +114,10 @@ static void step(struct entry *entry, struct holder_event event)
         if (holder->requests[i].work != HOLDER_IDLE)
             direct(entry, i);
     }
+    // This thread starts early, because the command may use up the limit on threads.
+    if (entry->senders[HOLDER_RENEWAL].entry != NULL &&
+        entry->senders[HOLDER_OTHER_RENEWAL].entry == NULL)
+        direct(entry, HOLDER_OTHER_RENEWAL);
     pthread_cond_broadcast(&entry->changed);
     enum holder_state state =
         shown->failure != STATUS_DONE && !entry->entered ? HOLDER_FAILED : holder->state;
@@ -280,7 +284,8 @@ static bool take_bytes(void *context, const void *data, size_t length)
 }
 
 // Only `lost` and 204 end the entry. A proxy such as Caddy 2.6 ends a broken stream normally.
-static enum holder_event_kind follow_stream(struct sender *sender, uint64_t began_ms)
+static enum holder_event_kind follow_stream(struct sender *sender,
+                                            const struct holder_request *work)
 {
     struct entry *entry = sender->entry;
     const struct reply *reply = &sender->reply;
@@ -292,6 +297,7 @@ static enum holder_event_kind follow_stream(struct sender *sender, uint64_t bega
                                          .sink = take_bytes,
                                          .before_attempt = before_attempt,
                                          .context = sender,
+                                         .patient = work->patient,
                                          .silence_ms = SILENCE_FOREVER});
     entry->in_doubt |= sender->client.in_doubt;
     if (!problem_is_denial(reply))
@@ -302,8 +308,8 @@ static enum holder_event_kind follow_stream(struct sender *sender, uint64_t bega
         return HOLDER_ENDED;
     if (problem_error(reply) == ERROR_LOCK_HELD)
         return HOLDER_BUSY;
-    bool harmless = sender->stop || reply->status == 200 || entry->holder.heard_ms > began_ms ||
-                    passive != entry->passive;
+    bool harmless = sender->stop || reply->status == 200 ||
+                    entry->holder.heard_ms > work->began_ms || passive != entry->passive;
     return harmless || retries(entry, &sender->client, reply, &sender->pause_ms) ? HOLDER_UNKNOWN
                                                                                  : HOLDER_REFUSED;
 }
@@ -383,11 +389,16 @@ static enum holder_event_kind ask_about(struct sender *sender, struct request *r
 
 static enum holder_event_kind renew(struct sender *sender, const struct holder_request *work)
 {
+    const struct holder *holder = &sender->entry->holder;
     struct request request = {.method = work->work == HOLDER_RENEW ? "PUT" : "GET",
-                              .body = work->work == HOLDER_RENEW ? "" : NULL};
+                              .body = work->work == HOLDER_RENEW ? "" : NULL,
+                              .patient = work->patient};
 
-    client_plan_renewal(&sender->client, &request,
-                        (unsigned)holder_timeout_ms(&sender->entry->holder));
+    if (!work->patient && work->began_ms < holder->haste_ms) {
+        request.short_ms = (unsigned)holder->short_ms;
+        request.haste_ms = (unsigned)(holder->haste_ms - work->began_ms);
+    }
+    client_plan_renewal(&sender->client, &request, (unsigned)holder_timeout_ms(holder));
     return ask_about(sender, &request, work->token);
 }
 
@@ -424,7 +435,7 @@ static enum holder_event_kind carry_out(struct sender *sender, const struct hold
     if (work.cancelled)
         return HOLDER_UNKNOWN;
     if (work.work == HOLDER_ENTER)
-        return entry->spec->keep_ms != 0 ? take_kept(sender) : follow_stream(sender, work.began_ms);
+        return entry->spec->keep_ms != 0 ? take_kept(sender) : follow_stream(sender, &work);
     if (work.work == HOLDER_POLL)
         return poll_lock(sender);
     return work.work == HOLDER_REMOVE ? remove_entry(sender, work.token) : renew(sender, &work);
@@ -488,6 +499,7 @@ struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_sp
                              .until_ms = spec->until_ns / MS_NS,
                              .keep_ms = (uint64_t)spec->keep_ms,
                              .nodes = call->settings.node_count,
+                             .stride = call->client.options.stride,
                              .member = spec->member},
                    .node = call->client.at,
                    .stray = spec->former},

@@ -169,15 +169,26 @@ static void lock_closes_its_oldest_stream_to_make_room(void **state)
     assert_int_equal(count_streams(), 3);
 }
 
-static void broken_stream_is_repeated_at_the_next_node(void **state)
+// The stream of a holder breaks, and the renewal that follows succeeds.
+static void break_stream(void)
+{
+    tell(HOLDER_UNKNOWN, 0);
+    pass(100);
+    assert_int_equal(count_streams(), 0);
+    tell(HOLDER_DONE, HOLDER_RENEWAL);
+    pass(799);
+    assert_int_equal(count_streams(), 0);
+    pass(1);
+}
+
+static void broken_stream_is_repeated_at_the_next_node_after_a_renewal(void **state)
 {
     (void)state;
     hold();
-    tell(HOLDER_UNKNOWN, 0);
-    assert_int_equal(count_streams(), 0);
-    pass(100);
+    holder.rules.stride = 2;
+    break_stream();
     assert_int_equal(wanted(0), HOLDER_ENTER);
-    assert_int_equal(holder.node, 1);
+    assert_int_equal(holder.node, 2);
     assert_int_equal(holder.key, 0);
     assert_int_equal(holder.state, HOLDER_HELD);
 }
@@ -198,6 +209,29 @@ static void lease_begins_with_a_renewal_that_was_sent_after_the_grant(void **sta
     tell(HOLDER_DONE, HOLDER_RENEWAL);
     assert_int_equal(holder.state, HOLDER_HELD);
     assert_int_equal(holder.proven_ms, sent_ms);
+}
+
+static void slow_renewal_stays_open_beside_a_second_one(void **state)
+{
+    (void)state;
+    for (unsigned winner = HOLDER_RENEWAL; winner <= HOLDER_OTHER_RENEWAL; winner++) {
+        unsigned loser = HOLDER_RENEWAL + HOLDER_OTHER_RENEWAL - winner;
+        hold();
+        pass(TIMEOUT_MS / 4 + TIMEOUT_MS / 6 - 1);
+        assert_int_equal(wanted(HOLDER_OTHER_RENEWAL), HOLDER_IDLE);
+        pass(1);
+        assert_int_equal(holder.node, 1);
+        tell(HOLDER_UNKNOWN, HOLDER_OTHER_RENEWAL);
+        pass(100);
+        assert_true(wanted(winner) == HOLDER_RENEW && wanted(loser) == HOLDER_RENEW);
+        uint64_t sent_ms = holder.requests[winner].began_ms;
+        tell(HOLDER_DONE, winner);
+        assert_int_equal(wanted(loser), HOLDER_IDLE);
+        tell(HOLDER_DONE, loser);
+        assert_int_equal(holder.proven_ms, sent_ms);
+        pass(TIMEOUT_MS / 4);
+        assert_true(holder.requests[winner].patient); // it has the connection
+    }
 }
 
 static void only_confirmed_renewals_are_proofs(void **state)
@@ -333,8 +367,7 @@ static void holder_removes_a_second_entry_and_polls(void **state)
 {
     (void)state;
     hold();
-    tell(HOLDER_UNKNOWN, 0);
-    pass(100);
+    break_stream();
     step(HOLDER_HEARD, 0, LATER_TOKEN);
     assert_int_equal(holder.requests[HOLDER_REMOVAL].token, LATER_TOKEN);
     assert_int_equal(holder.requests[HOLDER_RENEWAL].token, TOKEN);
@@ -366,8 +399,7 @@ static void refused_stream_does_not_end_a_lease(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof replies / sizeof replies[0]; i++) {
         hold();
-        tell(HOLDER_UNKNOWN, 0);
-        pass(100);
+        break_stream();
         tell(replies[i], 0);
         assert_int_equal(holder.state, HOLDER_HELD);
         assert_int_equal(wanted(HOLDER_RENEWAL), HOLDER_RENEW);
@@ -449,7 +481,7 @@ static unsigned draw(unsigned below)
 
 static void send_any_event(void)
 {
-    unsigned index = draw(2) == 0 ? HOLDER_RENEWAL + draw(2) : draw(3);
+    unsigned index = draw(2) == 0 ? HOLDER_RENEWAL + draw(3) : draw(3);
     const struct holder_request request = holder.requests[index];
     const struct holder before = holder;
     enum holder_event_kind kind = draw(8) > 0 ? HOLDER_DONE + draw(2) : HOLDER_ENDED + draw(3);
@@ -461,8 +493,10 @@ static void send_any_event(void)
         kind = request.token == 0 ? HOLDER_ATTEMPT + draw(2) : HOLDER_HEARD + draw(3);
     step(kind, index, token);
     if (holder.proven_ms != before.proven_ms)
-        assert_true(index == HOLDER_RENEWAL && kind == HOLDER_DONE && holder_has_lease(&before) &&
-                    request.token == holder.token && holder.proven_ms == request.began_ms);
+        assert_true(index >= HOLDER_RENEWAL && index < HOLDER_REMOVAL &&
+                    holder.proven_ms > before.proven_ms && kind == HOLDER_DONE &&
+                    holder_has_lease(&before) && request.token == holder.token &&
+                    holder.proven_ms == request.began_ms);
     if (before.state > HOLDER_HELD || (before.state == HOLDER_HELD && !holder.rules.member))
         assert_true(holder.state >= before.state && holder.token == before.token);
 }
@@ -533,8 +567,9 @@ int main(void)
         cmocka_unit_test(stream_that_moves_on_by_itself_is_not_silent),
         cmocka_unit_test(replaced_stream_makes_no_further_attempt),
         cmocka_unit_test(lock_closes_its_oldest_stream_to_make_room),
-        cmocka_unit_test(broken_stream_is_repeated_at_the_next_node),
+        cmocka_unit_test(broken_stream_is_repeated_at_the_next_node_after_a_renewal),
         cmocka_unit_test(lease_begins_with_a_renewal_that_was_sent_after_the_grant),
+        cmocka_unit_test(slow_renewal_stays_open_beside_a_second_one),
         cmocka_unit_test(only_confirmed_renewals_are_proofs),
         cmocka_unit_test(holder_that_was_suspended_beyond_its_lease_renews_no_more),
         cmocka_unit_test(waiter_with_a_long_timeout_renews_as_for_ten_seconds),
