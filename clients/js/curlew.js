@@ -272,6 +272,8 @@ class Name {
 	#isSlow = false;
 	/** Selects one of the addresses. */
 	failures = 0;
+	/** After a failure, the client goes through the addresses in this order (rule 2). */
+	rank = Math.random();
 
 	/** @param {string} url */
 	constructor(url) { this.url = new URL(url); }
@@ -332,14 +334,20 @@ class Name {
  * @property {Record<string, string>} [headers] with names in lower case
  * @property {boolean} [once] whether a second application would do harm, because the route takes no key
  */
+/** @typedef {{since?: number, queue?: Queue}} Turn from when a call's timeout counts, and where it has waited */
 
 const REPLY_MAX = 64 << 20; // the most characters in a reply, or in one line of a stream
 const KEY_MS = 540000; // a little less than the ten minutes for which the cluster keeps a key
 const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unknown
 const LEARN_MS = 60000;
+const QUEUED_MS = 500; // a refusal for another limit comes sooner
 const FIRST_PATIENCE_MS = 10000 / 6; // a long timeout must not keep a call at a node that hangs
 const IN_A_BROWSER = 'isSecureContext' in globalThis; // also in its workers
+const CALLS_AT_FIRST = 4;
 const CALLS_AT_ONCE = IN_A_BROWSER ? 4 : 32; // a browser has six connections to a host
+const LARGE_BYTES = 65536; // a larger body can wait long at its node, and must not hold up the small calls
+const USUAL_GROWTH = 0.002; // of the time that passes, because the cluster may have become slower for good
+const SLACK_MS = 50;
 const TOKEN_FILE_MAX = 65536;
 const FILE_NAME = /^(.{1,15}|(\/[a-z]{3,}|[.~]+)\/.*|.*\.[a-z]{2,6})$/; // short, a path, or with an extension
 const JSON_LINES = 'application/x-ndjson';
@@ -600,7 +608,8 @@ class Nodes {
 	#names = new Map();
 	#closed = new AbortController();
 	/** For new entries, until a node has placed them. */
-	turns = new Queue();
+	turns = new Queue(CALLS_AT_ONCE);
+	#queuedUntil = -Infinity; // until then, a short attempt of a large write would only wait in vain
 
 	/** @param {string[]} urls @param {Token} token @param {number} timeoutMs */
 	constructor(urls, token, timeoutMs) {
@@ -632,7 +641,7 @@ class Nodes {
 		if (seed === null || now() < this.#learnAt) return;
 		this.#learnAt = now() + LEARN_MS;
 		try {
-			const {value} = await this.call({method: 'GET', target: '/v1/cluster'}, {signal: this.#closed.signal});
+			const value = await this.call({method: 'GET', target: '/v1/cluster'}, {signal: this.#closed.signal});
 			const scheme = seed.slice(0, seed.indexOf('/'));
 			/** @type {string[]} */
 			const urls = value.members.flatMap((/** @type {Json} */ {client}) =>
@@ -648,31 +657,37 @@ class Nodes {
 	/**
 	 * Repeats a request until a node decides it, or the time runs out (rules 2 and 4).
 	 * @param {Request} request
-	 * @param {{signal?: AbortSignal, timeoutMs?: number, since?: number, plan?: number[]}} options
-	 * @returns {Promise<{value: any, sentAt: number, tookMs: number}>}
+	 * @param {Turn & {signal?: AbortSignal}} options
+	 * @returns {Promise<any>}
 	 */
-	async call(request, {signal, timeoutMs = this.timeoutMs, since = now(), plan} = {}) {
-		const tour = new Tour(this, timeoutMs, plan), writes = !['GET', 'HEAD'].includes(request.method);
-		let deadline = since + timeoutMs + waitOf(request), unknown = false, problem = {};
+	async call(request, {signal, since = now(), queue} = {}) {
+		const tour = new Tour(this, this.timeoutMs), writes = !['GET', 'HEAD'].includes(request.method);
+		let deadline = since + this.timeoutMs + waitOf(request), unknown = false, problem = {};
 		let reason = 'earlier calls have got no answer';
 		while (deadline - now() > ATTEMPT_MIN_MS && !signal?.aborted) {
-			const exchange = new Exchange(tour.url, this), began = now();
+			const exchange = new Exchange(tour.url, this);
 			try {
-				const patience = request.once ? Infinity : tour.patience;
+				const isPatient = request.once || (isLarge(request) && now() < this.#queuedUntil);
+				const patience = isPatient ? Infinity : tour.patience;
 				const value = await attempt(exchange, request, patience, deadline, signal);
 				tour.succeeded();
-				return {value, sentAt: exchange.sentAt, tookMs: now() - began};
+				queue?.noteReply(writes, now() - exchange.sentAt);
+				return value;
 			} catch (error) {
 				passOnDigest(error);
 				unknown ||= writes && exchange.mayApply;
 				if (error instanceof CurlewError) problem = error.problem;
+				if (isLarge(request) && hasType(error, 'overloaded') && now() - exchange.sentAt > QUEUED_MS)
+					this.#queuedUntil = now() + this.timeoutMs;
 				if (error instanceof CurlewError && tour.endsWith(error)) {
 					tour.succeeded();
+					queue?.noteReply(writes, now() - exchange.sentAt);
 					error.outcome = unknown && !isStored(request, error) ? 'unknown' : 'not_applied';
 					throw error;
 				}
 				reason = `${tour.url}: ${error instanceof Error ? error.message : error}`;
 			}
+			queue?.noteFailure();
 			if (unknown) deadline = Math.min(deadline, exchange.sentAt + KEY_MS);
 			if (request.once && exchange.mayApply && !exchange.isDeclined) break;
 			await tour.next(signal, deadline);
@@ -682,8 +697,8 @@ class Nodes {
 	}
 
 	/**
-	 * Returns the limits of a renewal's first attempts (rule 7). The only address may be a proxy,
-	 * which sends each attempt to any node, even one that hangs.
+	 * Returns the time from each of a renewal's first attempts to the next (rule 7). The only address
+	 * may be a proxy, which sends each attempt to any node, even one that hangs.
 	 * @param {number} timeoutMs @param {number | null} tookMs the duration of the last renewal, if there was one
 	 */
 	planRenewal(timeoutMs, tookMs) {
@@ -695,6 +710,9 @@ class Nodes {
 
 	close() { this.#closed.abort(); }
 }
+
+/** @param {Request} request */
+const isLarge = ({body}) => (body?.length ?? 0) > LARGE_BYTES;
 
 /**
  * Returns for how many milliseconds a long poll may be silent.
@@ -740,6 +758,8 @@ class Tour {
 	#failures = 0;
 	#movedAt = -Infinity;
 	#failsSince = -Infinity;
+	/** Whether the other calls of the client follow it. */
+	guides = true;
 
 	/**
 	 * @param {Nodes} nodes @param {number} timeoutMs
@@ -755,6 +775,9 @@ class Tour {
 	}
 
 	get #round() { return Math.floor(Math.max(this.#failures + 1 - this.plan.length, 0) / this.nodes.urls.length); }
+
+	/** Whether it has moved on since its last success. */
+	get hasFailed() { return this.#failures > 0; }
 
 	/** For how long this address may be silent. It grows, because the request itself may be slow. */
 	get patience() {
@@ -772,20 +795,21 @@ class Tour {
 
 	succeeded() {
 		this.#failures = 0;
-		this.nodes.current = this.url;
+		if (this.guides) this.nodes.current = this.url;
 		this.nodes.learn();
 	}
 
 	/** @param {AbortSignal} [signal] @param {number} [deadline] */
 	async next(signal, deadline = Infinity) {
-		const {urls} = this.nodes, failed = this.url;
+		const rankOf = (/** @type {string} */ url) => this.nodes.nameOf(url).rank;
+		const urls = [...this.nodes.urls].sort((a, b) => rankOf(a) - rankOf(b)), failed = this.url;
 		const flaps = this.#failures === 0 && now() - this.#movedAt < 1000; // streams begin, and are cut again
 		this.#movedAt = now();
 		if (this.#failures === 0) this.#failsSince = now();
 		this.nodes.nameOf(failed).failures++;
 		this.nodes.lookUp(LOOKUP_AFTER_FAILURE_MS);
 		this.url = urls[(urls.indexOf(failed) + 1) % urls.length];
-		if (this.nodes.current === failed) this.nodes.current = this.url;
+		if (this.guides && this.nodes.current === failed) this.nodes.current = this.url;
 		// A program that is slow would miss the replies to further short attempts.
 		if (now() >= this.planEnds) this.#failures = Math.max(this.#failures, this.plan.length - 1);
 		if (++this.#failures % urls.length !== 0 && !flaps) return;
@@ -795,19 +819,71 @@ class Tour {
 }
 
 /**
- * Lets a program's calls run a few at a time (rule 11). Otherwise a burst would wait inside `fetch`,
- * time out there, and hold up the renewals.
+ * Sends a renewal (rule 7). A slow attempt stays open beside the next one, and the first result counts.
+ * @param {Tour} tour @param {Request} request @param {AbortSignal} signal
+ * @returns {Promise<{sentAt: number, tookMs: number}>}
+ */
+async function renew(tour, request, signal) {
+	const deadline = now() + tour.timeoutMs, over = new AbortController(), bell = new Bell(), end = () => over.abort();
+	/** @type {Set<Exchange>} */
+	const open = new Set();
+	/** @type {{exchange: Exchange, tookMs: number, refusal?: CurlewError}[]} */
+	const results = [];
+	let reason = 'no answer', problem = {};
+	const run = async (/** @type {Exchange} */ exchange, began = now()) => {
+		open.add(exchange);
+		try {
+			await attempt(exchange, request, Infinity, deadline);
+			results.push({exchange, tookMs: now() - began});
+		} catch (error) {
+			if (error instanceof CurlewError) problem = error.problem;
+			if (error instanceof CurlewError && tour.endsWith(error))
+				results.push({exchange, tookMs: 0, refusal: error});
+			reason = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
+		}
+		open.delete(exchange);
+		if (results.length > 0) end();
+		bell.ring();
+	};
+	signal.addEventListener('abort', end);
+	while (now() < deadline && !over.signal.aborted && !signal.aborted) {
+		const exchange = new Exchange(tour.url, tour.nodes), until = Math.min(now() + tour.patience, deadline);
+		// A browser may have no further connection for this host.
+		for (const older of open) if (IN_A_BROWSER && older.url === tour.url) older.close();
+		run(exchange);
+		while (open.has(exchange) && now() < until && !over.signal.aborted) await bell.wait(until, over.signal);
+		if (!over.signal.aborted) await tour.next(over.signal, deadline);
+	}
+	signal.removeEventListener('abort', end);
+	for (const exchange of open) exchange.close();
+	if (results.length === 0) throw makeError('unavailable', `no node answered in time; ${reason}`, {problem});
+	const [{exchange, tookMs, refusal}] = results;
+	tour.url = exchange.url;
+	tour.succeeded();
+	if (refusal) throw refusal;
+	return {sentAt: exchange.sentAt, tookMs};
+}
+
+/**
+ * Lets a program's calls run a few at a time (rule 11), and so limits the connections of `fetch`.
+ * The limit grows while replies are as quick as usual, and shrinks while they are slow.
  */
 class Queue {
-	#free = CALLS_AT_ONCE;
+	#running = 0;
 	/** @type {((value?: unknown) => void)[]} */
 	#waiting = [];
 	#answeredAt = -Infinity;
+	/** @type {Map<boolean, {ms: number, at: number}>} for reads and for writes: the quickest reply, and since when */
+	#usual = new Map();
+	#most;
+
+	constructor(most = CALLS_AT_FIRST) { this.#most = most; }
 
 	/** @param {(since: number) => Promise<any>} call gets the time from which its timeout counts */
 	async run(call) {
 		const began = now();
-		if (this.#free-- <= 0) await new Promise(resolve => this.#waiting.push(resolve));
+		if (this.#running < this.#most) this.#running++;
+		else await new Promise(resolve => this.#waiting.push(resolve));
 		let isAnswered = true;
 		try {
 			return await call(Math.max(began, this.#answeredAt));
@@ -816,10 +892,22 @@ class Queue {
 			throw error;
 		} finally {
 			if (isAnswered) this.#answeredAt = now();
-			this.#free++;
-			this.#waiting.shift()?.();
+			this.#running--;
+			for (; this.#waiting.length > 0 && this.#running < this.#most; this.#running++) this.#waiting.shift()?.();
 		}
 	}
+
+	/** @param {boolean} writes @param {number} tookMs */
+	noteReply(writes, tookMs) {
+		const {ms: before, at} = this.#usual.get(writes) ?? {ms: tookMs, at: now()};
+		const ms = Math.min(tookMs, before + USUAL_GROWTH * (now() - at));
+		this.#usual.set(writes, {ms, at: now()});
+		if (tookMs > 2 * ms + SLACK_MS) this.#most = Math.max(this.#most - 1, CALLS_AT_FIRST);
+		else if (this.#waiting.length > 0) this.#most = Math.min(this.#most + 1, CALLS_AT_ONCE);
+	}
+
+	/** The next node may be overloaded by all clients that come from this one. */
+	noteFailure() { this.#most = CALLS_AT_FIRST; }
 }
 
 // ---- Writes -------------------------------------------------------------------------------------
@@ -836,11 +924,12 @@ function condition(mzxid) {
 
 /** The methods that a Client and a Lease have in common. */
 class Writer {
-	#queue = new Queue();
+	#small = new Queue();
+	#large = IN_A_BROWSER ? this.#small : new Queue();
 	#requireOpen;
 	#call;
 
-	/** @param {() => void} requireOpen @param {(request: Request, since?: number) => Promise<any>} call */
+	/** @param {() => void} requireOpen @param {(request: Request, turn?: Turn) => Promise<any>} call */
 	constructor(requireOpen, call) {
 		this.#requireOpen = requireOpen;
 		this.#call = call;
@@ -852,7 +941,8 @@ class Writer {
 	/** @param {Request} request */
 	#send(request) {
 		this.#requireOpen();
-		return waitOf(request) > 0 ? this.#call(request) : this.#queue.run(since => this.#call(request, since));
+		const queue = isLarge(request) ? this.#large : this.#small;
+		return waitOf(request) > 0 ? this.#call(request) : queue.run(since => this.#call(request, {since, queue}));
 	}
 
 	/**
@@ -951,6 +1041,7 @@ const REFUSED_MS = 5000; // the pause before a watch or member asks again after 
 const SILENCE_MS = 7000; // a watch or a waiting client hears from its node at least every 5 s
 const WAITING_TIMEOUT_MS = 10000; // the longest timeout of an entry that waits
 const STREAMS_PER_ADDRESS = 3;
+const YIELD_FACTOR = 8; // a new stream waits so many times as long as the renewal before it has taken
 const LAST_REPLY_MS = 500; // for a write that is under way when a node reports the loss, because it may be the cause
 const SILENT = 'the nodes are silent, or the event loop was blocked';
 // A browser has six connections to a host. The watches need up to two, and the renewals one.
@@ -977,6 +1068,7 @@ class Entry {
 	#request;
 	#mayExist = false;
 	#renewAt = Infinity;
+	#renewedAt = -Infinity;
 	#deadline = Infinity;
 	/** @type {CurlewError | null} that of the last renewal */
 	#failure = null;
@@ -1085,9 +1177,32 @@ class Entry {
 				else if (!this.#granted && !this.nodes.urls.some(hasRoom)) this.lose('no stream is answered');
 			}
 			while (this.alive && now() < silentAt()) await this.changed(silentAt());
-			await tour.next(this.signal);
+			await this.#move(tour, silentAt);
 		}
 	}
+
+	/**
+	 * A holder needs a renewal more urgently than a stream, and lets its renewals choose the node (rule 5).
+	 * @param {Tour} tour @param {() => number} silentAt
+	 */
+	async #move(tour, silentAt) {
+		tour.guides = this.state !== 'held';
+		const renewsFirst = !tour.guides && !tour.hasFailed, until = now() + this.#streamPatience;
+		await tour.next(this.signal);
+		if (!renewsFirst) return;
+		const askedAt = now();
+		if (this.#renewAt < Infinity) this.#renewAt = 0; // or else one is under way
+		this.#bell.ring();
+		while (this.alive && this.#renewedAt < askedAt && silentAt() <= now() && now() < until)
+			await this.changed(until);
+		if (this.#renewedAt < askedAt) return;
+		// If the renewal was slow, other holders still wait for theirs.
+		await sleep(Math.min(YIELD_FACTOR * (this.#renewedAt - askedAt), until - now()), this.signal);
+		tour.url = this.nodes.current;
+	}
+
+	/** For how long a holder puts a new stream off, and then waits for it. A session needs one within `grace`. */
+	get #streamPatience() { return Math.min(this.nodes.timeoutMs, WAITING_TIMEOUT_MS) / 3; }
 
 	/**
 	 * Reads one stream until the node ends it, even after it was silent (rule 6).
@@ -1100,9 +1215,10 @@ class Entry {
 			this.trouble = SILENT;
 			this.#bell.ring(); // this also wakes renewals in a hidden tab, where timers hardly run
 		};
-		this.#streams.set(exchange, now() + tour.patience);
+		const patience = this.state === 'held' && this.nodes.urls.length > 1 ? this.#streamPatience : tour.patience;
+		this.#streams.set(exchange, now() + patience);
 		try {
-			const response = await exchange.send(request, tour.patience);
+			const response = await exchange.send(request, patience);
 			if (!this.#accept(response)) return;
 			heard();
 			await exchange.events(event => {
@@ -1178,9 +1294,10 @@ class Entry {
 			const renewal = {method: 'PUT', target: target(id), headers, body: new Uint8Array()};
 			// Until a renewal has confirmed the grant, the short timeout of a waiting entry may still apply.
 			const timeoutMs = Math.min(this.nodes.timeoutMs, this.state === 'held' ? Infinity : WAITING_TIMEOUT_MS);
-			const plan = this.nodes.planRenewal(timeoutMs, this.#tookMs);
-			const {sentAt, tookMs} = await this.nodes.call(renewal, {signal: this.signal, timeoutMs, plan});
+			const tour = new Tour(this.nodes, timeoutMs, this.nodes.planRenewal(timeoutMs, this.#tookMs));
+			const {sentAt, tookMs} = await renew(tour, renewal, this.signal);
 			this.#tookMs = tookMs;
+			this.#renewedAt = now();
 			const deadline = sentAt + 0.9 * this.nodes.timeoutMs;
 			next = sentAt + this.#interval;
 			this.#failure = null;
@@ -1221,9 +1338,9 @@ class Entry {
 
 /**
  * Makes a call that the cluster refuses after the end of a lease, and that ends with the lease.
- * @param {Entry} entry @param {Request} request @param {number} [since]
+ * @param {Entry} entry @param {Request} request @param {Turn} [turn]
  */
-async function callThrough(entry, request, since) {
+async function callThrough(entry, request, turn) {
 	const isLost = () => !entry.alive && entry.state === 'lost', isLock = entry.subject.kind === 'lock';
 	if (isLost()) throw entry.signal.reason;
 	const headers = {...request.headers, ...entry.subject.headers}, otherFence = isLock && headers['curlew-lock'];
@@ -1231,7 +1348,7 @@ async function callThrough(entry, request, since) {
 	const call = new AbortController();
 	entry.calls.add(call);
 	try {
-		return (await entry.nodes.call({...request, headers}, {signal: call.signal, since})).value;
+		return await entry.nodes.call({...request, headers}, {...turn, signal: call.signal});
 	} catch (error) {
 		if (error instanceof Unavailable && isLost()) throw makeError(entry.loss, entry.signal.reason.message, error);
 		const namesOther = otherFence || /^\/v1\/(locks|groups|sessions)/.test(request.target);
@@ -1248,7 +1365,7 @@ class Lease extends Writer {
 
 	/** @param {Entry} entry */
 	constructor(entry) {
-		super(() => this.signal.throwIfAborted(), (request, since) => callThrough(entry, request, since));
+		super(() => this.signal.throwIfAborted(), (request, turn) => callThrough(entry, request, turn));
 		this.#entry = entry;
 		/**
 		 * The number of a lock, greater than that of all earlier holders; null for a session.
@@ -1812,7 +1929,7 @@ export class Client extends Writer {
 		checkRange('timeoutMs', timeoutMs, 500, 86400000);
 		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs)), closed = new AbortController();
 		super(() => closed.signal.throwIfAborted(),
-			async (request, since) => (await nodes.call(request, {since})).value);
+			(request, turn) => nodes.call(request, turn));
 		this.#nodes = nodes;
 		this.#closed = closed;
 		this.#watches = new Watches(nodes);
@@ -1871,7 +1988,7 @@ export class Client extends Writer {
 		const subject = async () => {
 			// If a reply is lost, the session that it names times out.
 			const body = toBytes(JSON.stringify({timeout_ms: this.#nodes.timeoutMs}));
-			const {id, credential} = (await this.#nodes.call({method: 'POST', target: '/v1/sessions', body})).value;
+			const {id, credential} = await this.#nodes.call({method: 'POST', target: '/v1/sessions', body});
 			const headers = {'curlew-session': credential}, target = () => `/v1/sessions/${id}`;
 			const stream = {
 				method: 'GET', target: `${target()}/stream?${this.#grace}`, headers: {...headers, accept: JSON_LINES},

@@ -31,6 +31,7 @@ class Fault:
     matches: object = None  # a function of an Exchange
     times: float = 1
     answer: bytes = None  # the relay sends this reply and closes the connection. The node gets nothing
+    after_s: float = 0  # the pause before that reply
     delay: bool = False  # the request waits for release()
     cut: object = None  # the connection closes after this many bytes of the reply, or after a match of this pattern
     pause: object = None  # the rest of the reply waits for release(), from such a place on
@@ -117,6 +118,7 @@ class Connection:
                 if fault.delay or fault.answer is not None:
                     fault.hit.append(exchange)
                 if fault.answer is not None:
+                    time.sleep(fault.after_s)
                     self.client.sendall(fault.answer)
                     break
                 if fault.delay:

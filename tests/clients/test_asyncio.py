@@ -114,7 +114,8 @@ async def test_a_burst_takes_few_threads_and_holds_up_no_lease(client, network, 
     async with client.lock(top) as lock:
         late = network.inject(read, times=math.inf, delay=True)
         reads = asyncio.gather(*(client.get(top) for _ in range(500)))
-        await asyncio.to_thread(late.wait_hit, 32)
+        await asyncio.to_thread(late.wait_hit, 4)
+        await until(lambda: threads().count('curlew-call') >= 32, 'the threads')
         assert threads().count('curlew-call') == 32
         written = await lock.put(top, 'a')
         late.release()
@@ -165,7 +166,7 @@ async def test_a_program_that_cancels_early_leaves_a_node_that_hangs(client, net
 async def test_cancelled_calls_end_and_are_not_sent_later(client, network, top, threads):
     late = network.inject(anything, times=math.inf, delay=True)
     calls = asyncio.gather(client.watch(top), client.request('GET', f'/v1/znodes{top}?wait=1h'), *(client.put(top, '') for _ in range(32)))
-    await until(lambda: len({request.key for request in late.hit}) > 32 and network.seen(watching) and network.seen(read), 'the requests')
+    await until(lambda: len({request.key for request in late.hit}) > 4 and network.seen(watching) and network.seen(read), 'the requests')
     queued = asyncio.create_task(client.put(top + '/queued', ''))
     await asyncio.sleep(0)
     for each in (queued, calls):

@@ -285,6 +285,44 @@ def test_a_connection_is_kept_but_not_used_after_its_end(client, network, top):
     assert client.request('POST', '/v1/sessions', {'timeout_ms': 1000})['id']  # this route is tried only once
 
 
+@pytest.mark.parametrize('usual_s', [0.002, 0.8], ids=['near', 'far'])
+def test_a_burst_grows_while_replies_are_as_quick_as_usual(monkeypatch, usual_s):
+    monkeypatch.setattr(curlew._limit, 'now', lambda: 0)
+    limit, done = curlew._limit.Limit(), threading.Event()
+
+    def call(_):
+        limit.enter(NEVER_S)
+        done.wait()
+        limit.leave()
+
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+        pool.map(call, range(20))
+        wait_until(lambda: len(limit._waiting) == 16, what='the waiting calls')
+        for took in [usual_s] * 10 + [2 * usual_s + 0.1] * 3:
+            limit.note_reply(True, took)
+        limit.leave()
+        running = len(limit._running)
+        done.set()
+    assert running == 4 + 10 - 3
+
+
+def test_a_renewal_needs_no_new_thread(client, top, monkeypatch):
+    def refuse(*_):
+        raise RuntimeError("can't start new thread")
+
+    monkeypatch.setattr(curlew._renewal, 'spawn', refuse)
+    with client.lock(top, wait=0) as lock:
+        assert lock.held
+
+
+def test_the_calls_of_the_program_leave_the_connection_of_a_lease_alone(client, network, top):
+    with client.lock(top) as lock:
+        lock.put(top + '/a', '')
+        client.get(top)
+    last_methods = [connection.current.method for connection in network.relays[0].connections]
+    assert sorted(last_methods) == ['DELETE', 'GET', 'POST']
+
+
 def test_a_large_value_gets_the_refusal_of_the_node(trio, top):
     with curlew.Client(f'127.0.0.1:{trio[1].port}', token=ROOT_TOKEN, timeout=patience(20)) as client:
         error = failure(client.put, top, bytes(30_000_000))

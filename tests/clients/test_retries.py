@@ -103,14 +103,14 @@ def test_a_client_begins_at_the_first_address_and_goes_to_the_next(connect, netw
     for answer in [b'', *map(page, (408, 429, 502, 503, 504)), problem(503, 'draining')]:
         network.inject(write, answer=answer)
     assert client.create(top, 'a')['text'] == 'a'
-    assert [attempt.node for attempt in network.seen(write)][:8] == [0, 1, 2, 0, 1, 2, 0, 1]
+    assert [attempt.node for attempt in network.seen(write)][:8] in ([0, 1, 2, 0, 1, 2, 0, 1], [0, 2, 1, 0, 2, 1, 0, 2])
 
 
 def test_a_client_leaves_a_silent_node(connect, network, top):
     network.inject(lambda exchange: exchange.node == 0, times=math.inf, delay=True)
-    network.inject(lambda exchange: exchange.node == 1, times=math.inf, pause=rb'"stat"')
+    network.inject(write, pause=rb'"stat"')
     assert connect(timeout=leisure(6)).create(top, 'a')['text'] == 'a'
-    assert [attempt.node for attempt in network.seen(write)][:3] == [0, 1, 2]
+    assert [attempt.node for attempt in network.seen(write)][:3] in ([0, 1, 2], [0, 2, 1])
 
 
 @pytest.mark.parametrize('status', [200, 404])

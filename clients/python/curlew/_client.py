@@ -17,13 +17,13 @@ from ._entry import WAITING_SECONDS, Entry, State, Subject
 from ._errors import Error, NoNode, closed_error, is_loss, make_error
 from ._exchange import JSON_LINES, Request, TokenSource
 from ._lease import Lease, Member
-from ._nodes import Nodes, jitter
+from ._nodes import Nodes
 from ._process import T, log, no_fork, now
 from ._settings import lines_of, read_token_file, variable
 from ._stop import is_stopped, on_stop, pause
 from ._values import Znode, check_seconds, data_of, encode_path, make_znode, to_bytes
 from ._watch import Follower, Watch
-from ._wire import default_context, to_url
+from ._wire import default_context, jitter, to_url
 from ._writer import Writer, new_key
 
 
@@ -77,7 +77,7 @@ class Client(Writer):
     def _send(self, request: Request) -> Any:
         if self._nodes.closed:
             raise closed_error()
-        return self._nodes.call(request)[0]
+        return self._nodes.call(request)
 
     def get(self, path: str) -> Znode | None:
         """Reads a znode, or returns None if it is absent."""

@@ -17,6 +17,7 @@ from ._errors import Error, Outcome, is_loss, make_error
 from ._exchange import FAILURES, Exchange, Request, read_events
 from ._nodes import Nodes, Tour
 from ._process import THREADS_NEED_TURNS, Monitor, is_before_raw_fork, log, now, spawn, wait
+from ._renewal import Renewal
 from ._stop import Stop, pause
 from ._values import Json
 from ._wire import Address, Wire
@@ -24,6 +25,7 @@ from ._wire import Address, Wire
 SILENCE_SECONDS = 7  # a watch or a waiting client hears from its node at least every 5 s
 WAITING_SECONDS = 10  # the longest timeout of an entry that waits
 STREAMS_PER_ADDRESS = 3
+YIELD_FACTOR = 8  # a new stream waits so many times as long as the renewal before it has taken
 LAST_REPLY_SECONDS = 0.5  # for a write that is under way when a node reports the loss, because it may be the cause
 LOG_SECONDS = 0.02
 SILENT = "the nodes are silent, or this process was held up"
@@ -78,7 +80,7 @@ class Entry(Monitor):
         self._request: Request | None = dataclasses.replace(subject.stream, target=subject.stream.target + "&passive")
         self._outcome: Outcome = "not_applied"  # of the streams that have ended
         self._renew_at = self._deadline = math.inf
-        self._ended_at = -math.inf
+        self._ended_at = self._renewed_at = -math.inf
         self._failure: Error | None = None  # of the last renewal
         self._took: float | None = None  # the duration of the last successful attempt to renew
         super().__init__()
@@ -189,9 +191,31 @@ class Entry(Monitor):
             while self.alive and now() < self._silent_at():
                 self.wait(self._silent_at())
             if self.alive:
-                self.sleep(now() + tour.advance())
+                self._move(tour)
             elif self.id is None and self._streams:
                 tour.advance()  # or else a program that cancels each wait early would stay at a node that hangs
+
+    def _move(self, tour: Tour) -> None:
+        """A holder needs a renewal more urgently than a stream, and lets its renewals choose the node (rule 5)."""
+        tour.guides = self.state is not State.HELD
+        renews_first, until = not tour.guides and not tour.has_failed, now() + self._stream_patience
+        self.sleep(now() + tour.advance())
+        if not renews_first:
+            return
+        asked_at = now()
+        if self._renew_at < math.inf:  # or else one is under way
+            self._renew_at = 0
+            self._notify()
+        while self.alive and self._renewed_at < asked_at and self._silent_at() <= now() < until:
+            self.wait(until)
+        if self._renewed_at >= asked_at:  # if it was slow, other holders still wait for theirs
+            self.sleep(min(now() + YIELD_FACTOR * (self._renewed_at - asked_at), until))
+            tour.address = self.nodes.current
+
+    @property
+    def _stream_patience(self) -> float:
+        """For how long a holder puts a new stream off, and then waits for it. A session needs one within `grace`."""
+        return min(self.nodes.timeout, WAITING_SECONDS) / 3
 
     def _silent_at(self) -> float:
         return max(self._streams.values(), default=0)
@@ -200,7 +224,9 @@ class Entry(Monitor):
         return sum(stream.wire.address is address for stream in self._streams) < STREAMS_PER_ADDRESS
 
     def _open(self, tour: Tour, request: Request) -> None:
-        exchange, patience = Exchange(Wire(tour.address), self.nodes.token), tour.patience
+        exchange = Exchange(Wire(tour.address), self.nodes.token)
+        is_patient = self.state is State.HELD and len(self.nodes.addresses) > 1
+        patience = self._stream_patience if is_patient else tour.patience
         self._streams[exchange] = now() + patience
         spawn("stream", lambda: self._follow(exchange, request, patience, tour))
 
@@ -248,10 +274,11 @@ class Entry(Monitor):
             self._delete(named)
         return False
 
-    def _heard(self, exchange: Exchange) -> None:
+    def _heard(self, exchange: Exchange, is_news: bool = True) -> None:
         self._streams[exchange] = now() + (self.nodes.timeout / 2 if self._granted else SILENCE_SECONDS)
         self.trouble = SILENT
-        self._notify()
+        if is_news:
+            self._notify()
 
     def _handle(self, exchange: Exchange, event: Json, tour: Tour) -> None:
         name, reason = event.get("event"), event.get("reason")
@@ -265,7 +292,7 @@ class Entry(Monitor):
                 self.state, self._renew_at = State.GRANTED, 0
             elif name == "expired" or name == "lost" and reason != "replaced":
                 self.lose("it was deleted" if reason == "freed" else "it was closed or has timed out")
-            self._heard(exchange)
+            self._heard(exchange, name != "heartbeat" or now() >= self._silent_at())
 
     def _close_streams(self) -> None:
         """A request that is under way first reveals the id of the entry, so that it can be deleted."""
@@ -279,7 +306,7 @@ class Entry(Monitor):
 
     def _delete(self, named: str) -> None:
         with contextlib.suppress(Error):  # the entry then times out
-            self.nodes.call(Request("DELETE", self.subject.target + named, None, self.subject.headers))
+            self.nodes.call(Request("DELETE", self.subject.target + named, None, self.subject.headers, for_lease=True))
 
     # ---- Renewals (rule 7) ----
 
@@ -297,12 +324,12 @@ class Entry(Monitor):
 
     def _renew(self, granted: bool) -> float:
         """Returns when the next renewal is due."""
-        began, request = now(), Request("PUT", f"{self.subject.target}{self.id}", b"", self.subject.headers)
+        began = now()
+        request = Request("PUT", f"{self.subject.target}{self.id}", b"", self.subject.headers, for_lease=True)
         # Until a renewal has confirmed the grant, the short timeout of a waiting entry may still apply.
         timeout = self.nodes.timeout if self.state is State.HELD else min(self.nodes.timeout, WAITING_SECONDS)
-        plan = self.nodes.plan_renewal(timeout, self._took)
         try:
-            _, sent_at = self.nodes.call(request, timeout, lambda: self.alive, plan)
+            sent_at = Renewal(self.nodes, request, timeout, self._took).run(lambda: self.alive)
             self._took = now() - sent_at
         except Error as error:
             if is_loss(error):
@@ -312,7 +339,7 @@ class Entry(Monitor):
                 log.warning("cannot renew %s%s: %s", self.subject.target, self.id, error)
             return began + self._timeout / 8
         with self.changed:
-            self._failure, deadline = None, sent_at + 0.9 * self.nodes.timeout
+            self._failure, self._renewed_at, deadline = None, now(), sent_at + 0.9 * self.nodes.timeout
             if granted and self.alive and now() < deadline:
                 # No program relies on a membership, so it needs no deadline.
                 self.state, self._deadline = State.HELD, math.inf if self.subject.kind == "membership" else deadline

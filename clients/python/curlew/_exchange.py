@@ -40,6 +40,16 @@ class Request:
     headers: Mapping[str, str] = dataclasses.field(default_factory=dict)  # with names in lower case
     once: bool = False  # a second application would do harm, because the route takes no key
     wait: float = 0  # for how long a long poll may be silent
+    for_lease: bool = False  # it renews or ends a lease, and so must not wait behind the program's calls
+
+    @property
+    def is_renewal(self) -> bool:
+        return self.for_lease and self.method == "PUT"
+
+    @property
+    def is_patient(self) -> bool:
+        """Whether one attempt gets all the time that is left."""
+        return self.once or self.is_renewal
 
 
 def is_refusal(error: BaseException) -> bool:
@@ -70,16 +80,17 @@ class Exchange:
         self.wire = wire
         self.may_apply = False  # whether the request may have changed something
         self.is_declined = False  # whether the node has refused the attempt that reached it, for the time being
+        self.is_answered = False  # whether a node has decided the request
         self.is_reusable = False  # whether the connection can take another request
         self.sent_at = now()
         self._token = token
 
     def send(self, request: Request, patience: float, deadline: float, silence: float) -> http.client.HTTPResponse:
         """Returns a successful reply, whose body is unread. `patience` limits connecting, and is the time that the node
-        gets, unless the request can be sent only once. `silence` limits each pause afterwards."""
+        gets, unless the request is patient. `silence` limits each pause afterwards."""
         wire, address = self.wire, self.wire.address
         patience = min(patience, deadline - now())
-        wait = deadline - now() if request.once else patience
+        wait = deadline - now() if request.is_patient else patience
         prefer = f"wait={min(max(int(wait), 1), 60)}, route"
         headers = {"host": address.authority, "accept": "application/json", "prefer": prefer}
         if secret := _secret(self._token):
@@ -90,7 +101,7 @@ class Exchange:
             headers["content-length"] = str(len(body))
         first_line = f"{request.method} {address.prefix}{request.target} HTTP/1.1"
         head = "\r\n".join([first_line, *map(": ".join, headers.items()), "\r\n"])
-        wire.connect(patience, deadline)
+        wire.connect(patience, deadline, request.is_renewal)
         wire.patience, wire.deadline = silence + len(body) / UPLOAD_BYTES_PER_SECOND, deadline
         self.may_apply, self.sent_at = True, now()
         response = wire.exchange(head.encode("ascii") + body)
@@ -115,16 +126,19 @@ class Exchange:
         is_proxied = "server" in headers or "via" in headers
         self.may_apply = problem.get("outcome") != "not_applied" or self.is_declined and is_proxied
         self.is_reusable = not response.will_close
-        return make_error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""),
-                          "unknown" if self.may_apply else "not_applied", problem)
+        error = make_error(kind.removeprefix("/problems/"), problem.get("detail") or problem.get("title", ""),
+                           "unknown" if self.may_apply else "not_applied", problem)
+        self.is_answered = is_refusal(error)
+        return error
 
     def fetch(self, request: Request, patience: float, deadline: float) -> Any:
         """Returns the reply's JSON, its text if it has another type, or None if it is empty."""
+        silence = math.inf if request.is_patient else patience + request.wait
         # The finalizer of a reply that is still open would swallow a KeyboardInterrupt.
-        with self.send(request, patience, deadline, math.inf if request.once else patience + request.wait) as response:
+        with self.send(request, patience, deadline, silence) as response:
             is_empty = response.status in (204, 304)
             value = None if is_empty else whole_value(request, response.headers, read_body(response))
-        self.is_reusable = not response.will_close
+        self.is_answered, self.is_reusable = True, not response.will_close
         return value
 
 

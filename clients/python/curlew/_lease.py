@@ -11,9 +11,10 @@ from typing import Any, Callable, Mapping
 from ._entry import Entry, State
 from ._errors import Error, Unavailable, is_loss, make_error
 from ._exchange import Request
-from ._nodes import jitter
+from ._limit import Limits
 from ._process import Closable, Monitor, log, now, spawn
 from ._values import check_seconds
+from ._wire import jitter
 from ._writer import Writer
 
 REFUSED_SECONDS = 5  # the pause before a watch or member asks again after a refusal
@@ -25,6 +26,7 @@ class Lease(Writer):
 
     def __init__(self, entry: Entry, proof: Mapping[str, str], fence: int | None):
         self._entry, self._proof, self._fence = entry, proof, fence
+        self._limits = Limits()
 
     @property
     def held(self) -> bool:
@@ -66,7 +68,7 @@ class Lease(Writer):
         entry, fenced = self._entry, dataclasses.replace(request, headers=headers)
         try:
             with entry.calls.scope():
-                return entry.nodes.call(fenced, goes_on=lambda: entry.alive or entry.state is State.CLOSED)[0]
+                return entry.nodes.call(fenced, lambda: entry.alive or entry.state is State.CLOSED, self._limits)
         except Unavailable as error:
             if entry.alive or entry.state is State.CLOSED or not entry.error:
                 raise

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextvars
 import itertools
 import math
-import random
 import re
 import ssl
 import threading
@@ -13,21 +12,22 @@ from typing import Any, Callable, Sequence
 
 from ._errors import Error, Outcome, Unavailable, make_error
 from ._exchange import FAILURES, Exchange, Request, TokenSource, is_refusal
+from ._limit import Limit, Limits
 from ._process import Monitor, notice_fork, now, spawn_brief
 from ._stop import is_stopped, on_stop, pause
 from ._values import Json
-from ._wire import Address, Wire, to_url
+from ._wire import Address, Wire, jitter, to_url
 
 KEY_SECONDS = 540  # a little less than the ten minutes for which the cluster keeps a key
 ATTEMPT_MIN_SECONDS = 0.1  # a shorter attempt could only make the outcome unknown
 LEARN_SECONDS = 60
+QUEUED_SECONDS = 0.5  # a refusal for another limit comes sooner
 CALLS_AT_ONCE = 32
+LARGE_BYTES = 65536
 FIRST_PATIENCE_SECONDS = 10 / 6  # a long timeout must not keep a call at a node that hangs
 
 # The seconds of its timeout that this thread's next call has used up in a queue.
 time_in_queue = contextvars.ContextVar("curlew time in queue", default=0.0)
-
-jitter = random.SystemRandom().random  # leaves the sequence of the program's own generator alone
 
 
 class Turns(Monitor):
@@ -65,6 +65,8 @@ class Nodes:
         self.token, self.timeout = token, timeout
         self.closed = False
         self.turns = Turns()
+        self._limits = Limits()
+        self._queued_until = -math.inf  # until then, a short attempt of a large write would only wait in vain
         self._learn_at = 0.0 if len(urls) == 1 else math.inf
 
     def refresh(self) -> None:
@@ -82,7 +84,7 @@ class Nodes:
         seed, known = self.addresses[0], {address.url: address for address in self.addresses}
         scheme = seed.url.partition(":")[0]
         try:
-            members = self.call(Request("GET", "/v1/cluster"), goes_on=lambda: not self.closed)[0]["members"]
+            members = self.call(Request("GET", "/v1/cluster"), goes_on=lambda: not self.closed)["members"]
             clients = [member.get("client") or "" for member in members]
             urls = [to_url(client, scheme) for client in clients if client.startswith(scheme + ":")]
         except (Error, ValueError) as error:
@@ -97,26 +99,38 @@ class Nodes:
         elif len(urls) == len(members):
             self._learn_at = math.inf
 
-    def call(self, request: Request, timeout: float | None = None, goes_on: Callable[[], bool] = lambda: True,
-             plan: Sequence[float] = ()) -> tuple[Any, float]:
-        """Repeats a request until a node decides it, or the time runs out (rules 2 and 4). Returns the reply, and when
-        its attempt was sent."""
-        tour = Tour(self, timeout or self.timeout, plan)
-        deadline = now() + tour.timeout + request.wait
+    def call(self, request: Request, goes_on: Callable[[], bool] = lambda: True, limits: Limits | None = None) -> Any:
+        """Waits for the request's turn (rule 11), and returns its reply. A lease has `limits` of its own."""
+        deadline = now() + self.timeout + request.wait
         if waited := time_in_queue.get():
             deadline -= waited
             time_in_queue.set(0)
+        if request.wait or request.for_lease:
+            return self._repeat(request, deadline, goes_on, None)
+        limits = limits or self._limits
+        limit = limits.large if is_large(request) else limits.small
+        try:
+            limit.enter((deadline - now()) / 2)
+            return self._repeat(request, deadline, goes_on, limit)
+        finally:
+            limit.leave()
+
+    def _repeat(self, request: Request, deadline: float, goes_on: Callable[[], bool], limit: Limit | None) -> Any:
+        """Repeats a request until a node decides it, or the time runs out (rules 2 and 4)."""
+        tour = Tour(self, self.timeout)
         outcome: Outcome = "not_applied"
         problem: Json = {}
         reason = "earlier calls have got no answer"
         while deadline - now() > ATTEMPT_MIN_SECONDS and goes_on() and not is_stopped():
             # An idle connection may be dead, and a request without a key has no second attempt.
-            exchange = Exchange(Wire(tour.address) if request.once else tour.address.take(), self.token)
+            wire = Wire(tour.address) if request.once else tour.address.take(request.for_lease)
+            exchange, began = Exchange(wire, self.token), now()
+            patience = self.timeout if began < self._queued_until and is_large(request) else tour.patience
             try:
-                with on_stop(exchange.wire.abort):
-                    value = exchange.fetch(request, tour.patience, deadline)
+                with on_stop(wire.abort):
+                    value = exchange.fetch(request, patience, deadline)
                 tour.succeeded()
-                return value, exchange.sent_at
+                return value
             except FAILURES as error:
                 if exchange.may_apply and request.method != "GET":
                     outcome, deadline = "unknown", min(deadline, exchange.sent_at + KEY_SECONDS)
@@ -124,37 +138,41 @@ class Nodes:
                         deadline = 0
                 if isinstance(error, Error):
                     problem = error.problem
+                    if is_large(request) and error.type == "overloaded" and now() - began > QUEUED_SECONDS:
+                        self._queued_until = now() + self.timeout
                     if tour.ends_with(error):
                         tour.succeeded()
                         error.outcome = "not_applied" if is_stored(request, error) else outcome
                         raise error.with_traceback(None)
                 reason = f"{tour.address.url}: {error}"
             finally:
-                self._finish(exchange)
+                self._finish(request, exchange, began, limit)
             pause(min(tour.advance(), deadline - now()))
         raise make_error("unavailable", f"no node answered in time; {reason}", outcome, problem)
 
-    def plan_renewal(self, timeout: float, took: float | None) -> list[float]:
-        """Returns the limits of a renewal's first attempts (rule 7). The only address may be a proxy, which sends each
-        attempt to any node, even one that hangs. `took` is the duration of the last renewal, if there was one."""
-        if len(self.addresses) > 1:
-            return []
-        count = max(int(timeout / 6 / (max(timeout / 50, ATTEMPT_MIN_SECONDS) + 4 * (took or 0))), 1)
-        return ([timeout / 6] if took is None else []) + [timeout / 6 / count] * count
-
-    def _finish(self, exchange: Exchange) -> None:
+    def _finish(self, request: Request, exchange: Exchange, began: float, limit: Limit | None) -> None:
         address = exchange.wire.address
         if exchange.is_reusable and not is_stopped():
-            address.keep(exchange.wire)
+            address.keep(exchange.wire, request.for_lease)
         else:
             exchange.wire.release()
-        if self.closed or not exchange.is_reusable:  # the other connections may be dead too
+        if self.closed:
             address.release_idle()
+        elif not exchange.is_reusable:  # the connections that have been silent for as long may be dead too
+            address.release_idle(began)
+        if limit and exchange.is_answered:
+            limit.note_reply(request.method != "GET", now() - exchange.sent_at)
+        elif limit:
+            limit.note_failure()
 
     def close(self) -> None:
         self.closed = True
         for address in self.addresses:
             address.release_idle()
+
+
+def is_large(request: Request) -> bool:
+    return len(request.body or b"") > LARGE_BYTES
 
 
 def is_stored(request: Request, refusal: Error) -> bool:
@@ -171,6 +189,7 @@ class Tour:
         notice_fork()  # each use of an address begins here
         self.timeout = timeout
         self.address = nodes.current
+        self.guides = True  # whether the other calls of the client follow it
         self._nodes, self._plan = nodes, plan or [min(timeout / 6, FIRST_PATIENCE_SECONDS)]
         self._plan_ends = now() + sum(self._plan)
         self._failures = 0
@@ -188,18 +207,24 @@ class Tour:
             return self._plan[self._failures]
         return min(self.timeout / 6 * min(self._growth(), 6), 2 * FIRST_PATIENCE_SECONDS + now() - self._fails_since)
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether it has moved on since its last success."""
+        return self._failures > 0
+
     def ends_with(self, error: Error) -> bool:
         """Whether the error is the result. After a 507, the other addresses get one attempt."""
         return is_refusal(error) and (error.type != "disk-full" or self._failures + 1 >= len(self._nodes.addresses))
 
     def succeeded(self) -> None:
         self._failures = 0
-        self._nodes.current = self.address
+        if self.guides:
+            self._nodes.current = self.address
         self._nodes.refresh()
 
     def advance(self) -> float:
         """Goes to the next address, and returns the pause before it may be tried."""
-        addresses, failed = self._nodes.addresses, self.address
+        addresses, failed = sorted(self._nodes.addresses, key=lambda address: address.rank), self.address
         flaps = self._failures == 0 and now() - self._moved_at < 1  # streams begin, and are cut again
         self._moved_at = now()
         if self._failures == 0:
@@ -208,7 +233,7 @@ class Tour:
         if now() >= self._plan_ends:  # this program is slow, and would miss the replies to short attempts
             self._failures = max(self._failures, len(self._plan))
         self.address = addresses[(addresses.index(failed) + 1) % len(addresses) if failed in addresses else 0]
-        if self._nodes.current is failed:
+        if self.guides and self._nodes.current is failed:
             self._nodes.current = self.address
         if self._failures % len(addresses) != 0 and not flaps:
             return 0

@@ -9,6 +9,7 @@ import io
 import ipaddress
 import math
 import os
+import random
 import re
 import socket
 import ssl
@@ -20,11 +21,13 @@ from ._process import ForkAware, no_fork, now, spawn_brief, track
 from ._settings import file_variable, variable
 from ._stop import is_stopped
 
-IDLE_MAX = 8  # connections that are kept for an address
+IDLE_MAX = 32  # connections that are kept for the calls to an address, and as many for its leases
 IDLE_SECONDS = 50  # a firewall may forget an older one
 LOOKUP_SECONDS = 30  # between two lookups of a name in the background
 LOOKUP_WAIT_SECONDS = 0.1  # for how long a connection waits for a lookup if it has an earlier result
 CUT = "the reply is cut short"
+
+jitter = random.SystemRandom().random  # leaves the sequence of the program's own generator alone
 
 
 def to_url(address: str, scheme: str) -> str:
@@ -66,7 +69,8 @@ class Address(ForkAware):
         self.url, self.prefix, self.authority = url, parts.path, parts.netloc
         self.context = context if parts.scheme == "https" else None
         self.host, self.port = parts.hostname or "", parts.port or (443 if self.context else 80)
-        self._idle: list[Wire] = []
+        self.rank = jitter()  # after a failure, the client goes through the addresses in this order (rule 2)
+        self._idle: tuple[list[Wire], list[Wire]] = [], []  # for the program's calls, and for leases
         self._found: list[Any] = []  # the last result of getaddrinfo
         self._looked_up_at = -math.inf
         with contextlib.suppress(ValueError):
@@ -79,7 +83,8 @@ class Address(ForkAware):
     def _forked(self) -> None:
         self._lookup: threading.Thread | None = None  # the last one
         self._lookup_error: Exception | None = None
-        self._idle.clear()
+        for idle in self._idle:
+            idle.clear()
 
     def refresh(self, age: float = LOOKUP_SECONDS) -> None:
         """Begins a lookup if the last one is older than `age`. It has its own thread, because it can hang."""
@@ -103,26 +108,29 @@ class Address(ForkAware):
         except (OSError, UnicodeError) as error:
             self._lookup_error = error
 
-    def take(self) -> Wire:
-        """Returns an idle connection, or one that has yet to connect."""
-        try:
-            while not (wire := self._idle.pop()).is_usable():
-                wire.release()
-        except IndexError:
-            return Wire(self)
-        return wire
+    def take(self, for_lease: bool) -> Wire:
+        """Returns an idle connection, or one that has yet to connect. The program's calls never get that of a lease."""
+        for idle in self._idle[for_lease::-1]:
+            with contextlib.suppress(IndexError):
+                while not (wire := idle.pop()).is_usable():
+                    wire.release()
+                return wire
+        return Wire(self)
 
-    def keep(self, wire: Wire) -> None:
+    def keep(self, wire: Wire, for_lease: bool) -> None:
         wire.idle_since = now()
-        if len(self._idle) < IDLE_MAX:
-            self._idle.append(wire)
+        if len(self._idle[for_lease]) < IDLE_MAX:
+            self._idle[for_lease].append(wire)
         else:
             wire.release()
 
-    def release_idle(self) -> None:
-        with contextlib.suppress(IndexError):
-            while True:
-                self._idle.pop().release()
+    def release_idle(self, before: float = math.inf) -> None:
+        """Closes the connections that have had no reply since `before`."""
+        for idle in self._idle:
+            for wire in [wire for wire in idle.copy() if wire.idle_since < before]:
+                with contextlib.suppress(ValueError):  # another thread has taken it
+                    idle.remove(wire)
+                    wire.release()
 
 
 class Wire(ForkAware):
@@ -147,8 +155,9 @@ class Wire(ForkAware):
         self._socket.settimeout(None if left == math.inf else left)
         return self._socket
 
-    def connect(self, seconds: float, deadline: float) -> None:
-        """Tries each address of the host, unless the wire is connected. The lookup and the rest get `seconds` each."""
+    def connect(self, seconds: float, deadline: float, is_patient: bool) -> None:
+        """Tries each address of the host, unless the wire is connected. The lookup and the rest get `seconds` each. A
+        patient handshake may take until the deadline."""
         if self._socket is not None:
             return
         found = self.address.resolve(seconds)
@@ -162,7 +171,7 @@ class Wire(ForkAware):
                 self.release()
                 if index == len(found) - 1:
                     raise
-        self.deadline = until
+        self.deadline = deadline if is_patient else until
         if self.address.context:
             with no_fork():
                 secured = self._socket = self.address.context.wrap_socket(

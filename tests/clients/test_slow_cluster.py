@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A client calms a slow cluster, and keeps its locks there (rules 2, 5, 7 and 11)."""
+import math
+
+import pytest
+
+from harness.cluster import ROOT_TOKEN
+from harness.wait import wait_until
+from .entries import NEVER_S, with_command
+from .network import holding, problem, renewal, write
+
+pytestmark = pytest.mark.real_time
+LARGE = 'x' * 100000
+
+
+@with_command
+def test_holders_spread_over_the_other_nodes_and_renew_before_they_open_a_stream(program, network, top):
+    """All choose the same node with a probability of one in half a million."""
+    driver, count = program(), 20
+    locks = [driver.client(network.urls, token=ROOT_TOKEN, timeout=NEVER_S).lock(f'{top}/{number}') for number in range(count)]
+    before = len(network.exchanges)
+    network.relays[0].stop()
+    wait_until(lambda: len({request.path for request in network.exchanges[before:] if holding(request) and request.status == 200}) == count,
+               what='the new streams')
+    firsts = {request.path: request for request in reversed(network.exchanges[before:])}.values()
+    assert all(map(renewal, firsts)) and {request.node for request in network.exchanges[before:] if renewal(request)} >= {1, 2}
+    assert all(lock.held() for lock in locks)
+
+
+@with_command
+@pytest.mark.parametrize('count', [1, 3], ids=['one address', 'three addresses'])
+def test_a_slow_renewal_stays_open_beside_the_next_and_counts(connect, network, top, count):
+    slow, others = network.inject(renewal, delay=True), network.inject(renewal, times=math.inf, delay=True)
+    call = connect(network.urls[:count], timeout=NEVER_S).start('lock', top)
+    others.wait_hit()
+    assert slow.hit[0].open and int(slow.hit[0].headers['prefer'].removeprefix('wait=').split(',')[0]) > 5
+    slow.release()
+    assert call.result().held()
+    wait_until(lambda: not any(request.open for request in others.hit), what='the end of the other attempts')
+
+
+def test_a_burst_at_a_slow_cluster_opens_few_connections_and_holds_up_no_lease(connect, network, top):
+    client = connect(timeout=NEVER_S)
+    slow = network.inject(write, times=math.inf, delay=True)
+    calls = [client.start('put', top, '') for _ in range(50)]
+    slow.wait_hit(4)
+    client.lock(top + '/lock').close()
+    assert len({request.key for request in slow.hit}) == 4
+    slow.release()
+    assert all(call.result() for call in calls)
+
+
+def test_large_writes_that_wait_hold_up_no_small_call(connect, network, top):
+    client = connect(timeout=NEVER_S)
+    slow = network.inject(lambda request: request.path.endswith('/large'), times=math.inf, delay=True)
+    calls = [client.start('put', top + '/large', LARGE) for _ in range(8)]
+    slow.wait_hit(4)
+    client.put(top + '/small', '')
+    slow.release()
+    assert all(call.result() for call in calls)
+
+
+def test_a_large_write_that_has_waited_in_vain_gets_all_its_time_next(connect, network, top):
+    refused = network.inject(write, answer=problem(503, 'overloaded'), after_s=0.6)
+    connect(timeout=NEVER_S).put(top, LARGE)
+    assert refused.hit and network.seen(write)[-1].headers['prefer'].startswith('wait=60')
