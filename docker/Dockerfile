@@ -43,7 +43,7 @@ VOLUME /data
 # `curlew`, the usual name of the service in a compose file.
 ENV CURLEW_DATA_DIR=/data CURLEW_LISTEN=0.0.0.0:2181 CURLEW_ALLOWED_HOST=curlew
 EXPOSE 2181 2190
-HEALTHCHECK --interval=2s --timeout=3s --start-period=120s --retries=3 CMD ["/usr/bin/curlewd", "health"]
+HEALTHCHECK --interval=3s --timeout=3s --start-period=120s --retries=3 CMD ["/usr/bin/curlewd", "health"]
 ENTRYPOINT ["/usr/bin/curlewd"]
 # `./dev release` sets this.
 ARG VERSION

@@ -21,7 +21,7 @@ x-first-node: &first-node
   image: ${CURLEW_IMAGE:-curlew}
   healthcheck:
     test: ["CMD", "/usr/bin/curlewd", "health"]
-    interval: 1s
+    interval: 3s # each check starts a process, which costs as much as one second of an idle node
     timeout: 3s
     retries: 3
     start_period: 120s
