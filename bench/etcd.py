@@ -9,7 +9,7 @@ import shutil
 import ssl
 import subprocess
 import sys
-from typing import Iterator, Optional
+from typing import Iterator, Optional, Sequence
 
 from harness.cluster import tail
 from harness.wait import wait_until
@@ -38,25 +38,27 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def tls_options(files: pathlib.Path) -> list:
-    return ["--cert-file", files / "node.pem", "--key-file", files / "node.key",
-            "--peer-cert-file", files / "node.pem", "--peer-key-file", files / "node.key",
+def peer_options(files: pathlib.Path) -> list:
+    return ["--peer-cert-file", files / "node.pem", "--peer-key-file", files / "node.key",
             "--peer-trusted-ca-file", files / "authority.pem", "--peer-client-cert-auth"]
 
 
 class Member:
-    def __init__(self, program: str, directory: pathlib.Path, files: Optional[pathlib.Path], ports: list[int], peers: str, apart: bool):
+    def __init__(self, program: str, directory: pathlib.Path, files: Optional[pathlib.Path], ports: list[int], peers: str, apart: bool,
+                 prefix: Sequence[str]):
         self.port, peer_port, http_port = ports
         self.http_port = http_port if apart else self.port
         self.directory, self.log = directory / f"etcd{peer_port}", directory / f"etcd{peer_port}.log"
         self.trust = files and ssl.create_default_context(cafile=files / "authority.pem")
-        clients, peer = url(self.port, files), url(peer_port, files)
+        peer_files = None if prefix else files
+        clients, peer = url(self.port, files), url(peer_port, peer_files)
         self.command = [program, "--name", str(peer_port), "--data-dir", self.directory, "--initial-cluster", peers,
                         "--listen-client-urls", clients, "--advertise-client-urls", clients,
                         "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                         "--auth-token", "simple", "--logger", "zap", "--log-level", "error",
-                        *(tls_options(files) if files else LARGE), *([HTTP_APART, url(http_port, files)] if apart else [])]
-        self.prefix: list[str] = []
+                        *(["--cert-file", files / "node.pem", "--key-file", files / "node.key"] if files else LARGE),
+                        *(peer_options(peer_files) if peer_files else []), *([HTTP_APART, url(http_port, files)] if apart else [])]
+        self.prefix = list(prefix)
         self.spawn()
 
     def spawn(self) -> None:
@@ -137,18 +139,19 @@ class Etcd:
 
 
 @contextlib.contextmanager
-def started(program: str, directory: pathlib.Path, files: Optional[pathlib.Path], count: int) -> Iterator[Etcd]:
+def started(program: str, directory: pathlib.Path, files: Optional[pathlib.Path], count: int, prefixes: Sequence[Sequence[str]] = ()) -> Iterator[Etcd]:
     """`files` is the directory with the authority and a certificate for 127.0.0.1. Without it, the cluster has
-    neither TLS nor a user, and takes large transactions and a large database."""
+    neither TLS nor a user, and takes large transactions and a large database. With `prefixes`, which put each member
+    into a cgroup, it has no user, and TLS only for clients."""
     apart = HTTP_APART in subprocess.run([program, "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
     ports = free_ports(3 * count)
-    peers = ",".join(f"{port}={url(port, files)}" for port in ports[1::3])
+    peers = ",".join(f"{port}={url(port, None if prefixes else files)}" for port in ports[1::3])
     with contextlib.ExitStack() as stack:
         members = []
         for first in range(0, len(ports), 3):
-            members.append(Member(program, directory, files, ports[first:first + 3], peers, apart))
+            members.append(Member(program, directory, files, ports[first:first + 3], peers, apart, prefixes[first // 3] if prefixes else ()))
             stack.callback(members[-1].kill)
         cluster = Etcd(members)
-        if files:
+        if files and not prefixes:
             cluster.require_tokens()
         yield cluster

@@ -26,18 +26,18 @@ def make_client(directory, name, subject, purpose='tls_www_client', days=2):
     sign(directory, name)
 
 
-def sign(directory, name):
-    certtool(directory, '--generate-privkey', '--ecc', '--outfile', f'{name}.key')
+def sign(directory, name, key=('--ecc',)):
+    certtool(directory, '--generate-privkey', *key, '--outfile', f'{name}.key')
     certtool(directory, '--generate-certificate', '--load-privkey', f'{name}.key', '--load-ca-certificate',
              'authority.pem', '--load-ca-privkey', 'authority.key', '--template', f'{name}.cfg',
              '--outfile', f'{name}.pem')
 
 
-def make_certificate(directory, address, name='node', days=2):
+def make_certificate(directory, address, name='node', days=2, rsa_bits=None):
     """Creates the node certificate NAME.pem for an address or a name in .example, and its key NAME.key."""
     template = NODE.replace('ip_address', 'dns_name') if address.endswith('.example') else NODE
     (directory / f'{name}.cfg').write_text(template.format(address, days))
-    sign(directory, name)
+    sign(directory, name, ('--rsa', '--bits', str(rsa_bits)) if rsa_bits else ('--ecc',))
 
 
 def make_node_options(directory, address='127.0.0.1'):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Small disks and little memory for a node. Each function skips the test if the machine does not allow it."""
+"""Small disks, little memory and little processor time for a node. Each function skips the test if the machine does not allow it."""
 import contextlib
 import fcntl
 import os
@@ -108,6 +108,20 @@ def memory_group(limit, name=''):
 def memory_limit(limit, name=''):
     """Returns a control_group with a memory limit."""
     return control_group(memory_group(limit, name), {'memory.limit_in_bytes' if IS_VERSION_1 else 'memory.max': limit})
+
+
+@contextlib.contextmanager
+def processor_quota(name):
+    """Yields the prefix for a cgroup, and a function that limits it to a share of one core, as a container's limit does.
+    None lifts the limit."""
+    group = (GROUPS / 'cpu' if IS_VERSION_1 else GROUPS) / f'curlew-{os.getpid()}-{name}'
+    file, unlimited = ('cpu.cfs_quota_us', -1) if IS_VERSION_1 else ('cpu.max', 'max')
+
+    def limit(cores):
+        (group / file).write_text(str(round(cores * 100000) if cores else unlimited))  # of a period of 100 ms
+
+    with control_group(group, {file: unlimited}) as prefix:
+        yield prefix, limit
 
 
 def with_mounts(script):
