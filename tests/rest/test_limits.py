@@ -10,6 +10,7 @@ import time
 import pytest
 
 from harness.client import Client, Wire, expect
+from harness.exposition import gauge
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 
@@ -328,6 +329,9 @@ def test_bodies_in_memory_are_bounded(start):
     held = [Wire(daemon.port, head + b'x' * 900000) for _ in range(8)]
     api = Client(daemon.port)
     expect(api.get('/'), 200)
+    # A body is read only at its turn. If one were complete before all have had theirs, it would make room for them.
+    wait_until(lambda: gauge(daemon.port, 'curlew_bodies_bytes') >= 1800000 and gauge(daemon.port, 'curlew_bulk_waiting_commands') == 0,
+               what='the turns of all bodies')
     for wire in held:
         try:
             wire.send(b'x' * 100000)
