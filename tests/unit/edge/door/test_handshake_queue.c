@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of handshakes, and who is served when more clients come than a thread can take.
+// The order of handshakes, and which clients a thread serves if more come than it can take.
 #include "edge/door/handshake_queue.h"
 
 #include <stdlib.h>
