@@ -64,6 +64,14 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello)
     return false;
 }
 
+bool joining_is_admitted(const struct members *members, const struct hello *hello,
+                         const char *address)
+{
+    const struct member *row = members_of(members, hello->incarnation);
+
+    return row != NULL && strcmp(row->address, address) == 0;
+}
+
 // Returns whether the member was just admitted and has not connected yet. Each admission uses up a
 // number. Without this wait, two new nodes that announce the same unreachable address would replace
 // each other for ever.
@@ -162,7 +170,9 @@ static enum error judge_new_node(const struct joining_view *view, const struct h
         return failure_set(
             failure, ERROR_FOREIGN,
             "a new node did not state a valid address: start it with --peer-address");
-    if (!view->expected && !members_invites(view->members, address, view->wall_ms))
+    // The admission uses up the invitation, while further hellos of a far node are on their way.
+    if (!view->expected && !members_invites(view->members, address, view->wall_ms) &&
+        !joining_is_admitted(view->members, hello, address))
         return failure_set(failure, ERROR_FOREIGN,
                            "the node at %s is not invited: invite it with POST /v1/cluster/members "
                            "on a member, or give all nodes the same --peer-secret",

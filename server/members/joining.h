@@ -11,6 +11,9 @@
 bool joining_address(const struct hello *hello, char address[HOST_PORT_MAX]);
 // Returns whether the address in the hello is in the list.
 bool joining_is_listed(const struct peer_list *list, const struct hello *hello);
+// Returns whether a new node already has a member row with this address.
+bool joining_is_admitted(const struct members *members, const struct hello *hello,
+                         const char *address);
 // Refuses a data directory that has left the cluster, even if its number has been reused. Errors:
 // FOREIGN, with a message.
 enum error joining_require_member(const struct members *members, const struct hello *hello,

@@ -257,15 +257,6 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         queue_hello(network, token, hello);
 }
 
-// Returns whether a new node already has a member row with this address.
-static bool has_member_row(const struct members *members, const struct hello *hello,
-                           const char *address)
-{
-    const struct member *row = members_of(members, hello->incarnation);
-
-    return row != NULL && strcmp(row->address, address) == 0;
-}
-
 // Fills in, for each member row, how long that member has been disconnected and whether it has
 // never connected.
 static void measure_silence(const struct network *network, struct joining_view *view)
@@ -315,7 +306,7 @@ static void on_unknown_peer(void *context, uint64_t token, const struct hello *h
         return;
     }
     if (!hello_has_no_cluster(hello) || !joining_address(hello, address) ||
-        has_member_row(&network->members, hello, address))
+        joining_is_admitted(&network->members, hello, address))
         return;
     struct joiner joiner = {.wish = hello->node, .address = address};
     memcpy(joiner.incarnation, hello->incarnation, sizeof joiner.incarnation);

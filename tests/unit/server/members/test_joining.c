@@ -54,6 +54,19 @@ static void expect(const struct members *members, const struct hello *hello, boo
     expect_of(&view, hello, sentence);
 }
 
+static void admitted_node_needs_no_invitation_at_its_address(void **state)
+{
+    const struct members members = rows();
+    struct hello admitted = blank("h"), moved = blank("e");
+
+    (void)state;
+    expect(&members, &admitted, false, NOW_MS, "not invited");
+    memcpy(admitted.incarnation, members.row[1].incarnation, sizeof admitted.incarnation);
+    memcpy(moved.incarnation, members.row[1].incarnation, sizeof moved.incarnation);
+    expect(&members, &admitted, false, NOW_MS, NULL);
+    expect(&members, &moved, false, NOW_MS, "not invited");
+}
+
 static void node_with_a_certificate_or_an_invitation_joins(void **state)
 {
     const struct members members = rows();
@@ -204,6 +217,7 @@ static void member_that_is_not_known_here_yet_is_not_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(admitted_node_needs_no_invitation_at_its_address),
         cmocka_unit_test(node_with_a_certificate_or_an_invitation_joins),
         cmocka_unit_test(listed_node_needs_no_invitation),
         cmocka_unit_test(joining_needs_a_free_address_and_room_for_a_member),
