@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 enum {
+    ROUND_TRIPS = 6, // for a handshake with TLS and a secret, or to send a lost packet twice more
+    EXTRA_MAX_MS = 6000,        // the other end chooses the round trip
     KEEPALIVE_SECONDS = 5,      // idle time before the first keepalive probe
     NOT_SENT_BYTES = 128 << 10, // unsent bytes that the kernel holds for a bulk connection
 };
@@ -113,10 +115,20 @@ static void set(int fd, int level, int option, int value)
     setsockopt(fd, level, option, &value, sizeof value);
 }
 
+uint64_t address_timeout_ms(int fd, uint64_t near_ms)
+{
+    struct tcp_info info = {0};
+    socklen_t length = sizeof info;
+
+    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length);
+    uint64_t extra_ms = ROUND_TRIPS * (uint64_t)info.tcpi_rtt / 1000;
+    return near_ms + (extra_ms < EXTRA_MAX_MS ? extra_ms : EXTRA_MAX_MS);
+}
+
 void address_tune(int fd, uint64_t silence_ms)
 {
     set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-    set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)silence_ms);
+    set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)address_timeout_ms(fd, silence_ms));
     set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_SECONDS);
     set(fd, IPPROTO_TCP, TCP_KEEPINTVL, 1);

@@ -31,8 +31,12 @@ void address_of_peer(int fd, char text[ADDRESS_TEXT_MAX]);
 // dialled port, and the kernel picks the same port as the source.
 bool address_is_own(int fd);
 
+// Returns a timeout for a connected socket: `near_ms`, plus a few of the round trips that the
+// kernel has measured. Heartbeats cannot tell the distance (paxos/timing.c) before a connection
+// works.
+uint64_t address_timeout_ms(int fd, uint64_t near_ms);
 // Sets the options of every connection: no delay, keepalive, and a timeout for sent bytes that stay
-// unacknowledged for `silence_ms`.
+// unacknowledged for address_timeout_ms of `silence_ms`.
 void address_tune(int fd, uint64_t silence_ms);
 // Gives the socket priority over other traffic in this host's send queue.
 void address_tune_heartbeat(int fd);

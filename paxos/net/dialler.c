@@ -79,8 +79,8 @@ static void on_stalled_check(uv_timer_t *timer)
 {
     struct dialler *dialler = timer->data;
 
-    if (now(dialler) <
-        dialler->since_ms + candidates_patience_ms(&dialler->candidates, &dialler->reached))
+    if (now(dialler) < dialler->since_ms + dialler->extra_ms +
+                           candidates_patience_ms(&dialler->candidates, &dialler->reached))
         return;
     uv_timer_stop(timer);
     dialler->events->stalled(dialler->context);
@@ -98,6 +98,7 @@ static void succeed(struct dialler_socket *socket)
     candidate->misses++;
     candidate->missed_ms = dialler->since_ms = now(dialler);
     dialler->reached = candidate->address;
+    dialler->extra_ms = address_timeout_ms(fd, 0);
     dialler->is_guess = !candidate->is_named;
     address_of_peer(fd, dialler->resolved);
     if (dialler->events->stalled != NULL && !dialler->is_literal)

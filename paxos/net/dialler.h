@@ -36,6 +36,7 @@ struct dialler {
     void *context;
     enum { DIALLER_WAITING, DIALLER_DIALLING, DIALLER_IDLE } state;
     uint64_t since_ms;     // when the attempt began, or connected
+    uint64_t extra_ms;     // what the distance of the connection adds to its timeouts
     uint64_t backoff_ms;   // delay after a failed attempt
     char host[HOST_MAX];   // the host of the last attempt
     bool is_literal;       // that host is an IP address

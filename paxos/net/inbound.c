@@ -342,7 +342,7 @@ void inbound_arrived(struct peers *peers, int fd)
     struct http2 *http2 = http2_accept(&peers->hello, peers->secret, &http2_events, inbound);
     inbound->connection = connection_new(&peers->connections, fd, tls_new(peers->tls, fd, NULL),
                                          http2, &connection_events, inbound);
-    connection_set_deadline(inbound->connection, INTRODUCE_MS);
+    connection_set_deadline(inbound->connection, address_timeout_ms(fd, INTRODUCE_MS));
     inbound->is_pending = true;
     TAILQ_INSERT_TAIL(&peers->pending, inbound, link);
     if (++peers->pending_count > PENDING_INBOUND_MAX) {

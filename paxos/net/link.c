@@ -227,7 +227,7 @@ static void on_connected(void *context, int fd)
                        &connection_events, link);
     if (link->channel == PEER_BULK)
         connection_set_bulk(link->connection);
-    connection_set_deadline(link->connection, INTRODUCE_MS);
+    connection_set_deadline(link->connection, address_timeout_ms(fd, INTRODUCE_MS));
     connection_flush(link->connection);
 }
 

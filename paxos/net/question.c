@@ -164,7 +164,7 @@ static void on_connected(void *context, int fd)
     inquiry->connection =
         connection_new(&peers->connections, fd, tls_new(peers->tls, fd, inquiry->host), http2,
                        &connection_events, inquiry);
-    uv_timer_start(&inquiry->deadline, on_deadline, INTRODUCE_MS, 0);
+    uv_timer_start(&inquiry->deadline, on_deadline, address_timeout_ms(fd, INTRODUCE_MS), 0);
     connection_flush(inquiry->connection);
 }
 
