@@ -94,6 +94,7 @@ struct node_status {
     uint64_t zxid;   // applied here
     paxos_slot decided;
     paxos_slot applied;
+    uint64_t wait_us;  // see struct paxos_status
     bool serving;      // in quorum and caught up
     bool lacks_quorum; // it leads, but does not hear from a majority
     bool starting;     // the node is starting, and little else is known yet

@@ -12,10 +12,20 @@ enum {
     // smaller than this, and LEARN can send the decided ones first.
     WHOLE_BYTES_MAX = PAXOS_WINDOW_BYTES_MAX + PAXOS_VALUE_MAX / 2,
     ROUNDS_KEPT = 5,                 // heartbeat rounds for which a reply still counts
+    ROUNDS_NOTED = 64,               // rounds whose start is remembered; limits the round trip
     READS_MAX = 2 * (PEERS_MAX + 1), // per node: one in the current round, one for the next
 };
 
 _Static_assert(PEERS_MAX <= 32, "a set of peers is a uint32_t");
+
+// The round trip of heartbeats to a peer. Written by timing.c, and `reported_us` by health.c.
+struct trip {
+    uint64_t distance_us; // 0: not measured yet
+    uint64_t spread_us;
+    uint64_t newest_us;   // of the last reply
+    uint64_t slowest_us;  // of the replies that arrived in this round; 0: none
+    uint64_t reported_us; // from its last TRIP; 0: none has arrived over this connection
+};
 
 // What another node has reported, and the leader's replication state for it.
 struct peer {
@@ -23,7 +33,9 @@ struct peer {
     bool voter;
     // From its heartbeat messages, mostly its newest reply, which may belong to an earlier round.
     uint64_t replied_round;
+    uint64_t down_round; // its connection ended in this round, so earlier replies do not count
     bool accepts_leader;
+    struct trip trip;
     struct paxos_health health; // as last reported; see message.h
     struct ballot ballot;       // the ballot that it leads or campaigns in
     struct ballot leader;       // the ballot that it follows
@@ -103,12 +115,12 @@ struct execution {
     uint64_t install_sequence;        // of an INSTALL that is not yet durable; 0: none
 };
 
-// Which leader this node accepts, and when it will campaign. Written by election.c, and by
-// proposer.c when this node campaigns, wins or withdraws.
+// Which leader this node accepts, and when it will campaign. Written by election.c, timing.c and
+// health.c, and by proposer.c when this node campaigns, wins or withdraws.
 struct election {
     uint64_t round;         // heartbeat round; never matches a reply to an earlier run
     uint64_t round_ends_us; // 0: no rounds (a single voter)
-    struct heartbeat_round rounds[ROUNDS_KEPT]; // indexed by round number
+    struct heartbeat_round rounds[ROUNDS_NOTED]; // indexed by round number
     unsigned urgent_rounds;      // short rounds left, after a start, a new epoch or a lost leader
     struct ballot leader_ballot; // highest ballot in which a leader or candidate was seen
     bool accepts_leader;         // this node accepts that leader, which may be itself
@@ -119,6 +131,13 @@ struct election {
     uint64_t round_seen;         // highest ballot round ever seen
     unsigned preempted;          // consecutive failed campaigns, for the backoff
     uint64_t gave_up_us;         // when a campaign was last abandoned; 0: none since it last led
+    uint64_t measured;           // rounds since the start
+    bool asked;                  // its last campaign began with a TRANSFER
+    uint64_t yielded_us;         // when it last led although its links were outdone; 0: never
+    uint64_t yielded_trip_us;    // how long its quorum took then
+    uint64_t leader_spread_us;   // the spread of the leaders lately
+    uint64_t wait_us;            // the longest paxos__wait_us of a voter, as of the last round
+    struct paxos_obstacle obstacle; // as of the last round
 };
 
 // CANDIDATE: the wait for promises and for missing entries. Written by proposer.c.
@@ -143,7 +162,9 @@ struct leadership {
     bool transferring;            // proposals are paused until a follower has caught up
     uint16_t successor;           // the voter that is to take over; 0: the first to catch up
     uint64_t transfer_ends_us;    // when the handover times out
+    uint64_t spaced_us;           // the next proposal waits until then; 0: it need not
     unsigned unhealthy_rounds;    // consecutive rounds in which it did not accept itself
+    enum paxos_outdone outdone;   // as of the last round
     uint64_t confirmed_us;        // start of the newest round that a quorum followed; 0: none
     paxos_slot confirmed_decided; // the decided slot at that time
 };
@@ -306,21 +327,46 @@ void paxos__raise_leader_ballot(struct paxos *paxos, struct ballot ballot);
 void paxos__follow(struct paxos *paxos, struct ballot ballot);
 // Steps down, because `ballot` has overtaken ours or our campaign failed. Increases the backoff.
 void paxos__preempted(struct paxos *paxos, struct ballot ballot);
+// Counts this node, and the voters that have replied in `round` or later and follow no higher
+// ballot.
+size_t paxos__followers(const struct paxos *paxos, uint64_t round);
 uint64_t paxos__election_deadline_us(const struct paxos *paxos);
 
 // ---- health.c -----------------------------------------------------------------------------------
 
 void paxos__on_health(struct paxos *paxos, const struct paxos_message *message);
+void paxos__on_trip(struct paxos *paxos, const struct paxos_message *message);
 // Sends this node's health to its peers. `could_lead`: this node reaches a quorum.
 void paxos__send_health(struct paxos *paxos, bool could_lead);
 // LEADER, CANDIDATE: returns whether the votes, promises or confirmation of a quorum are overdue.
 bool paxos__is_stuck(const struct paxos *paxos);
 // Returns whether a flush or an execution on this node hangs.
 bool paxos__is_hanging(const struct paxos *paxos);
-// Returns whether this node is slow, and a voter that could lead is clearly faster.
-bool paxos__is_outdone(const struct paxos *paxos);
+// Returns in what a voter that could lead is clearly faster than this node, if this node is slow.
+enum paxos_outdone paxos__outdone(const struct paxos *paxos);
+// Records whether this node leads although it is outdone. Call it at the end of each round.
+void paxos__note_outdone(struct paxos *paxos);
 // Returns whether this node should delay its campaign, so that other nodes go first.
 bool paxos__lets_others_go_first(const struct paxos *paxos);
+// Returns whether this node has abandoned a campaign lately.
+bool paxos__gave_up_lately(const struct paxos *paxos);
+// Returns whether `peer` is clearly further from this node than a quorum is.
+bool paxos__is_remote(const struct paxos *paxos, const struct peer *peer);
+
+// ---- timing.c -----------------------------------------------------------------------------------
+
+// Measures a reply to the heartbeat of `round`. Call it before `replied_round` is set.
+void paxos__note_reply(const struct paxos *paxos, struct peer *peer, uint64_t round);
+// Takes the measurements of a round into the estimates. Call it at the end of each round.
+void paxos__update_trips(struct paxos *paxos);
+// Returns what to add to each timeout for a reply of `peer`: 0 if it is near and answers promptly.
+uint64_t paxos__wait_us(const struct paxos *paxos, const struct peer *peer);
+// The same for the reply to a message with `bytes` bytes of values.
+uint64_t paxos__delivery_us(const struct paxos *paxos, const struct peer *peer, size_t bytes);
+// Returns whether the peer has answered one of the last `rounds` rounds, or still has time for it.
+bool paxos__replied_within(const struct paxos *paxos, const struct peer *peer, uint64_t rounds);
+// Returns how long a quorum usually takes to answer this node, or 0 if none answers.
+uint64_t paxos__quorum_trip_us(const struct paxos *paxos, bool with_distance);
 
 // ---- probe.c ------------------------------------------------------------------------------------
 
@@ -346,6 +392,8 @@ void paxos__ask_for_dropped(struct paxos *paxos);
 // ---- proposer.c, replication.c ------------------------------------------------------------------
 
 void paxos__campaign(struct paxos *paxos);
+// Returns how many voters have promised this node's last ballot, including itself.
+size_t paxos__promises(const struct paxos *paxos);
 // Asks the other nodes for their promises. Called when our own promise is durable.
 void paxos__promise_durable(struct paxos *paxos);
 void paxos__on_promise(struct paxos *paxos, const struct paxos_message *message);
@@ -395,6 +443,14 @@ void paxos__reads_tick(struct paxos *paxos);
 
 // Asserts the acceptor's invariants, which hold between any two steps.
 void paxos__check(const struct paxos *paxos);
+
+// Adds `value` to the `count` sorted values.
+static inline void insert_ascending(uint64_t *values, size_t count, uint64_t value)
+{
+    for (; count > 0 && values[count - 1] > value; count--)
+        values[count] = values[count - 1];
+    values[count] = value;
+}
 
 static inline bool ballot_equal(struct ballot a, struct ballot b)
 {

@@ -2,8 +2,8 @@
 // Ballot leader election as in OmniPaxos (Ng, Haridi, Carbone, EuroSys '23). One node that reaches
 // a quorum is enough for progress, and a working leader is not disturbed.
 //
-// In each round a node sends a heartbeat to all others. The voters that reply within the round are
-// its neighbours. A heartbeat says whether its sender accepts a leader. A follower does if its
+// In each round a node sends a heartbeat to all others. The voters that reply in time (timing.c)
+// are its neighbours. A heartbeat says whether its sender accepts a leader. A follower does if its
 // leader replies and is healthy. A leader is healthy, and accepts itself, while a quorum follows it
 // and it makes progress (health.c). If neither a node nor any neighbour accepts a leader, and
 // together they are a quorum, the node campaigns with a higher ballot.
@@ -26,10 +26,10 @@ static void see_ballot(struct paxos *paxos, struct ballot ballot)
         paxos->election.round_seen = ballot.round;
 }
 
-// Whether the peer has replied in this round.
+// Whether the peer has replied in this round, or is no later than usual.
 static bool replied(const struct paxos *paxos, const struct peer *peer)
 {
-    return peer->replied_round == paxos->election.round;
+    return paxos__replied_within(paxos, peer, 1);
 }
 
 // ---- Rounds -------------------------------------------------------------------------------------
@@ -38,8 +38,10 @@ static uint64_t round_length_us(const struct paxos *paxos)
 {
     uint64_t length = paxos->config.heartbeat_us;
 
-    if (paxos->election.urgent_rounds > 0)
-        return URGENT_ROUND_US < length ? URGENT_ROUND_US : length;
+    if (paxos->election.urgent_rounds > 0) {
+        uint64_t urgent_us = URGENT_ROUND_US + paxos__quorum_trip_us(paxos, true);
+        return urgent_us < length ? urgent_us : length;
+    }
     return length - length / 5 + paxos->step.random % (length * 2 / 5 + 1);
 }
 
@@ -68,7 +70,7 @@ static bool reaches_quorum(const struct paxos *paxos)
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        voters += peer->voter && peer->replied_round + 1 >= paxos->election.round;
+        voters += peer->voter && paxos__replied_within(paxos, peer, 2);
     }
     return voters >= paxos->quorum && paxos__is_voter(paxos);
 }
@@ -77,7 +79,7 @@ static void start_round(struct paxos *paxos)
 {
     paxos->election.round++;
     paxos->election.round_ends_us = paxos->step.now_us + round_length_us(paxos);
-    paxos->election.rounds[paxos->election.round % ROUNDS_KEPT] =
+    paxos->election.rounds[paxos->election.round % ROUNDS_NOTED] =
         (struct heartbeat_round){.began_us = paxos->step.now_us, .decided = paxos->decided};
     for (size_t i = 0; i < paxos->peer_count; i++) {
         struct paxos_message *message =
@@ -93,16 +95,18 @@ static bool leads_ballot(const struct paxos *paxos)
     return paxos->role != PAXOS_FOLLOWER && ballot_equal(paxos->own, paxos->election.leader_ballot);
 }
 
-// Counts this node, and the voters that have replied in `round` or later and follow no higher
-// ballot.
-static size_t count_followers(const struct paxos *paxos, uint64_t round)
+static bool follows_no_higher_ballot(const struct paxos *paxos, const struct peer *peer)
+{
+    return peer->voter && !ballot_less(paxos->own, peer->leader);
+}
+
+size_t paxos__followers(const struct paxos *paxos, uint64_t round)
 {
     size_t followers = 1;
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        followers +=
-            peer->voter && peer->replied_round >= round && !ballot_less(paxos->own, peer->leader);
+        followers += follows_no_higher_ballot(paxos, peer) && peer->replied_round >= round;
     }
     return followers;
 }
@@ -113,12 +117,13 @@ static void confirm(struct paxos *paxos)
 {
     uint64_t round = paxos->election.round;
 
-    while (round + ROUNDS_KEPT > paxos->election.round &&
-           count_followers(paxos, round) < paxos->quorum)
+    while (round + ROUNDS_NOTED > paxos->election.round &&
+           paxos__followers(paxos, round) < paxos->quorum)
         round--;
-    const struct heartbeat_round *newest = &paxos->election.rounds[round % ROUNDS_KEPT];
-    if (round + ROUNDS_KEPT == paxos->election.round || paxos->role != PAXOS_LEADER ||
-        paxos->leadership.start_slot == 0 || newest->decided < paxos->leadership.start_slot)
+    const struct heartbeat_round *newest = &paxos->election.rounds[round % ROUNDS_NOTED];
+    if (round + ROUNDS_NOTED == paxos->election.round || paxos->role != PAXOS_LEADER ||
+        paxos->leadership.start_slot == 0 || newest->decided < paxos->leadership.start_slot ||
+        newest->began_us < paxos->leadership.confirmed_us)
         return;
     ASSERT(newest->began_us >= paxos->leadership.since_us);
     paxos->leadership.confirmed_us = newest->began_us;
@@ -127,23 +132,26 @@ static void confirm(struct paxos *paxos)
 
 static bool is_fit_to_lead(const struct paxos *paxos)
 {
-    return !paxos__is_stuck(paxos) && !paxos__is_outdone(paxos);
+    return !paxos__is_stuck(paxos) && paxos__outdone(paxos) == PAXOS_NOT_OUTDONE;
 }
 
 // A follower's reply counts for ROUNDS_KEPT rounds, because replies may be late if large values
-// saturate a link.
+// saturate a link. A campaign that begins an epoch has no replies yet, so it gets time for them.
 static bool leader_is_healthy(struct paxos *paxos)
 {
-    size_t followers = count_followers(paxos, paxos->election.round + 1 - ROUNDS_KEPT);
+    bool is_young = paxos->step.now_us < paxos->candidacy.awaited_us + 2 * paxos->election.wait_us;
+    size_t followers = 1;
     bool better = false;
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
+        followers += follows_no_higher_ballot(paxos, peer) &&
+                     paxos__replied_within(paxos, peer, ROUNDS_KEPT);
         better = better || (peer->voter && replied(paxos, peer) && peer->accepts_leader &&
                             ballot_less(paxos->own, peer->leader));
     }
     confirm(paxos);
-    return is_fit_to_lead(paxos) && (followers >= paxos->quorum || better);
+    return is_fit_to_lead(paxos) && (followers >= paxos->quorum || better || is_young);
 }
 
 static bool follower_accepts_leader(const struct paxos *paxos, bool heard)
@@ -161,21 +169,42 @@ static bool follower_accepts_leader(const struct paxos *paxos, bool heard)
     return false;
 }
 
-// Whether this node may campaign: it is a voter, its flushes and executions do not hang, no
-// neighbour accepts a leader, and with its neighbours it is a quorum.
-static bool may_take_over(const struct paxos *paxos)
+// Returns what speaks against a campaign: the neighbours are no quorum, or one accepts a leader.
+static struct paxos_obstacle survey_neighbours(const struct paxos *paxos)
 {
-    size_t voters = 1;
+    struct paxos_obstacle obstacle = {.count = paxos__is_voter(paxos)};
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (!peer->voter || !replied(paxos, peer))
             continue;
-        if (peer->accepts_leader)
-            return false;
-        voters++;
+        obstacle.count++;
+        if (peer->accepts_leader) {
+            obstacle.kind = PAXOS_OTHER_LEADER;
+            obstacle.node = peer->leader.node != paxos->config.node ? peer->leader.node : 0;
+        }
     }
-    return voters >= paxos->quorum && !paxos__is_hanging(paxos) && paxos__is_voter(paxos);
+    if (obstacle.count < paxos->quorum)
+        obstacle.kind = PAXOS_FEW_REPLIES;
+    return obstacle;
+}
+
+static bool may_take_over(const struct paxos *paxos)
+{
+    return survey_neighbours(paxos).kind == PAXOS_NO_OBSTACLE && !paxos__is_hanging(paxos) &&
+           paxos__is_voter(paxos);
+}
+
+// While campaigns fail in turn, this node's own tells more than that of a neighbour.
+static struct paxos_obstacle find_obstacle(const struct paxos *paxos)
+{
+    struct paxos_obstacle obstacle = survey_neighbours(paxos);
+    size_t promises = paxos__promises(paxos);
+
+    if (obstacle.kind != PAXOS_FEW_REPLIES && promises < paxos->quorum &&
+        (paxos->role == PAXOS_CANDIDATE || paxos__gave_up_lately(paxos)))
+        return (struct paxos_obstacle){.kind = PAXOS_FEW_PROMISES, .count = (uint16_t)promises};
+    return obstacle;
 }
 
 // Counts the neighbours with a better claim, so that the best one campaigns first.
@@ -267,6 +296,8 @@ static void answer_higher_promises(struct paxos *paxos)
 
 static void end_round(struct paxos *paxos)
 {
+    paxos__update_trips(paxos);
+    paxos__note_outdone(paxos);
     answer_higher_promises(paxos);
     abandon_failed_campaign(paxos);
     bool urgent = paxos->election.urgent_rounds > 0;
@@ -282,7 +313,8 @@ static void end_round(struct paxos *paxos)
     bool content =
         leads_ballot(paxos) ? leader_is_healthy(paxos) : follower_accepts_leader(paxos, heard);
     paxos->election.misses = content ? 0 : paxos->election.misses + 1;
-    bool certain = urgent || paxos->election.leader_unhealthy || !is_fit_to_lead(paxos);
+    bool certain = urgent || paxos->election.leader_unhealthy ||
+                   (leads_ballot(paxos) && !is_fit_to_lead(paxos));
     paxos->election.accepts_leader = content || (paxos->election.accepts_leader && !certain &&
                                                  paxos->election.misses < MISSES_MAX);
     if (!paxos->election.accepts_leader)
@@ -298,6 +330,7 @@ static void end_round(struct paxos *paxos)
     } else {
         paxos->election.campaign_us = 0;
     }
+    paxos->election.obstacle = find_obstacle(paxos);
     start_round(paxos);
 }
 
@@ -413,9 +446,9 @@ void paxos__on_heartbeat(struct paxos *paxos, const struct paxos_message *messag
 // decided here when the heartbeat was sent.
 static bool leader_lacks_decided(const struct paxos *paxos, const struct paxos_message *reply)
 {
-    const struct heartbeat_round *asked = &paxos->election.rounds[reply->round % ROUNDS_KEPT];
+    const struct heartbeat_round *asked = &paxos->election.rounds[reply->round % ROUNDS_NOTED];
 
-    return reply->round + ROUNDS_KEPT > paxos->election.round &&
+    return reply->round + ROUNDS_NOTED > paxos->election.round &&
            ballot_equal(reply->ballot, reply->log_ballot) &&
            !ballot_less(reply->ballot, paxos->acceptor.promised) && reply->last < asked->decided;
 }
@@ -426,8 +459,10 @@ void paxos__on_heartbeat_reply(struct paxos *paxos, const struct paxos_message *
 
     see_ballot(paxos, message->promised);
     see_ballot(paxos, message->leader);
-    if (message->round > paxos->election.round || message->round <= peer->replied_round)
+    if (message->round > paxos->election.round || message->round <= peer->replied_round ||
+        message->round <= peer->down_round)
         return;
+    paxos__note_reply(paxos, peer, message->round);
     peer->replied_round = message->round;
     peer->accepts_leader = message->accepts_leader;
     peer->ballot = message->ballot;
@@ -442,7 +477,11 @@ void paxos__on_heartbeat_reply(struct paxos *paxos, const struct paxos_message *
 
 void paxos__on_peer_down(struct paxos *paxos, uint16_t node)
 {
-    paxos__peer(paxos, node)->replied_round = 0; // it no longer counts as a follower
+    struct peer *peer = paxos__peer(paxos, node);
+
+    peer->replied_round = 0; // it no longer counts as a follower
+    peer->down_round = paxos->election.round;
+    peer->trip.reported_us = 0; // it may come back with another release
     if (paxos->election.round_ends_us == 0 || leads_ballot(paxos) ||
         node != paxos->election.leader_ballot.node)
         return;
@@ -463,6 +502,8 @@ void paxos__raise_leader_ballot(struct paxos *paxos, struct ballot ballot)
 
 void paxos__follow(struct paxos *paxos, struct ballot ballot)
 {
+    if (ballot_less(paxos->election.leader_ballot, ballot))
+        paxos->election.urgent_rounds = 0; // the replies so far are from before this campaign
     paxos__raise_leader_ballot(paxos, ballot);
     if (!ballot_equal(ballot, paxos->election.leader_ballot) || paxos->election.leader_unhealthy)
         return;

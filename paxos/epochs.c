@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "paxos/core.h"
 
-enum { CATCHUP_TIMEOUT_FACTOR = 10 }; // times config.retransmit_us
+enum { CATCHUP_TIMEOUT_FACTOR = 10 }; // times reply_us
 
 bool paxos__is_sealed(const struct paxos *paxos)
 {
@@ -37,30 +37,32 @@ static void add_spares(struct paxos *paxos)
         add_peer(paxos, paxos->config.spares.node[i], false);
 }
 
-static void make_peers(struct paxos *paxos)
-{
-    paxos->peer_count = 0;
-    for (size_t i = 0; i < paxos->members.count; i++)
-        add_peer(paxos, paxos->members.node[i], true);
-    add_spares(paxos);
-}
-
-// Voters keep their indexes, because replies are counted by index. Every remaining peer keeps its
-// state.
-void paxos__set_spares(struct paxos *paxos, const struct paxos_spares *spares)
+// Sets the peers. Those that remain keep their round trips, or with `whole` their whole state.
+static void make_peers(struct paxos *paxos, bool whole)
 {
     struct peer before[PEERS_MAX];
     size_t count = paxos->peer_count;
 
     for (size_t i = 0; i < count; i++)
         before[i] = paxos->peers[i];
-    paxos->config.spares = *spares;
-    make_peers(paxos);
+    paxos->peer_count = 0;
+    for (size_t i = 0; i < paxos->members.count; i++)
+        add_peer(paxos, paxos->members.node[i], true);
+    add_spares(paxos);
     for (size_t i = 0; i < count; i++) {
         struct peer *peer = paxos__peer(paxos, before[i].node);
-        if (peer != NULL)
+        if (peer != NULL && whole)
             *peer = before[i];
+        else if (peer != NULL)
+            peer->trip = before[i].trip;
     }
+}
+
+// Voters keep their indexes, because replies are counted by index.
+void paxos__set_spares(struct paxos *paxos, const struct paxos_spares *spares)
+{
+    paxos->config.spares = *spares;
+    make_peers(paxos, true);
     paxos__forget_reads(paxos);
     paxos__election_peers(paxos);
 }
@@ -88,7 +90,7 @@ void paxos__begin_epoch(struct paxos *paxos, const struct paxos_members *members
     paxos->next = (struct paxos_members){0};
     paxos->quorum = members->count / 2 + 1u;
     paxos->acceptor.log_ballot = paxos->durable.log_ballot = (struct ballot){0};
-    make_peers(paxos);
+    make_peers(paxos, false);
 }
 
 // Outstanding journal writes carry a log_ballot of the old epoch, which must not count in the new
@@ -148,6 +150,12 @@ void paxos__change(struct paxos *paxos, const struct paxos_change *change)
 
 // ---- Catch-up between epochs --------------------------------------------------------------------
 
+// Returns after how long a request for entries, or its reply, may be lost.
+static uint64_t reply_us(const struct paxos *paxos)
+{
+    return paxos->config.retransmit_us + paxos->election.wait_us;
+}
+
 // All nodes would send the same entries, so another node is asked only if the current one has sent
 // none for a long time.
 static bool may_ask(const struct paxos *paxos, uint16_t node)
@@ -158,13 +166,12 @@ static bool may_ask(const struct paxos *paxos, uint16_t node)
         return paxos->step.now_us >= epoch_catchup->asked_us + paxos->config.retransmit_us;
     return epoch_catchup->by == 0 ||
            paxos->step.now_us >=
-               epoch_catchup->received_us + CATCHUP_TIMEOUT_FACTOR * paxos->config.retransmit_us;
+               epoch_catchup->received_us + CATCHUP_TIMEOUT_FACTOR * reply_us(paxos);
 }
 
 static void restart_catchup_timeout(struct paxos *paxos)
 {
-    paxos->epoch_catchup.until_us =
-        paxos->step.now_us + CATCHUP_TIMEOUT_FACTOR * paxos->config.retransmit_us;
+    paxos->epoch_catchup.until_us = paxos->step.now_us + CATCHUP_TIMEOUT_FACTOR * reply_us(paxos);
 }
 
 // Steps down and asks `node` for the missing entries, because this epoch is already over. If none
@@ -233,11 +240,11 @@ static void send_missing(struct paxos *paxos, const struct paxos_message *messag
         catchup_send->after == message->decided && paxos->step.now_us < catchup_send->until_us)
         return;
     size_t bytes = paxos__send_missing(paxos, message->from, message->decided);
-    *catchup_send = (struct catchup_send){
-        .node = message->from,
-        .boot = message->boot,
-        .after = message->decided,
-        .until_us = paxos->step.now_us + paxos->config.retransmit_us + bytes / PAXOS_BYTES_PER_US};
+    *catchup_send = (struct catchup_send){.node = message->from,
+                                          .boot = message->boot,
+                                          .after = message->decided,
+                                          .until_us = paxos->step.now_us + reply_us(paxos) +
+                                                      bytes / PAXOS_BYTES_PER_US};
 }
 
 void paxos__on_other_epoch(struct paxos *paxos, const struct paxos_message *message)

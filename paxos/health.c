@@ -3,16 +3,21 @@
 // large packet, so they prove nothing about these.
 //
 // Health is relative. If all nodes are slow, an election does not help. A slow node yields only to
-// a clearly faster node that could lead.
+// a clearly faster node that could lead. That also holds for its links: the other nodes wait longer
+// for a leader whose replies are late (timing.c), so it must yield by itself.
 #include "paxos/core.h"
 
 #define USUAL_MAX_US 3600000000u // cap on the flush time that a peer reports
 
 enum {
-    TIMEOUT_HEARTBEATS = 10,  // base timeout for any wait, on top of its usual duration
-    SLOWER_FACTOR = 4,        // the factor of slowness that justifies an election
-    GAVE_UP_HEARTBEATS = 100, // how long other nodes go first after an abandoned campaign
-    FLUSHES = 2,              // flushes that a vote may take: one may already be running
+    TIMEOUT_HEARTBEATS = 10,   // base timeout for any wait, on top of its usual duration
+    SLOWER_FACTOR = 4,         // the factor of slowness that justifies an election
+    GAVE_UP_HEARTBEATS = 100,  // how long other nodes go first after an abandoned campaign
+    YIELDED_HEARTBEATS = 6000, // how long a node that has yielded reports its round trip of then
+    BUSIER_FACTOR = 32,        // see spread_factor
+    MEASURED_ROUNDS = 50,      // before that, a node has seen too few late replies to compare well
+    ROUND_TRIPS = 2,           // that a candidate needs: for the promises, and for missing entries
+    FLUSHES = 2,               // flushes that a vote may take: one may already be running
     PROGRESS_HEARTBEATS =
         100, // time allowed without progress: a checkpoint counts only when complete
 };
@@ -29,7 +34,7 @@ static uint64_t timeout_us(const struct paxos *paxos)
 
 static bool heard_lately(const struct paxos *paxos, const struct peer *peer)
 {
-    return peer->replied_round + ROUNDS_KEPT > paxos->election.round;
+    return paxos__replied_within(paxos, peer, ROUNDS_KEPT);
 }
 
 // ---- Health reports -----------------------------------------------------------------------------
@@ -43,6 +48,11 @@ void paxos__on_health(struct paxos *paxos, const struct paxos_message *message)
         health->flush.usual_us = USUAL_MAX_US;
 }
 
+void paxos__on_trip(struct paxos *paxos, const struct paxos_message *message)
+{
+    paxos__peer(paxos, message->from)->trip.reported_us = message->trip_us;
+}
+
 uint64_t paxos_flush_us(const struct paxos *paxos, uint16_t node)
 {
     for (size_t i = 0; i < paxos->peer_count; i++) {
@@ -52,25 +62,41 @@ uint64_t paxos_flush_us(const struct paxos *paxos, uint16_t node)
     return 0;
 }
 
-static bool gave_up_lately(const struct paxos *paxos)
+bool paxos__gave_up_lately(const struct paxos *paxos)
 {
     return paxos->election.gave_up_us != 0 &&
            paxos->step.now_us <
                paxos->election.gave_up_us + GAVE_UP_HEARTBEATS * paxos->config.heartbeat_us;
 }
 
+// The load that slowed a leader's replies may move on with the leadership. So a node that has
+// yielded does not seem better for it, and leadership does not swing back.
+static uint64_t trip_to_report_us(const struct paxos *paxos)
+{
+    const struct election *election = &paxos->election;
+    bool yielded =
+        paxos->step.now_us < election->yielded_us + YIELDED_HEARTBEATS * paxos->config.heartbeat_us;
+
+    return 1 + larger(paxos__quorum_trip_us(paxos, true), yielded ? election->yielded_trip_us : 0);
+}
+
 // A node that could not lead says so, so that no leader yields to it.
 void paxos__send_health(struct paxos *paxos, bool could_lead)
 {
     struct paxos_health health = paxos->health;
+    uint64_t trip_us =
+        paxos->election.measured < MEASURED_ROUNDS ? UINT64_MAX : trip_to_report_us(paxos);
 
-    if (!could_lead || gave_up_lately(paxos))
+    if (!could_lead || paxos__gave_up_lately(paxos))
         health.flush.waiting_us = UINT64_MAX;
     for (size_t i = 0; i < paxos->peer_count; i++) {
         struct paxos_message *message =
             paxos__message(paxos, paxos->peers[i].node, MESSAGE_HEALTH, (struct ballot){0});
         if (message != NULL)
             message->health = health;
+        message = paxos__message(paxos, paxos->peers[i].node, MESSAGE_TRIP, (struct ballot){0});
+        if (message != NULL)
+            message->trip_us = trip_us;
     }
 }
 
@@ -85,12 +111,8 @@ static uint64_t quorum_usual_us(const struct paxos *paxos)
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        if (!peer->voter || !heard_lately(paxos, peer))
-            continue;
-        size_t at = count++;
-        for (; at > 0 && usual_us[at - 1] > peer->health.flush.usual_us; at--)
-            usual_us[at] = usual_us[at - 1];
-        usual_us[at] = peer->health.flush.usual_us;
+        if (peer->voter && heard_lately(paxos, peer))
+            insert_ascending(usual_us, count++, peer->health.flush.usual_us);
     }
     return count < paxos->quorum ? 0 : usual_us[paxos->quorum - 1];
 }
@@ -133,7 +155,8 @@ static uint64_t awaited_since_us(const struct paxos *paxos)
 bool paxos__is_stuck(const struct paxos *paxos)
 {
     uint64_t since_us = awaited_since_us(paxos);
-    uint64_t limit_us = timeout_us(paxos) + FLUSHES * quorum_usual_us(paxos) + sending_us(paxos);
+    uint64_t limit_us = timeout_us(paxos) + FLUSHES * quorum_usual_us(paxos) + sending_us(paxos) +
+                        ROUND_TRIPS * paxos->election.wait_us;
 
     return since_us < paxos->step.now_us && paxos->step.now_us - since_us > limit_us;
 }
@@ -158,6 +181,52 @@ static bool is_clearly_better(const struct paxos *paxos, const struct paxos_dela
            length_us(theirs) < length_us(own) / SLOWER_FACTOR;
 }
 
+// Returns what `time_us` must shrink to for an election to pay, or 0 if it is short enough.
+static uint64_t clearly_below_us(const struct paxos *paxos, uint64_t time_us, uint64_t factor)
+{
+    return time_us > paxos->config.heartbeat_us ? time_us / factor : 0;
+}
+
+bool paxos__is_remote(const struct paxos *paxos, const struct peer *peer)
+{
+    uint64_t trip_us = paxos__quorum_trip_us(paxos, true);
+
+    return trip_us != 0 && trip_us < clearly_below_us(paxos, peer->trip.distance_us, SLOWER_FACTOR);
+}
+
+// Returns by what factor a voter's spread must be smaller than this leader's, or 0 if the spread is
+// no reason to yield. It is one only while a quorum is late, because it may be from a trouble that
+// is over. Replies that are late by one round may have waited for this node's processor. A
+// successor would get the same load, so it must have plenty of time.
+static uint64_t spread_factor(const struct paxos *paxos, uint64_t distance_us)
+{
+    uint64_t due = paxos->election.round - distance_us / paxos->config.heartbeat_us;
+
+    if (paxos->leadership.outdone == PAXOS_BY_LINKS ||
+        paxos__followers(paxos, due - 1) < paxos->quorum)
+        return SLOWER_FACTOR;
+    return paxos__followers(paxos, due) < paxos->quorum ? BUSIER_FACTOR : 0;
+}
+
+// Returns the round trip below which a voter outdoes this node: it is much nearer to a quorum, or
+// its replies are much steadier. A leader that was asked to lead does not yield for its distance,
+// because the operator knows it. A candidate finishes its campaign.
+static uint64_t to_beat_us(const struct paxos *paxos)
+{
+    bool leads = paxos->role == PAXOS_LEADER;
+    uint64_t trip_us = paxos__quorum_trip_us(paxos, true);
+    uint64_t distance_us = trip_us - paxos__quorum_trip_us(paxos, false);
+    uint64_t spread_us = (leads ? trip_us : trip_to_report_us(paxos)) - distance_us;
+    uint64_t factor = leads ? spread_factor(paxos, distance_us) : SLOWER_FACTOR;
+    uint64_t steadier_us = factor != 0 ? clearly_below_us(paxos, spread_us, factor) : 0;
+
+    if (paxos->role == PAXOS_CANDIDATE)
+        return 0;
+    if (steadier_us != 0)
+        return distance_us + steadier_us;
+    return leads && paxos->election.asked ? 0 : clearly_below_us(paxos, distance_us, SLOWER_FACTOR);
+}
+
 // A node that has just returned has no load yet, so its disk seems fast. But it must catch up
 // before it can lead.
 static bool lacks_much(const struct paxos *paxos, const struct peer *peer)
@@ -169,23 +238,37 @@ static bool lacks_much(const struct paxos *paxos, const struct peer *peer)
             paxos_log_bytes(log, peer->seen_last, log->last) > 2 * PAXOS_WINDOW_BYTES_MAX);
 }
 
-bool paxos__is_outdone(const struct paxos *paxos)
+enum paxos_outdone paxos__outdone(const struct paxos *paxos)
 {
     const struct paxos_health *own = &paxos->health;
+    uint64_t trip_us = to_beat_us(paxos);
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         const struct paxos_health *theirs = &peer->health;
-        if (peer->voter && heard_lately(paxos, peer) && !lacks_much(paxos, peer) &&
-            theirs->flush.waiting_us != UINT64_MAX &&
-            (is_clearly_better(paxos, &theirs->flush, &own->flush) ||
-             is_clearly_better(paxos, &theirs->execute, &own->execute)))
-            return true;
+        if (!peer->voter || !heard_lately(paxos, peer) || lacks_much(paxos, peer) ||
+            theirs->flush.waiting_us == UINT64_MAX)
+            continue;
+        if (is_clearly_better(paxos, &theirs->flush, &own->flush) ||
+            is_clearly_better(paxos, &theirs->execute, &own->execute))
+            return PAXOS_BY_STORAGE;
+        if (peer->trip.reported_us != 0 && peer->trip.reported_us < trip_us)
+            return PAXOS_BY_LINKS;
     }
-    return false;
+    return PAXOS_NOT_OUTDONE;
+}
+
+void paxos__note_outdone(struct paxos *paxos)
+{
+    paxos->leadership.outdone =
+        paxos->role == PAXOS_LEADER ? paxos__outdone(paxos) : PAXOS_NOT_OUTDONE;
+    if (paxos->leadership.outdone != PAXOS_BY_LINKS)
+        return;
+    paxos->election.yielded_us = paxos->step.now_us;
+    paxos->election.yielded_trip_us = paxos__quorum_trip_us(paxos, true);
 }
 
 bool paxos__lets_others_go_first(const struct paxos *paxos)
 {
-    return gave_up_lately(paxos) || paxos__is_outdone(paxos);
+    return paxos__gave_up_lately(paxos) || paxos__outdone(paxos) != PAXOS_NOT_OUTDONE;
 }

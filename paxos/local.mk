@@ -14,4 +14,5 @@ paxos_libpaxos_a_SOURCES = \
 	paxos/reads.c \
 	paxos/recovery.c \
 	paxos/replication.c \
+	paxos/timing.c \
 	paxos/types.c paxos/types.h

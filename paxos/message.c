@@ -98,6 +98,8 @@ static void put_fields(struct buffer *into, const struct paxos_message *message,
         put_delay(into, &message->health.flush);
         put_delay(into, &message->health.execute);
     }
+    if (fields & F_TRIP)
+        buffer_u64(into, message->trip_us);
 }
 
 void paxos_message_encode(struct buffer *into, const struct paxos_message *message,
@@ -244,6 +246,8 @@ static void get_fields(struct reader *reader, struct paxos_message *message, uin
         message->health.flush = get_delay(reader);
         message->health.execute = get_delay(reader);
     }
+    if (fields & F_TRIP)
+        message->trip_us = reader_u64(reader);
 }
 
 static bool checksum_matches(const uint8_t *data, size_t length)

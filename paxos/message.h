@@ -35,7 +35,8 @@
     M(READ_CHECK, read_check, F_BALLOT | F_ROUND)                                                  \
     M(READ_ACK, read_ack, F_BALLOT | F_ROUND | F_PROMISED)                                         \
     M(TRANSFER, transfer, F_BALLOT | F_LAST)                                                       \
-    M(HEALTH, health, F_HEALTH)
+    M(HEALTH, health, F_HEALTH)                                                                    \
+    M(TRIP, trip, F_TRIP)
 
 enum paxos_message_type {
     MESSAGE_NONE,
@@ -58,6 +59,7 @@ enum paxos_message_field {
     F_ACCEPTS_LEADER = 1 << 9,
     F_HEALTH = 1 << 10,
     F_ENTRIES = 1 << 11,
+    F_TRIP = 1 << 12,
 };
 
 enum { MESSAGE_ENTRIES_MAX = PAXOS_WINDOW };
@@ -84,6 +86,9 @@ struct paxos_message {
     // The sender's health. flush.waiting_us is UINT64_MAX if the sender is unable to lead now, or
     // has recently given up a campaign.
     struct paxos_health health;
+    // How long a quorum would take to answer the sender as a leader; never 0. Releases up to 0.5.0
+    // send no TRIP, and drop it like a damaged message.
+    uint64_t trip_us;
     uint32_t entry_count;        // entries slot + 1 .. slot + entry_count
     const struct entry *entries; // incoming only; NULL when entry_count is 0
 };

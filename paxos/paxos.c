@@ -21,7 +21,7 @@ struct paxos *paxos_new(const struct paxos_config *config)
     if (config->retain == 0 || config->retain > LOG_RETAINED_MAX)
         paxos->config.retain = LOG_RETAINED_MAX;
     paxos->reads.number = config->boot << 32; // never matches an answer to an earlier run
-    paxos->election.round = (config->boot << 32) + ROUNDS_KEPT;
+    paxos->election.round = (config->boot << 32) + ROUNDS_NOTED;
     paxos__begin_epoch(paxos, &config->initial_members);
     paxos_log_init(&paxos->log, 0, (struct hash128){0});
     return paxos;
@@ -266,6 +266,7 @@ static void on_message(struct paxos *paxos, const struct paxos_message *message)
         [MESSAGE_READ_ACK] = paxos__on_read_ack,
         [MESSAGE_TRANSFER] = paxos__on_transfer,
         [MESSAGE_HEALTH] = paxos__on_health,
+        [MESSAGE_TRIP] = paxos__on_trip,
     };
 
     if (message->to != paxos->config.node || message->type >= MESSAGE_TYPE_COUNT ||
@@ -495,6 +496,9 @@ void paxos_status(const struct paxos *paxos, struct paxos_status *status)
         .serving = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot != 0 &&
                    paxos->execution.done >= paxos->leadership.start_slot,
         .began_log = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot == 1,
+        .wait_us = paxos->election.wait_us,
+        .outdone = paxos->role == PAXOS_LEADER ? paxos->leadership.outdone : PAXOS_NOT_OUTDONE,
+        .obstacle = paxos->election.obstacle,
     };
     if (is_sole_leader(paxos)) {
         status->confirmed_us = paxos->step.now_us;

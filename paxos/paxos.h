@@ -227,6 +227,21 @@ bool paxos_is_early(const struct paxos *paxos, const struct paxos_message *learn
 // the next step.
 const struct entry *paxos_entry(const struct paxos *paxos, paxos_slot slot);
 
+// In what another voter is clearly faster.
+enum paxos_outdone { PAXOS_NOT_OUTDONE, PAXOS_BY_STORAGE, PAXOS_BY_LINKS };
+
+// What keeps a node from a leader, if it has none.
+struct paxos_obstacle {
+    enum {
+        PAXOS_NO_OBSTACLE,
+        PAXOS_FEW_REPLIES,  // only `count` voters answer its heartbeats in time, itself included
+        PAXOS_FEW_PROMISES, // only `count` voters have promised its last ballot, itself included
+        PAXOS_OTHER_LEADER, // a voter supports `node`; 0: this node, or unknown
+    } kind;
+    uint16_t count;
+    uint16_t node;
+};
+
 struct paxos_status {
     enum paxos_role role;
     uint16_t leader; // 0: none is known, or this node does not accept it
@@ -241,6 +256,10 @@ struct paxos_status {
     paxos_slot confirmed_decided;
     bool serving;   // it leads and its first entry is executed: commands and reads are served
     bool began_log; // it leads, and its first entry is the first one of the cluster
+    // What to add to a timeout for each round trip to a voter. 0: all are near and answer promptly.
+    uint64_t wait_us;
+    enum paxos_outdone outdone; // leader: why it yields
+    struct paxos_obstacle obstacle;
 };
 void paxos_status(const struct paxos *paxos, struct paxos_status *status);
 

@@ -12,7 +12,7 @@ enum { PROBE_HEARTBEATS = 5 }; // heartbeats between probes
 static bool must_reply(const struct paxos *paxos, const struct peer *peer)
 {
     return peer->voter && peer->match == paxos->log.last &&
-           peer->replied_round + ROUNDS_KEPT > paxos->election.round;
+           paxos__replied_within(paxos, peer, ROUNDS_KEPT);
 }
 
 static size_t ask(struct paxos *paxos)

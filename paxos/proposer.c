@@ -45,7 +45,8 @@ void paxos__campaign(struct paxos *paxos)
     paxos->election.round_seen = round;
     paxos->candidacy.awaited_us = paxos->step.now_us;
     paxos->election.accepts_leader = true;
-    paxos->election.leader_unhealthy = false;
+    paxos->election.leader_unhealthy = paxos->election.asked = false;
+    paxos->leadership.outdone = PAXOS_NOT_OUTDONE;
     for (size_t i = 0; i < paxos->peer_count; i++)
         paxos->peers[i].promised = paxos->peers[i].synced = false;
     paxos__record(paxos, RECORD_PROMISE)->ballot = ballot;
@@ -184,6 +185,13 @@ static size_t count_promises(const struct paxos *paxos, paxos_slot *decided)
             *decided = peer->decided;
     }
     return count;
+}
+
+size_t paxos__promises(const struct paxos *paxos)
+{
+    paxos_slot decided;
+
+    return count_promises(paxos, &decided);
 }
 
 // The entries of the node with the best claim cannot be fetched, or not in time. Asks that node to
@@ -341,6 +349,7 @@ void paxos__on_transfer(struct paxos *paxos, const struct paxos_message *message
         return;
     paxos->election.campaign_us = 0;
     paxos__campaign(paxos);
+    paxos->election.asked = true;
 }
 
 void paxos__on_nack(struct paxos *paxos, const struct paxos_message *message)
@@ -392,7 +401,8 @@ void paxos__proposer_tick(struct paxos *paxos)
     // duplicates. The node that has the entries can lead without any transfer.
     if (paxos->candidacy.fetching_from != 0 &&
         paxos->step.now_us >
-            paxos->candidacy.fetching_since_us + FETCH_HEARTBEATS * paxos->config.heartbeat_us) {
+            paxos->candidacy.fetching_since_us +
+                FETCH_HEARTBEATS * (paxos->config.heartbeat_us + paxos->election.wait_us)) {
         forfeit(paxos);
         return;
     }

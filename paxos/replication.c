@@ -11,6 +11,8 @@ enum {
     FLUSHES = 2,                // flushes that a vote may take: one may already be running
     FLUSHES_MAX_US = 10000000,
     WALL_AHEAD_MAX_MS = 60000,
+    WINDOW_ROUND_TRIPS = 8, // see space_proposals
+    GAP_MIN_US = 200,       // no disk allows more batches than that anyway
 };
 
 // ---- Proposing ----------------------------------------------------------------------------------
@@ -61,12 +63,28 @@ size_t paxos_room(const struct paxos *paxos)
 {
     if (paxos->role != PAXOS_LEADER || paxos->leadership.start_slot == 0 ||
         paxos->leadership.transferring || paxos__is_sealed(paxos) ||
+        paxos->leadership.spaced_us != 0 ||
         paxos->log.last - paxos->log.applied >= paxos->config.window || !paxos__may_persist(paxos))
         return 0;
     if (paxos->log.open_bytes >= PAXOS_WINDOW_BYTES_MAX)
         return 0;
     size_t left = PAXOS_WINDOW_BYTES_MAX - paxos->log.open_bytes;
     return left < PAXOS_VALUE_MAX ? left : PAXOS_VALUE_MAX;
+}
+
+// A follower catches up by one window in a round trip or two, and joins only if the entries that it
+// lacks are still in memory. A leader with a near quorum could outrun a far follower for ever. So
+// it proposes fewer batches meanwhile, which become larger.
+static void space_proposals(struct paxos *paxos)
+{
+    for (size_t i = 0; i < paxos->peer_count; i++) {
+        const struct peer *peer = &paxos->peers[i];
+        uint64_t gap_us = WINDOW_ROUND_TRIPS * peer->trip.distance_us / PAXOS_WINDOW;
+        if ((!peer->synced || peer->next <= paxos->log.last) && gap_us >= GAP_MIN_US &&
+            paxos__replied_within(paxos, peer, ROUNDS_KEPT) &&
+            paxos->leadership.spaced_us < paxos->step.now_us + gap_us)
+            paxos->leadership.spaced_us = paxos->step.now_us + gap_us;
+    }
 }
 
 void paxos__propose(struct paxos *paxos, struct blob *value)
@@ -80,6 +98,7 @@ void paxos__propose(struct paxos *paxos, struct blob *value)
     paxos__append_own(paxos, ENTRY_BATCH, value);
     paxos->step.output->proposed = paxos->log.last;
     paxos__send_to_synced(paxos);
+    space_proposals(paxos);
 }
 
 // Sends the newest entry to every follower that has been sent all earlier ones.
@@ -154,7 +173,8 @@ static uint64_t flushes_us(const struct peer *peer)
 static void await(const struct paxos *paxos, struct peer *peer, uint64_t heartbeats, size_t bytes)
 {
     peer->heard_us = paxos->step.now_us;
-    peer->timeout_us = heartbeats * paxos->config.retransmit_us + bytes / PAXOS_BYTES_PER_US;
+    peer->timeout_us =
+        heartbeats * paxos->config.retransmit_us + paxos__delivery_us(paxos, peer, bytes);
     peer->flushes_us = flushes_us(peer);
 }
 
@@ -259,7 +279,7 @@ static void await_entries(const struct paxos *paxos, struct peer *peer)
 static void await_more(const struct paxos *paxos, struct peer *peer, size_t bytes)
 {
     uint64_t most_us = ENTRIES_TIMEOUT_FACTOR * paxos->config.retransmit_us +
-                       PAXOS_WINDOW_BYTES_MAX / PAXOS_BYTES_PER_US;
+                       paxos__delivery_us(paxos, peer, PAXOS_WINDOW_BYTES_MAX);
 
     if (peer->timeout_us < most_us)
         peer->timeout_us += bytes / PAXOS_BYTES_PER_US;
@@ -387,8 +407,8 @@ void paxos__decide(struct paxos *paxos)
 
 // ---- Handover -----------------------------------------------------------------------------------
 
-// Asks a voter that has caught up to campaign: the named one, or the first if none is named. Spares
-// are never asked.
+// Asks a voter that has caught up to campaign: the named one, or else the first that is not remote.
+// Spares are never asked.
 static void hand_over(struct paxos *paxos)
 {
     struct leadership *leadership = &paxos->leadership;
@@ -396,7 +416,8 @@ static void hand_over(struct paxos *paxos)
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (!peer->voter || peer->match != paxos->log.last ||
-            (leadership->successor != 0 && leadership->successor != peer->node))
+            (leadership->successor != 0 ? leadership->successor != peer->node
+                                        : paxos__is_remote(paxos, peer)))
             continue;
         ASSERT(paxos_members_contain(&paxos->members, peer->node));
         struct paxos_message *message =
@@ -418,6 +439,15 @@ static bool can_take_over(struct paxos *paxos, uint16_t node)
            !paxos->leadership.transferring;
 }
 
+// Returns for how long proposals wait for the successor's vote. A slow disk gets little time.
+static uint64_t pause_us(const struct paxos *paxos, const struct peer *successor)
+{
+    uint64_t heartbeat_us = paxos->config.heartbeat_us;
+
+    return heartbeat_us + paxos__wait_us(paxos, successor) +
+           lower(flushes_us(successor), heartbeat_us);
+}
+
 void paxos__transfer(struct paxos *paxos, uint16_t successor)
 {
     struct leadership *leadership = &paxos->leadership;
@@ -429,7 +459,8 @@ void paxos__transfer(struct paxos *paxos, uint16_t successor)
     leadership->transferring = true;
     leadership->successor = successor;
     leadership->transfer_ends_us =
-        successor != 0 ? paxos->step.now_us + paxos->config.heartbeat_us : UINT64_MAX;
+        successor != 0 ? paxos->step.now_us + pause_us(paxos, paxos__peer(paxos, successor))
+                       : UINT64_MAX;
     hand_over(paxos);
 }
 
@@ -479,6 +510,8 @@ uint64_t paxos__replication_deadline_us(const struct paxos *paxos)
         return deadline_us;
     if (paxos->leadership.transferring)
         deadline_us = paxos->leadership.transfer_ends_us;
+    if (paxos->leadership.spaced_us != 0)
+        deadline_us = lower(deadline_us, paxos->leadership.spaced_us);
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (behind(paxos, peer) && due_us(peer) < deadline_us)
@@ -493,6 +526,8 @@ void paxos__replication_tick(struct paxos *paxos)
         return;
     if (paxos->step.now_us >= paxos->leadership.transfer_ends_us)
         paxos->leadership.transferring = false;
+    if (paxos->step.now_us >= paxos->leadership.spaced_us)
+        paxos->leadership.spaced_us = 0;
     for (size_t i = 0; i < paxos->peer_count; i++) {
         struct peer *peer = &paxos->peers[i];
         if (!behind(paxos, peer) || !paxos__is_overdue(paxos, peer))

@@ -95,6 +95,50 @@ static const char *find_refusal(const struct core_loop_status *loop)
     return NULL;
 }
 
+// Adds the longest round trip to a voter, if it is so long that it may be the cause.
+static void add_round_trip(const struct node_facts *facts, const struct core_loop_status *loop,
+                           char *reason)
+{
+    size_t length = strlen(reason);
+    uint64_t longest_us = facts->heartbeat_us;
+
+    for (size_t i = 0; i < loop->peer_count; i++) {
+        const struct core_loop_peer *peer = &loop->peers[i];
+        if (!votes(loop, peer->node) || !heard_lately(facts, peer) ||
+            peer->round_trip_us <= longest_us)
+            continue;
+        longest_us = peer->round_trip_us;
+        snprintf(reason + length, NODE_REASON_MAX - length,
+                 "; a round trip to node %u takes %" PRIu64 " ms", (unsigned)peer->node,
+                 longest_us / 1000);
+    }
+}
+
+static void explain_election(const struct node_facts *facts, const struct core_loop_status *loop,
+                             char *reason)
+{
+    const struct paxos_obstacle *obstacle = &loop->paxos.obstacle;
+    struct quorum quorum = count_quorum(facts, loop);
+    size_t length =
+        (size_t)snprintf(reason, NODE_REASON_MAX, "no leader is known; one is being elected");
+
+    if (obstacle->kind == PAXOS_FEW_REPLIES)
+        snprintf(reason + length, NODE_REASON_MAX - length,
+                 ", but this node's heartbeats get replies in time from only %u of %zu voters, and "
+                 "%zu are needed",
+                 (unsigned)obstacle->count, quorum.voters, quorum.needed);
+    else if (obstacle->kind == PAXOS_FEW_PROMISES)
+        snprintf(reason + length, NODE_REASON_MAX - length,
+                 ", but this node's campaign has only %u of %zu votes, and %zu are needed: "
+                 "the disks of the other voters may hang, or the network may drop large packets",
+                 (unsigned)obstacle->count, quorum.voters, quorum.needed);
+    else if (obstacle->kind == PAXOS_OTHER_LEADER && obstacle->node != 0)
+        snprintf(reason + length, NODE_REASON_MAX - length,
+                 ": another voter supports node %u, so this node waits for it",
+                 (unsigned)obstacle->node);
+    add_round_trip(facts, loop, reason);
+}
+
 static void explain_no_leader(const struct node_facts *facts, const struct core_loop_status *loop,
                               char *reason)
 {
@@ -114,7 +158,7 @@ static void explain_no_leader(const struct node_facts *facts, const struct core_
                  quorum.reachable, quorum.voters,
                  votes(loop, facts->identity->node) ? ", itself included" : "", quorum.needed);
     else
-        snprintf(reason, NODE_REASON_MAX, "no leader is known; one is being elected");
+        explain_election(facts, loop, reason);
 }
 
 // Returns whether this node leads without reaching a quorum. It also steps down, but only after
@@ -203,7 +247,9 @@ void node_status_reason(const struct node_facts *facts, const struct core_loop_s
     else if (loop->paxos.leader == 0 || leads_without_quorum(facts, loop))
         explain_no_leader(facts, loop, reason);
     else if (loop->paxos.role == PAXOS_LEADER && !loop->paxos.serving)
-        snprintf(reason, NODE_REASON_MAX, "the node has not become leader yet");
+        snprintf(reason, NODE_REASON_MAX,
+                 "the node has not become leader yet: it is elected, and waits until a majority "
+                 "has stored its log");
     else if (loop->paxos.role != PAXOS_LEADER && !follows_well(facts, loop))
         snprintf(reason, NODE_REASON_MAX, "the leader, node %u, does not answer or is not ready",
                  (unsigned)loop->paxos.leader);
@@ -436,6 +482,7 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
                                    .zxid = facts->zxid,
                                    .decided = loop->paxos.decided,
                                    .applied = loop->paxos.applied,
+                                   .wait_us = loop->paxos.wait_us,
                                    .lacks_quorum = leads_without_quorum(facts, loop),
                                    .draining = facts->draining,
                                    .alone = facts->alone,

@@ -170,9 +170,9 @@ static bool is_confirmed(struct voter_change *voter_change, const struct voter_r
 // briefly. If the timeout is too short for the entries in flight, writes run for a long time before
 // the next attempt, which has twice the timeout.
 static void apply_change(struct voter_change *voter_change, struct voter_rules_step *step,
-                         struct state_position *position, uint64_t now_ns)
+                         struct state_position *position, uint64_t wait_us, uint64_t now_ns)
 {
-    uint64_t timeout_ns = voter_change->timeout_ms * NS_PER_MS;
+    uint64_t timeout_ns = voter_change->timeout_ms * NS_PER_MS + wait_us * 1000;
     uint64_t until_ns = clock_monotonic_ns() + timeout_ns;
 
     while (step->verdict == VOTER_RULES_CHANGES && !try_change(voter_change, step, position)) {
@@ -226,7 +226,7 @@ void voter_change_tick(struct voter_change *voter_change, uint64_t now_ns)
     if (step.verdict == VOTER_RULES_DISMISSES)
         voter_change->ports.dismiss(voter_change->ports.context, step.node);
     if (is_confirmed(voter_change, &step, &status, now_ns))
-        apply_change(voter_change, &step, &position, now_ns);
+        apply_change(voter_change, &step, &position, status.wait_us, now_ns);
 }
 
 // ---- Start and stop -----------------------------------------------------------------------------

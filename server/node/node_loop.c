@@ -50,6 +50,20 @@ static void note_leader(struct node *node, const struct paxos_status *status)
     node->core.was_led = true;
 }
 
+// Logs once in a ballot why this node is about to lose its leadership.
+static void note_outdone(struct node *node, const struct paxos_status *status)
+{
+    if (status->outdone == PAXOS_NOT_OUTDONE ||
+        ballot_compare(status->ballot, node->core.outdone_ballot) == 0)
+        return;
+    node->core.outdone_ballot = status->ballot;
+    log_write(LOG_WARNING, "this node yields the leadership to a clearly faster voter",
+              "reason=\"%s\"",
+              status->outdone == PAXOS_BY_LINKS
+                  ? "replies reach it late: it is far away, loses packets, or lacks processor time"
+                  : "its disk or its execution of writes is slow");
+}
+
 static void on_timer(uv_timer_t *timer);
 
 static uint64_t earlier(uint64_t a, uint64_t b)
@@ -89,6 +103,7 @@ static void end_iteration(struct node *node, bool stopping)
     replica_run(node->replica, node_now());
     const struct paxos_status *status = replica_status(node->replica);
     note_leader(node, status);
+    note_outdone(node, status);
     freshness_executed(&node->core.freshness, status->applied);
     core_loop_publish(node->loop, node->replica, node->core.freshness.fresh_us);
     if (!node_is_alone(node))

@@ -272,13 +272,22 @@ static void keep_pace(struct node *node, uint64_t now_ns)
     replica_set_pace(node->replica, node->roster.pace.bytes_per_ms, now_ns);
 }
 
+// A node that wins an election but cannot replicate its log does not end an outage.
+static bool has_serving_leader(struct node *node)
+{
+    const struct paxos_status *status = replica_status(node->replica);
+    const struct core_loop_peer *leader = peer_of(&node->roster, status->leader);
+
+    return status->serving || (leader != NULL && leader->report.serving);
+}
+
 // Logs an outage with its reason, first after OUTAGE_AFTER_S and then every OUTAGE_REPEAT_S.
 static void log_outage(struct node *node, const struct report *own, uint64_t now_ns)
 {
     struct roster *roster = &node->roster;
     char quoted[LOG_QUOTED_MAX];
 
-    if (roster->led_ns == 0 || replica_status(node->replica)->leader != 0 || own->draining) {
+    if (roster->led_ns == 0 || has_serving_leader(node) || own->draining) {
         roster->led_ns = now_ns;
         roster->outage_log_s = OUTAGE_AFTER_S;
     }

@@ -133,7 +133,7 @@ void replica_set_room(struct replica *replica, bool full, uint64_t bulk_bytes);
 bool replica_change_members(struct replica *replica, const struct paxos_change *change,
                             struct replica_time now);
 // Hands leadership to the voter `node`, which is asked to campaign as soon as it has caught up.
-// Nothing is proposed until then, for at most one heartbeat. Returns false if this node does not
+// Nothing is proposed until then, for a limited time. Returns false if this node does not
 // lead, if another handover is in progress, or if `node` is not a voter that has been sent all
 // entries.
 bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_time now);

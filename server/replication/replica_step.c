@@ -22,8 +22,8 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
 static bool overtakes_values(enum paxos_message_type type)
 {
     return type == MESSAGE_HEARTBEAT || type == MESSAGE_HEARTBEAT_REPLY || type == MESSAGE_HEALTH ||
-           type == MESSAGE_READ_REQUEST || type == MESSAGE_READ_CHECK || type == MESSAGE_READ_ACK ||
-           type == MESSAGE_READ_REPLY;
+           type == MESSAGE_TRIP || type == MESSAGE_READ_REQUEST || type == MESSAGE_READ_CHECK ||
+           type == MESSAGE_READ_ACK || type == MESSAGE_READ_REPLY;
 }
 
 static void send_message(struct replica *replica, const struct paxos_message *message)

@@ -22,7 +22,7 @@
 
 enum {
     HEARD_MAX = 65536,        // most sessions reported in one tick
-    ASK_AGAIN_NS = 200000000, // an unanswered renewal is resent after this time
+    ASK_AGAIN_NS = 200000000, // an unanswered renewal is resent after this time, if nodes are near
 };
 
 // The number of a frame with touches is this bit and the time. Renewals count theirs from 1.
@@ -536,7 +536,8 @@ void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns)
     expiry->ports.get_status(expiry->ports.context, &status);
     follow_role(expiry, &status, now_ns);
     pass_on_heard(expiry, &status, now_ns);
-    renewals_rewind(&expiry->renewals, now_ns > ASK_AGAIN_NS ? now_ns - ASK_AGAIN_NS : 0);
+    uint64_t again_ns = ASK_AGAIN_NS + status.wait_us * 1000;
+    renewals_rewind(&expiry->renewals, now_ns > again_ns ? now_ns - again_ns : 0);
     renewals_expire(&expiry->renewals, atomic_load(&expiry->retired) ? UINT64_MAX : now_ns,
                     &expired);
     answer_all(&expired, ERROR_NO_LEADER);

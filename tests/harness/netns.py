@@ -270,6 +270,11 @@ class Network:
         if relay.stdout.readline() != b'ready\n':
             raise RuntimeError(f'the relay of node {node} did not start')
 
+    def separate(self, delay_ms, jitter_ms=0):
+        """Puts a delay of `delay_ms` each way between any two nodes. The relays of both add half of it."""
+        for node in self.nodes():
+            self.delay(node, delay_ms / 2, jitter_ms / 2, seed=node)
+
     def undelay(self, node):
         relay = self._relays.pop(node)
         relay.kill()

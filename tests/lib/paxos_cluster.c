@@ -109,7 +109,7 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
 static bool is_heartbeat(const struct paxos_message *message)
 {
     return message->type == MESSAGE_HEARTBEAT || message->type == MESSAGE_HEARTBEAT_REPLY ||
-           message->type == MESSAGE_HEALTH;
+           message->type == MESSAGE_HEALTH || message->type == MESSAGE_TRIP;
 }
 
 // Returns the arrival time of a message that is sent now, and marks the link as busy until then.
@@ -131,6 +131,7 @@ static void post(struct cluster *cluster, const struct cluster_node *node,
     struct buffer bytes = {0};
 
     if (cluster->cut[message->from][message->to] ||
+        (cluster->old == message->from && message->type == MESSAGE_TRIP) ||
         (cluster->mute == message->from && !is_heartbeat(message)))
         return;
     ASSERT(cluster->queue_count < CLUSTER_QUEUE);
@@ -140,7 +141,8 @@ static void post(struct cluster *cluster, const struct cluster_node *node,
     cluster->queue[at].length = bytes.length;
     cluster->queue[at].from = message->from;
     cluster->queue[at].to = message->to;
-    cluster->queue[at].due_us = arrival_us(cluster, message, bytes.length);
+    cluster->queue[at].due_us = arrival_us(cluster, message, bytes.length) +
+                                cluster->delay_ms[message->from][message->to] * (uint64_t)1000;
     if (message->type == MESSAGE_LEARN)
         cluster->taught_bytes += bytes.length;
 }
@@ -280,7 +282,9 @@ static bool find_arrived(struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->queue_count; i++) {
         size_t at = (cluster->queue_first + i) % CLUSTER_QUEUE;
-        if (cluster->queue[at].due_us > cluster->now_us)
+        if (cluster->queue[at].due_us > cluster->now_us ||
+            cluster->stalled_us[cluster->queue[at].from] > cluster->now_us ||
+            cluster->stalled_us[cluster->queue[at].to] > cluster->now_us)
             continue;
         struct cluster_packet packet = cluster->queue[at];
         for (; i > 0; i--)

@@ -54,7 +54,10 @@ struct cluster {
     uint16_t mute;         // of this node's messages, only heartbeats arrive; 0: no such node
     uint32_t rate;         // link speed in bytes per us, except for heartbeats; 0: no limit
     uint64_t taught_bytes; // total bytes of the LEARN messages sent
-    uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: when the link is idle again
+    uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1];  // [from][to]: when the link is idle again
+    unsigned delay_ms[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: of every message
+    uint64_t stalled_us[CLUSTER_MAX + 1]; // messages from and to the node wait until then
+    uint16_t old; // this node sends no TRIP, as an older release; 0: no such node
     uint64_t now_us;
     uint64_t random;
     struct hash128 executed[CLUSTER_SLOTS_MAX]; // hash of the entry executed at each slot

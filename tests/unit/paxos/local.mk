@@ -26,3 +26,7 @@ check_PROGRAMS += tests/unit/paxos/test_stale_disk
 tests_unit_paxos_test_stale_disk_SOURCES = tests/unit/paxos/test_stale_disk.c \
 	tests/lib/paxos_cluster.c tests/lib/paxos_cluster.h
 tests_unit_paxos_test_stale_disk_LDADD = $(PAXOS_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/paxos/test_timing
+tests_unit_paxos_test_timing_SOURCES = tests/unit/paxos/test_timing.c \
+	tests/lib/paxos_cluster.c tests/lib/paxos_cluster.h
+tests_unit_paxos_test_timing_LDADD = $(PAXOS_LIBS) $(CMOCKA_LIBS)

@@ -64,6 +64,7 @@ static int setup(void **state)
         .decided = 40,
         .accepts_leader = true,
         .health = {.flush = {3, 4}, .execute = {5, 6}},
+        .trip_us = 7,
         .entry_count = ENTRIES,
     };
     make_entries(fixture);
@@ -136,6 +137,7 @@ static void assert_fields(const struct paxos_message *m, const struct paxos_mess
     assert_field(f, F_ACCEPTS_LEADER, m->accepts_leader, !m->accepts_leader);
     assert_field(f, F_HEALTH, memcmp(&m->health, &e->health, sizeof m->health) == 0,
                  m->health.flush.waiting_us == 0 && m->health.execute.waiting_us == 0);
+    assert_field(f, F_TRIP, m->trip_us == e->trip_us, m->trip_us == 0);
     assert_field(f, F_ENTRIES, m->entry_count == e->entry_count, m->entry_count == 0);
 }
 

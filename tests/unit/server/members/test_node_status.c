@@ -250,6 +250,12 @@ static void a_node_that_does_not_hear_the_leader_is_not_ready(void **state)
     assert_string_equal(reason(&fixture), "the leader, node 1, does not answer or is not ready");
     fixture.loop.paxos.leader = 0;
     assert_string_equal(reason(&fixture), "no leader is known; one is being elected");
+    fixture.loop.paxos.obstacle = (struct paxos_obstacle){.kind = PAXOS_FEW_REPLIES, .count = 1};
+    assert_non_null(strstr(reason(&fixture), "replies in time from only 1 of 3 voters, and 2 are"));
+    fixture.loop.paxos.obstacle = (struct paxos_obstacle){.kind = PAXOS_OTHER_LEADER, .node = 1};
+    assert_non_null(strstr(reason(&fixture), "another voter supports node 1"));
+    fixture.loop.peers[1].round_trip_us = 3000000;
+    assert_non_null(strstr(reason(&fixture), "; a round trip to node 3 takes 3000 ms"));
     fixture.loop.peers[1].heard_ns = 0;
     assert_string_equal(
         reason(&fixture),

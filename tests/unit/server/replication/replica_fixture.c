@@ -111,7 +111,8 @@ int setup(void **state)
 {
     struct fixture *fixture = memory_zalloc(sizeof *fixture);
     struct paxos_config config = {.node = NODE,
-                                  .initial_members = {.epoch = 1, .count = 1, .node = {NODE}}};
+                                  .initial_members = {.epoch = 1, .count = 1, .node = {NODE}},
+                                  .heartbeat_us = 100000};
     struct identity identity = {.node = NODE, .boot_count = 4};
     struct replica_settings settings = {.seed = 1, .round_us = ROUND_NS / 1000};
     struct replica_ports ports = {.context = fixture, .persist = persist, .apply = apply};
