@@ -16,6 +16,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/paxos_reads.c \
 	$(MUTATED)/paxos_recovery.c \
 	$(MUTATED)/paxos_replication.c \
+	$(MUTATED)/paxos_timing.c \
 	$(MUTATED)/server_catchup_catchup_tasks.c \
 	$(MUTATED)/server_catchup_piece.c \
 	$(MUTATED)/server_members_voter_rules.c \

@@ -531,7 +531,8 @@ static void heal_node(struct world *world, struct node *node)
 {
     disk_fake_fail(node->disk, 0, ERROR_OK, false);
     disk_fake_set_free(node->disk, (uint64_t)1 << 40);
-    node_resume(node);
+    if (world->mode != MODE_QUIET)
+        node_resume(node); // new packets then overtake those that wait, which is a fault
     flush_unstick(node);
     apply_unstick(node);
     if (!node->up)

@@ -3,6 +3,7 @@
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
 	tests/sim/choice.c tests/sim/choice.h \
+	tests/sim/distance.c tests/sim/distance.h \
 	tests/sim/epochs.c tests/sim/epochs.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/main.c \

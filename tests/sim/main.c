@@ -28,6 +28,7 @@ struct options {
     bool strain;
     bool members;
     bool locks;
+    bool distant;
     unsigned shrink_seconds; // 0: failures are not shrunk
     const char *choices;     // file with choices to replay
 };
@@ -69,6 +70,7 @@ static uint64_t run_seed(const struct options *options, enum sim_mode mode, uint
                                   .strain = options->strain,
                                   .members = options->members,
                                   .locks = options->locks,
+                                  .distant = options->distant,
                                   .counters = counters,
                                   .effects = effects};
     char replay[REPLAY_MAX];
@@ -160,11 +162,12 @@ static int usage(void)
 {
     fputs(
         "Usage: sim [--seed N] [--count M] [--seconds S] [--mode safety|liveness|power|quiet]\n"
-        "           [--nodes N] [--strain] [--members] [--locks] [--log full]\n"
+        "           [--nodes N] [--strain] [--members] [--locks] [--distant] [--log full]\n"
         "           [--shrink SECONDS] [--choices FILE]\n"
         "--strain gives every seed saturated links or slow disks, instead of a few seeds;\n"
         "--members changes the voters in every seed, instead of half of them;\n"
         "--locks adds lock clients to every seed, instead of one in eight;\n"
+        "--distant gives every seed far or throttled nodes, instead of one in eight;\n"
         "--shrink reduces a failing seed to few choices and writes them to ./" SHRUNK_FILE
         ";\n"
         "--choices replays them (with the same other options).\n",
@@ -216,6 +219,9 @@ static bool parse_option(struct options *options, int option)
     case 'o':
         options->locks = true;
         return true;
+    case 'd':
+        options->distant = true;
+        return true;
     case 'l':
         options->log = strcmp(optarg, "full") == 0;
         return options->log;
@@ -226,13 +232,19 @@ static bool parse_option(struct options *options, int option)
 
 int main(int argc, char **argv)
 {
-    static const struct option names[] = {
-        {"seed", required_argument, NULL, 's'},    {"count", required_argument, NULL, 'c'},
-        {"seconds", required_argument, NULL, 't'}, {"mode", required_argument, NULL, 'm'},
-        {"nodes", required_argument, NULL, 'n'},   {"strain", no_argument, NULL, 'x'},
-        {"members", no_argument, NULL, 'e'},       {"locks", no_argument, NULL, 'o'},
-        {"log", required_argument, NULL, 'l'},     {"shrink", required_argument, NULL, 'k'},
-        {"choices", required_argument, NULL, 'f'}, {NULL, 0, NULL, 0}};
+    static const struct option names[] = {{"seed", required_argument, NULL, 's'},
+                                          {"count", required_argument, NULL, 'c'},
+                                          {"seconds", required_argument, NULL, 't'},
+                                          {"mode", required_argument, NULL, 'm'},
+                                          {"nodes", required_argument, NULL, 'n'},
+                                          {"strain", no_argument, NULL, 'x'},
+                                          {"members", no_argument, NULL, 'e'},
+                                          {"locks", no_argument, NULL, 'o'},
+                                          {"log", required_argument, NULL, 'l'},
+                                          {"shrink", required_argument, NULL, 'k'},
+                                          {"choices", required_argument, NULL, 'f'},
+                                          {"distant", no_argument, NULL, 'd'},
+                                          {NULL, 0, NULL, 0}};
     struct options options = {.seed = 1, .mode = -1};
     int option;
 

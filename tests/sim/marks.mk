@@ -12,6 +12,7 @@ MARKED = \
 	paxos/reads.c \
 	paxos/recovery.c \
 	paxos/replication.c \
+	paxos/timing.c \
 	server/catchup/catchup_tasks.c \
 	server/catchup/piece.c \
 	server/catchup/transfer.c \

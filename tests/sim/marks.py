@@ -18,7 +18,7 @@ TOGETHER = 2  # parallel processes
 
 PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
-              'replication'],
+              'replication', 'timing'],
     'server/catchup': ['catchup_tasks', 'piece', 'transfer'],
     'server/replication': ['backlog', 'bulk_queue', 'bulk_tickets', 'bulk_window', 'fitness', 'flush_group', 'held_learn', 'in_flight',
                            'forwarded', 'pending', 'read_queue', 'recent_changes', 'replica', 'replica_step', 'round', 'shortcut'],

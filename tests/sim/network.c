@@ -14,6 +14,7 @@
 #include "tests/sim/node/node_sessions.h"
 #include "tests/sim/node/handshake.h"
 #include "tests/sim/checks/oracle.h"
+#include "tests/sim/distance.h"
 #include "tests/sim/releases.h"
 #include "tests/sim/uplink.h"
 
@@ -82,7 +83,7 @@ void network_free(struct world *world)
     free(world->network);
 }
 
-static uint64_t delay_of(struct world *world)
+static uint64_t delay_of(struct world *world, uint16_t from, uint16_t to)
 {
     uint64_t delay_ns = world->swarm.delay_least_ns;
     uint64_t longest_ns = world->swarm.heartbeat_us * MICROSECOND_NS / 4;
@@ -90,7 +91,7 @@ static uint64_t delay_of(struct world *world)
     delay_ns += choose_delay(&world->choices, world->swarm.delay_ns);
     if ((world->mode == MODE_QUIET || world->healing) && delay_ns > longest_ns)
         delay_ns = longest_ns; // so that no delay looks like a failure
-    return delay_ns;
+    return delay_ns + distance_delay_ns(world, from, to);
 }
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -104,7 +105,7 @@ static uint64_t arrival_ns(struct world *world, const struct packet *packet, uin
     struct network *network = world->network;
     uint64_t *last_ns = &network->last_ns[packet->from][packet->to][packet->channel];
     uint64_t stall_ns = world->healing ? 0 : network->stall_ns[packet->from][packet->to];
-    uint64_t at_ns = larger(left_ns + delay_of(world), stall_ns);
+    uint64_t at_ns = larger(left_ns + delay_of(world, packet->from, packet->to), stall_ns);
 
     if (!world->swarm.reorders)
         at_ns = *last_ns = larger(*last_ns, at_ns);
@@ -312,7 +313,7 @@ static void report_down(struct world *world, uint16_t peer, uint16_t about)
 
     if (node->up)
         world_schedule(
-            world, delay_of(world),
+            world, delay_of(world, about, peer),
             (struct event){
                 .kind = EVENT_PEER_DOWN, .node = peer, .run = node->run, .a = (uint64_t)about + 1});
 }
@@ -326,7 +327,7 @@ static void report_up(struct world *world, uint16_t peer, uint16_t about)
     if (!node->up || !world->nodes[about].up || is_cut(world->network, peer, about, PEER_CONTROL))
         return;
     world_schedule(
-        world, delay_of(world) * REDIALS,
+        world, delay_of(world, about, peer) * REDIALS,
         (struct event){
             .kind = EVENT_PEER_UP, .node = peer, .run = node->run, .a = (uint64_t)about + 1});
 }

@@ -8,6 +8,7 @@
 #include "storage/state/quota.h"
 #include "storage/state/session.h"
 #include "tests/sim/trigger.h"
+#include "tests/sim/distance.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/clients/workload.h"
 
@@ -464,6 +465,7 @@ void swarm_draw(struct world *world, size_t nodes)
     world->swarm.quota_step = QUOTA_STEP_NODES;
     if (world->mode != MODE_QUIET && world->seed % 8 == 3)
         draw_tenants(world);
+    distance_draw(world);
     world_log(world, NULL,
               "heartbeat_us=%" PRIu64 " large=%u uplink_bytes_per_ms=%" PRIu64
               " narrow_bytes_per_ms=%" PRIu64 " flush_least_ms=%" PRIu64,

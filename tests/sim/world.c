@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "tests/sim/trigger.h"
 #include "tests/sim/node/node_sessions.h"
+#include "tests/sim/distance.h"
 #include "tests/sim/epochs.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/network.h"
@@ -101,9 +102,10 @@ void world_replay_command(const struct world_options *options, char *into, size_
 
     if (options->nodes != 0)
         snprintf(nodes, sizeof nodes, " --nodes %zu", options->nodes);
-    snprintf(into, size, "tests/sim/sim --mode %s --seed %" PRIu64 "%s%s%s%s --log full",
+    snprintf(into, size, "tests/sim/sim --mode %s --seed %" PRIu64 "%s%s%s%s%s --log full",
              sim_mode_name(options->mode), options->seed, nodes, options->strain ? " --strain" : "",
-             options->members ? " --members" : "", options->locks ? " --locks" : "");
+             options->members ? " --members" : "", options->locks ? " --locks" : "",
+             options->distant ? " --distant" : "");
 }
 
 void world_log(struct world *world, const struct node *node, const char *format, ...)
@@ -395,6 +397,7 @@ static void make(struct world *world, size_t nodes)
     watchers_make(world);
     lock_clients_make(world);
     faults_start(world);
+    distance_start(world);
 }
 
 static void drop_events(struct world *world)
@@ -426,6 +429,7 @@ uint64_t world_run(const struct world_options *options)
                           .strain = options->strain,
                           .members = options->members,
                           .locks = options->locks,
+                          .distant = options->distant,
                           .made = options->made,
                           .digest = options->seed};
 

@@ -78,6 +78,7 @@ const char *sim_mode_name(enum sim_mode mode);
     E(END_FAULTS, end_faults, trigger_on_end_faults) /* the final trigger has fired */             \
     E(WATCH, watch, watchers_on_event)               /* a: watcher, b: its connection */           \
     E(TAKE, take, lock_clients_on_event)             /* a: lock client, b: its connection */       \
+    E(THROTTLE, throttle, distance_on_throttle)      /* a: node index */                           \
     E(FLOOD, flood, workload_on_flood)               /* a: node index, b: commands left, 0: start */
 
 enum event_kind {
@@ -186,6 +187,9 @@ struct swarm {
     uint64_t request_timeout_ns; // timeout of a request
     uint64_t delay_ns;           // mean delay of a message, added to delay_least_ns
     uint64_t delay_least_ns;
+    bool is_distant;                            // see distance.h
+    uint64_t distance_ns[NODES_MAX][NODES_MAX]; // added to the delay between two nodes
+    uint64_t quota_ns;                          // for which each node runs in a period; 0: no limit
     uint64_t uplink_bytes_per_ms; // a node's bandwidth, without heartbeats; 0: no limit
     uint64_t narrow_bytes_per_ms; // what the last node can receive from each other one; 0: no limit
     uint64_t large_from_ns;       // no value is large before this time
@@ -348,6 +352,7 @@ struct world {
     bool strain;             // see world_options
     bool members;            // see world_options
     bool locks;              // see world_options
+    bool distant;            // see world_options
     void (*made)(const struct choice_stream *choices); // see world_options
 };
 
@@ -359,6 +364,7 @@ struct world_options {
     bool strain;             // force saturated links or slow disks
     bool members;            // force changes of the voters
     bool locks;              // force lock clients
+    bool distant;            // force distance or throttling
     const uint32_t *choices; // choices to replay; NULL: draw them from the seed
     size_t choice_count;
     uint64_t *counters;

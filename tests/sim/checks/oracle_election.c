@@ -186,7 +186,8 @@ static void check_confirmed(struct node *node)
 
 bool oracle_is_quiet(const struct world *world)
 {
-    return world->mode == MODE_QUIET && world->now_ns > QUIET_NS + world->swarm.strain_ns &&
+    return world->mode == MODE_QUIET &&
+           world->now_ns > world->oracle->yielded_ns + QUIET_NS + world->swarm.strain_ns &&
            epochs_settled(world);
 }
 
@@ -199,6 +200,21 @@ void oracle_skipped(struct node *node, paxos_slot slot)
                    "slot %" PRIu64 " repeats a command that is already in the log", slot);
 }
 
+// Without faults, an epoch needs few leaders: the first, one more while the nodes have not measured
+// their round trips, and the one that a remote leader yields to.
+static void check_few_leaders(struct node *node)
+{
+    enum { LEADERS_MAX = 3 };
+    const struct oracle *oracle = node->world->oracle;
+    size_t leaders = 0;
+
+    for (size_t i = 0; i < oracle->leader_count; i++)
+        leaders += oracle->leaders[i].epoch == node->status.members.epoch;
+    if (leaders > LEADERS_MAX)
+        world_fail(node->world, SIM_CORRECTNESS, "elections",
+                   "node %u is leader number %zu of an epoch without faults", node->id, leaders);
+}
+
 void oracle_stepped(struct node *node)
 {
     struct oracle *oracle = node->world->oracle;
@@ -208,6 +224,8 @@ void oracle_stepped(struct node *node)
     if (status->role != PAXOS_LEADER)
         return;
     check_confirmed(node);
+    if (status->outdone == PAXOS_BY_LINKS && node->world->swarm.is_distant)
+        oracle->yielded_ns = node->world->now_ns;
     struct leader *known = find_leader(oracle, status->ballot);
     if (known != NULL && known->run == node->run && status->ballot.node == node->id)
         return;
@@ -226,6 +244,8 @@ void oracle_stepped(struct node *node)
     oracle->leaders[oracle->leader_count++] =
         (struct leader){.epoch = status->members.epoch, .ballot = status->ballot, .run = node->run};
     world_count(node->world, COUNT_LEADERS);
+    if (node->world->mode == MODE_QUIET && node->world->swarm.is_distant)
+        check_few_leaders(node);
     if (oracle_is_quiet(node->world))
         world_fail(node->world, SIM_CORRECTNESS, "quiet",
                    "node %u became leader although the previous leader had no fault", node->id);

@@ -61,6 +61,7 @@ struct oracle {
     struct leader *leaders;
     size_t leader_count;
     size_t leader_capacity;
+    uint64_t yielded_ns; // when a distant leader last yielded; 0: never
     struct map proposed; // hashes of the commands proposed outside the workload
 };
 

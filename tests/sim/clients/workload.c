@@ -318,7 +318,8 @@ static void finish_refused(struct world *world, struct client *client, enum erro
         client_later(world, client, world->swarm.think_ns + MILLISECOND_NS);
         return;
     }
-    if (world->mode == MODE_QUIET && world->now_ns > SECOND_NS &&
+    uint64_t elected_ns = SECOND_NS + (world->swarm.is_distant ? world->swarm.strain_ns : 0);
+    if (world->mode == MODE_QUIET && world->now_ns > elected_ns &&
         !waits_for_write(world, operation))
         world_fail(world, SIM_CORRECTNESS, "quiet", "a %s is refused: %s",
                    operation->read ? "read" : "write", error_entry(error)->slug);
@@ -573,10 +574,11 @@ static struct node *choose_node(struct world *world)
     return &world->nodes[__builtin_ctz(from)];
 }
 
-// A request to a paused node either waits in its socket (returns true) or times out.
+// A request to a paused node either waits in its socket (returns true) or times out. At a throttled
+// node it always waits.
 static bool wait_for_node(struct world *world, struct client *client, struct node *node)
 {
-    if (client->at != NULL || choose(&world->choices, 2) == 0)
+    if (world->swarm.quota_ns == 0 && (client->at != NULL || choose(&world->choices, 2) == 0))
         return false;
     client->at = node;
     world_schedule(world, node->paused_until_ns - world->now_ns,

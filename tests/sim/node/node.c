@@ -277,17 +277,18 @@ static void keep_pace(struct node *node)
 static void send_reports(struct node *node)
 {
     struct world *world = node->world;
-    struct bulk_report report = {
-        .node = node->id,
-        .executed = node->status.applied,
-        .round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns),
-        .gate = replica_gate(node->replica),
-        .has_window = world->swarm.locks_last || releases_knows(node, FORMAT_19)};
+    struct bulk_report report = {.node = node->id,
+                                 .executed = node->status.applied,
+                                 .gate = replica_gate(node->replica),
+                                 .has_window =
+                                     world->swarm.locks_last || releases_knows(node, FORMAT_19)};
 
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         struct node *peer = &world->nodes[i];
         if (peer == node || !peer->up || !network_passes(world, node->index, i))
             continue;
+        report.round_trip_ns = 2 * (world->swarm.delay_least_ns + world->swarm.delay_ns +
+                                    world->swarm.distance_ns[node->index][i]);
         replica_peer_reports(peer->replica, &report, node_time(peer));
         if (replica_waiting_bulk(peer->replica).count > 0)
             node_wake(peer);
