@@ -61,13 +61,15 @@ def soak(directory, seed, seconds, accidents):
 
 
 def main():
-    parser = argparse.ArgumentParser('./dev soak', description='Uses a cluster with all kinds of clients while faults hit it, and checks the guarantees.')
+    parser = argparse.ArgumentParser('./dev soak', description='Uses a cluster with all kinds of clients while faults hit it, and checks the guarantees.',
+                                     allow_abbrev=False)
     parser.add_argument('minutes', type=minutes, nargs='?', default=2, help='how long faults come; 2 by default')
     parser.add_argument('--seed', type=int, default=random.randrange(10**6), help='chooses the faults and operations; random by default')
     parser.add_argument('--only', action='append', choices=ACCIDENTS, metavar='ACCIDENT', help='after the first two, only this accident comes; may be repeated')
+    parser.add_argument('--one-core', action='store_true', help='give all processes one core together, and do not lengthen the timeouts')
     options = parser.parse_args()
     directory = pathlib.Path(tempfile.mkdtemp(prefix='curlew-soak-'))
-    print(f'./dev soak {options.minutes:g} --seed {options.seed}; the logs are in {directory}', flush=True)
+    print(f'./dev soak {options.minutes:g} --seed {options.seed}{" --one-core" * options.one_core}; the logs are in {directory}', flush=True)
     try:
         findings = soak(directory, options.seed, 60 * options.minutes, options.only or ACCIDENTS)
     except pytest.skip.Exception as reason:

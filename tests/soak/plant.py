@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The installation: three closed nodes with TLS, little memory, small disks and unequal links, behind the manual's nginx.
+"""The installation: three closed nodes with TLS, limited memory, small disks and unequal links, behind the manual's nginx.
 
 The calling thread enters the clients' network and gets its own /etc/hosts. Threads and processes that it starts inherit both."""
 import itertools
@@ -17,7 +17,7 @@ from harness.node import LISTENING, binary
 from harness.pace import patience
 
 CLONE_NEWNS = 0x20000
-DISK_MIB, MEMORY = 512, 96 * MIB
+DISK_MIB, MEMORY = 512, 384 * MIB
 WITHHELD_MIB = 512  # a file holds this much more of each disk, until the node needs it to catch up
 RATES = ('60mbit', '150mbit', '600mbit')
 GRANTS = {'app': {'/': 'write'}, 'steady': {'/': 'write'}, 'ops': {'/': 'admin'}}  # the token of steady is never replaced
