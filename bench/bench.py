@@ -24,6 +24,7 @@ import against
 import beside_etcd
 import beside_zookeeper
 import browser
+import distance
 import edge_costs
 import footprint
 import growth
@@ -279,7 +280,8 @@ def table(directory, arguments, most_files):
 
 
 def parts_of(arguments):
-    tables = ((arguments.starved, starved.PARTS), (arguments.etcd is not None, beside_etcd.PARTS), (arguments.zookeeper, beside_zookeeper.PARTS),
+    tables = ((arguments.starved, starved.PARTS), (arguments.distant, []),
+              (arguments.etcd is not None, beside_etcd.PARTS), (arguments.zookeeper, beside_zookeeper.PARTS),
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
@@ -296,6 +298,7 @@ def main():
     parser.add_argument("--etcd", nargs="?", const="", metavar="PROGRAM",
                         help="three nodes beside three of Debian's etcd, or of PROGRAM")
     parser.add_argument("--starved", action="store_true", help="overload of nodes that have a part of a core, beside etcd; needs root")
+    parser.add_argument("--distant", action="store_true", help="latency and fail-over of nodes that are far apart, beside etcd; needs root")
     parser.add_argument("--zookeeper", action="store_true",
                         help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
@@ -316,11 +319,13 @@ def main():
     paired = arguments.against and not arguments.access
     beside = "ZooKeeper" if arguments.zookeeper else "other" if paired else "baseline"
     last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if paired else "aim"
-    if not arguments.growth and not arguments.starved and arguments.etcd is None:
+    if not arguments.growth and not arguments.starved and not arguments.distant and arguments.etcd is None:
         print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
     try:
         if arguments.starved:
             starved.table(directory, arguments.etcd, arguments.only)
+        elif arguments.distant:
+            distance.table(directory, arguments.etcd)
         elif arguments.etcd is not None:
             beside_etcd.table(directory, arguments.etcd, arguments.only, arguments.znodes)
         elif arguments.zookeeper:

@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Starts a cluster of etcd, configured for its lowest cost: with TLS and a user, or with neither."""
+"""Starts a cluster of etcd, configured for its lowest cost: with TLS and a user, or with neither. In network
+namespaces, it has its default options."""
 import base64
 import contextlib
 import http.client
 import json
 import pathlib
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
-from typing import Iterator, Optional, Sequence
+from typing import Iterator, Optional, Sequence, TypeVar
 
+from harness import netns
 from harness.cluster import tail
+from harness.connection import Connection
 from harness.wait import wait_until
 from harness.zookeeper.ensemble import free_ports
 from measure import BUILD, START_S
@@ -43,7 +47,15 @@ def peer_options(files: pathlib.Path) -> list:
             "--peer-trusted-ca-file", files / "authority.pem", "--peer-client-cert-auth"]
 
 
+def command(program: str, name: str, directory: pathlib.Path, peers: str, clients: str, peer: str) -> list:
+    return [program, "--name", name, "--data-dir", directory, "--initial-cluster", peers,
+            "--listen-client-urls", clients, "--advertise-client-urls", clients,
+            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--logger", "zap", "--log-level", "error"]
+
+
 class Member:
+    inherited: Sequence[int] = ()  # descriptors that the prefix needs
+
     def __init__(self, program: str, directory: pathlib.Path, files: Optional[pathlib.Path], ports: list[int], peers: str, apart: bool,
                  prefix: Sequence[str]):
         self.port, peer_port, http_port = ports
@@ -52,10 +64,7 @@ class Member:
         self.trust = files and ssl.create_default_context(cafile=files / "authority.pem")
         peer_files = None if prefix else files
         clients, peer = url(self.port, files), url(peer_port, peer_files)
-        self.command = [program, "--name", str(peer_port), "--data-dir", self.directory, "--initial-cluster", peers,
-                        "--listen-client-urls", clients, "--advertise-client-urls", clients,
-                        "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                        "--auth-token", "simple", "--logger", "zap", "--log-level", "error",
+        self.command = [*command(program, str(peer_port), self.directory, peers, clients, peer), "--auth-token", "simple",
                         *(["--cert-file", files / "node.pem", "--key-file", files / "node.key"] if files else LARGE),
                         *(peer_options(peer_files) if peer_files else []), *([HTTP_APART, url(http_port, files)] if apart else [])]
         self.prefix = list(prefix)
@@ -63,7 +72,7 @@ class Member:
 
     def spawn(self) -> None:
         with self.log.open("a") as log:
-            self.process = subprocess.Popen([*self.prefix, *self.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen([*self.prefix, *self.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log, pass_fds=self.inherited)
 
     def connect(self) -> http.client.HTTPConnection:
         if self.trust:
@@ -92,6 +101,44 @@ class Member:
     def kill(self) -> None:
         self.process.kill()  # after SIGTERM, the last member would wait for the others
         self.process.wait()
+
+
+class NamespaceMember(Member):
+    """A member in a network namespace. It has the methods of harness.cluster.Node that the faults of failover.py need."""
+
+    def __init__(self, program: str, directory: pathlib.Path, network: netns.Network, number: int):
+        peer_urls = {each: f"http://{network.peer_address(each)}:{network.ports(each)[1]}" for each in network.nodes()}
+        peers, space = ",".join(f"{each}={peer}" for each, peer in peer_urls.items()), network.spaces[number]
+        self.switch, self.host, self.port = network.switch, network.client_address(number), network.ports(number)[0]
+        self.directory, self.log = directory / f"etcd{number}", directory / f"etcd{number}.log"
+        self.command = command(program, str(number), self.directory, peers, f"http://{self.host}:{self.port}", peer_urls[number])
+        self.prefix, self.inherited = [*space.prefix(), "setpriv", "--pdeathsig", "KILL"], [space.descriptor]
+        self.spawn()
+
+    def connection(self, timeout_s: float) -> Connection:
+        return Connection(self.switch, self.host, self.port, timeout_s)
+
+    def connect(self) -> http.client.HTTPConnection:
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=START_S)
+        with self.switch.entered():
+            connection.connect()
+        return connection
+
+    def send(self, signal_number: int) -> None:
+        self.process.send_signal(signal_number)
+
+    def pause(self) -> None:
+        self.send(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        self.send(signal.SIGCONT)
+
+
+AnyMember = TypeVar("AnyMember", bound=Member)
+
+
+def leader_of(members: Sequence[AnyMember]) -> AnyMember:
+    return wait_until(lambda: next(filter(Member.leads, members), None), START_S, "etcd has a leader", every_s=0.1)
 
 
 class Etcd:
@@ -131,7 +178,7 @@ class Etcd:
         return iter(self.members)
 
     def leader(self) -> Member:
-        return wait_until(lambda: next(filter(Member.leads, self), None), START_S, "etcd has a leader", every_s=0.1)
+        return leader_of(self.members)
 
     def new_token(self) -> str:
         """Returns a token of the user. It expires if a member does not see it for five minutes."""
@@ -155,3 +202,14 @@ def started(program: str, directory: pathlib.Path, files: Optional[pathlib.Path]
         if files and not prefixes:
             cluster.require_tokens()
         yield cluster
+
+
+@contextlib.contextmanager
+def in_namespaces(program: str, directory: pathlib.Path, network: netns.Network) -> Iterator[list[NamespaceMember]]:
+    """Starts a member in each namespace of the network, and does not wait until they are ready."""
+    with contextlib.ExitStack() as stack:
+        members = []
+        for number in network.nodes():
+            members.append(NamespaceMember(program, directory, network, number))
+            stack.callback(members[-1].kill)
+        yield members

@@ -61,18 +61,23 @@ class Writer(threading.Thread):
 class Probe:
     """A write that is ready to be sent on an open connection."""
 
-    def __init__(self, node):
-        self.connection = node.connection(WAIT_S)
-        self.connection.request('PUT', '/v1/znodes/probe', b'x')
-        self.socket = self.connection.socket
-        self.head = (f'PUT /v1/znodes/probe HTTP/1.1\r\nHost: {node.address}\r\nContent-Length: 1\r\n'
-                     f'Prefer: wait={WAIT_S}\r\n\r\nx').encode()
+    def __init__(self, connection, method, target, body):
+        self.connection, self.socket = connection, connection.socket
+        self.head = (f'{method} {target} HTTP/1.1\r\nHost: {connection.address}\r\nContent-Length: {len(body)}\r\n'
+                     f'Prefer: wait={WAIT_S}\r\n\r\n').encode() + body
 
     def send(self):
         self.socket.sendall(self.head)
 
     def acknowledged(self):
         return self.socket.recv(65536).startswith((b'HTTP/1.1 200', b'HTTP/1.1 201'))
+
+
+def used_probe(node):
+    """Returns a probe whose connection has already carried the same write."""
+    connection, write = node.connection(WAIT_S), ('PUT', '/v1/znodes/probe', b'x')
+    connection.request(*write)
+    return Probe(connection, *write)
 
 
 def first_acknowledged(probes, begin):
@@ -147,7 +152,7 @@ def measure(cluster, fault, chance):
     cluster.wait_ready()
     leader = cluster.leader()
     others = cluster.others(leader)
-    probes = [Probe(node) for node in others]
+    probes = [used_probe(node) for node in others]
     writers = writers_through(cluster, others)
     time.sleep(chance.uniform(0, 0.2))  # a random point between two heartbeats
     begin = time.monotonic()
