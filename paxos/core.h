@@ -22,8 +22,10 @@ _Static_assert(PEERS_MAX <= 32, "a set of peers is a uint32_t");
 struct trip {
     uint64_t distance_us; // 0: not measured yet
     uint64_t spread_us;
+    uint64_t lag_us;
     uint64_t newest_us;   // of the last reply
     uint64_t slowest_us;  // of the replies that arrived in this round; 0: none
+    bool was_very_late;   // in the last round with a reply
     uint64_t reported_us; // from its last TRIP; 0: none has arrived over this connection
 };
 
@@ -135,7 +137,10 @@ struct election {
     bool asked;                  // its last campaign began with a TRANSFER
     uint64_t yielded_us;         // when it last led although its links were outdone; 0: never
     uint64_t yielded_trip_us;    // how long its quorum took then
-    uint64_t leader_spread_us;   // the spread of the leaders lately
+    uint16_t timed_leader;       // the node of leader_ballot, as of the last round
+    uint16_t lagging;            // the same node, if it lagged enough to be replaced; otherwise 0
+    uint64_t lag_allowed_us;     // how much a leader may lag, because earlier ones did
+    uint64_t distance_us;        // of the nearest quorum, as of the last round that had one
     uint64_t wait_us;            // the longest paxos__wait_us of a voter, as of the last round
     struct paxos_obstacle obstacle; // as of the last round
 };
@@ -277,7 +282,6 @@ void paxos__append(struct paxos *paxos, const struct entry *entry);
 void paxos__learn_decided(struct paxos *paxos, paxos_slot slot);
 // Reports that the histories differ or that decided entries are missing. The node must stop.
 void paxos__fault(struct paxos *paxos, enum paxos_fault fault);
-struct peer *paxos__peer(struct paxos *paxos, uint16_t node);
 // Returns how many more entries the log can take.
 size_t paxos__room(const struct paxos *paxos);
 // Returns how many executed entries are to be kept for followers.
@@ -346,6 +350,8 @@ bool paxos__is_hanging(const struct paxos *paxos);
 enum paxos_outdone paxos__outdone(const struct paxos *paxos);
 // Records whether this node leads although it is outdone. Call it at the end of each round.
 void paxos__note_outdone(struct paxos *paxos);
+// Records whether the leader lags so much that this node would replace it. Call it then too.
+void paxos__judge_leader(struct paxos *paxos);
 // Returns whether this node should delay its campaign, so that other nodes go first.
 bool paxos__lets_others_go_first(const struct paxos *paxos);
 // Returns whether this node has abandoned a campaign lately.
@@ -365,8 +371,10 @@ uint64_t paxos__wait_us(const struct paxos *paxos, const struct peer *peer);
 uint64_t paxos__delivery_us(const struct paxos *paxos, const struct peer *peer, size_t bytes);
 // Returns whether the peer has answered one of the last `rounds` rounds, or still has time for it.
 bool paxos__replied_within(const struct paxos *paxos, const struct peer *peer, uint64_t rounds);
-// Returns how long a quorum usually takes to answer this node, or 0 if none answers.
-uint64_t paxos__quorum_trip_us(const struct paxos *paxos, bool with_distance);
+// The usual round trip is the distance plus the lag.
+enum trip_part { TRIP_USUAL, TRIP_LAG, TRIP_SPREAD };
+// Returns that part of the round trip to the quorum for which it is least, or 0 if none answers.
+uint64_t paxos__quorum_trip_us(const struct paxos *paxos, enum trip_part part);
 
 // ---- probe.c ------------------------------------------------------------------------------------
 
@@ -450,6 +458,16 @@ static inline void insert_ascending(uint64_t *values, size_t count, uint64_t val
     for (; count > 0 && values[count - 1] > value; count--)
         values[count] = values[count - 1];
     values[count] = value;
+}
+
+// Returns NULL if the node is no peer.
+static inline struct peer *paxos__peer(struct paxos *paxos, uint16_t node)
+{
+    for (size_t i = 0; i < paxos->peer_count; i++) {
+        if (paxos->peers[i].node == node)
+            return &paxos->peers[i];
+    }
+    return NULL;
 }
 
 static inline bool ballot_equal(struct ballot a, struct ballot b)

@@ -6,7 +6,8 @@
 // are its neighbours. A heartbeat says whether its sender accepts a leader. A follower does if its
 // leader replies and is healthy. A leader is healthy, and accepts itself, while a quorum follows it
 // and it makes progress (health.c). If neither a node nor any neighbour accepts a leader, and
-// together they are a quorum, the node campaigns with a higher ballot.
+// together they are a quorum, the node campaigns with a higher ballot. A leader that lags is used
+// until then, but counts neither as accepted nor as a neighbour.
 #include "base/assert.h"
 #include "paxos/core.h"
 
@@ -32,6 +33,17 @@ static bool replied(const struct paxos *paxos, const struct peer *peer)
     return paxos__replied_within(paxos, peer, 1);
 }
 
+static bool is_neighbour(const struct paxos *paxos, const struct peer *peer)
+{
+    return peer->voter && replied(paxos, peer) && peer->node != paxos->election.lagging;
+}
+
+static bool wants_to_keep_leader(const struct paxos *paxos)
+{
+    return paxos->election.accepts_leader &&
+           paxos->election.leader_ballot.node != paxos->election.lagging;
+}
+
 // ---- Rounds -------------------------------------------------------------------------------------
 
 static uint64_t round_length_us(const struct paxos *paxos)
@@ -39,7 +51,7 @@ static uint64_t round_length_us(const struct paxos *paxos)
     uint64_t length = paxos->config.heartbeat_us;
 
     if (paxos->election.urgent_rounds > 0) {
-        uint64_t urgent_us = URGENT_ROUND_US + paxos__quorum_trip_us(paxos, true);
+        uint64_t urgent_us = URGENT_ROUND_US + paxos__quorum_trip_us(paxos, TRIP_USUAL);
         return urgent_us < length ? urgent_us : length;
     }
     return length - length / 5 + paxos->step.random % (length * 2 / 5 + 1);
@@ -56,7 +68,7 @@ static void fill_heartbeat(const struct paxos *paxos, struct paxos_message *mess
 {
     message->round = round;
     message->leader = paxos->election.leader_ballot;
-    message->accepts_leader = paxos->election.accepts_leader;
+    message->accepts_leader = wants_to_keep_leader(paxos);
     message->promised = paxos->acceptor.promised;
     message->log_ballot = paxos->acceptor.log_ballot;
     message->last = paxos->log.last;
@@ -176,7 +188,7 @@ static struct paxos_obstacle survey_neighbours(const struct paxos *paxos)
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        if (!peer->voter || !replied(paxos, peer))
+        if (!is_neighbour(paxos, peer))
             continue;
         obstacle.count++;
         if (peer->accepts_leader) {
@@ -214,7 +226,7 @@ static unsigned rank(const struct paxos *paxos)
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        if (!peer->voter || !replied(paxos, peer))
+        if (!is_neighbour(paxos, peer))
             continue;
         int order = ballot_compare(peer->seen_log_ballot, paxos->acceptor.log_ballot);
         if (order == 0)
@@ -272,7 +284,8 @@ static void forget_announced_ballot(struct paxos *paxos)
 
 // A peer cannot join a ballot below its promise, so the leader campaigns above it. But if the peer
 // follows a working leader of a higher ballot, a quorum has promised that ballot, and this node
-// steps down. Otherwise the two leaders would depose each other for ever.
+// steps down. Otherwise the two leaders would depose each other for ever. If the peer follows a
+// candidate, the leader awaits the result: it may be the reason for that campaign.
 static void answer_higher_promises(struct paxos *paxos)
 {
     struct ballot highest = paxos->own, leading = paxos->own;
@@ -283,7 +296,8 @@ static void answer_higher_promises(struct paxos *paxos)
         const struct peer *peer = &paxos->peers[i];
         if (!replied(paxos, peer))
             continue;
-        if (ballot_less(highest, peer->seen_promised))
+        bool elects = peer->accepts_leader && ballot_less(paxos->own, peer->leader);
+        if (!elects && ballot_less(highest, peer->seen_promised))
             highest = peer->seen_promised;
         if (peer->accepts_leader && ballot_less(leading, peer->seen_log_ballot))
             leading = peer->seen_log_ballot;
@@ -298,6 +312,7 @@ static void end_round(struct paxos *paxos)
 {
     paxos__update_trips(paxos);
     paxos__note_outdone(paxos);
+    paxos__judge_leader(paxos);
     answer_higher_promises(paxos);
     abandon_failed_campaign(paxos);
     bool urgent = paxos->election.urgent_rounds > 0;
@@ -324,7 +339,7 @@ static void end_round(struct paxos *paxos)
         paxos->election.urgent_rounds--;
     if (paxos->election.accepts_leader)
         paxos->election.urgent_rounds = 0;
-    if (!paxos->election.accepts_leader && may_take_over(paxos)) {
+    if (!wants_to_keep_leader(paxos) && may_take_over(paxos)) {
         if (paxos->election.campaign_us == 0)
             plan_campaign(paxos, urgent);
     } else {
@@ -502,13 +517,23 @@ void paxos__raise_leader_ballot(struct paxos *paxos, struct ballot ballot)
 
 void paxos__follow(struct paxos *paxos, struct ballot ballot)
 {
-    if (ballot_less(paxos->election.leader_ballot, ballot))
-        paxos->election.urgent_rounds = 0; // the replies so far are from before this campaign
+    struct peer *owner = paxos__peer(paxos, ballot.node);
+
+    // The replies so far are from before this campaign.
+    if (ballot_less(paxos->election.leader_ballot, ballot)) {
+        paxos->election.urgent_rounds = 0;
+        if (owner != NULL) {
+            owner->accepts_leader = true;
+            owner->ballot = ballot;
+        }
+    }
     paxos__raise_leader_ballot(paxos, ballot);
     if (!ballot_equal(ballot, paxos->election.leader_ballot) || paxos->election.leader_unhealthy)
         return;
     paxos->election.heard_leader_us = paxos->step.now_us;
     paxos->election.accepts_leader = true;
+    if (!wants_to_keep_leader(paxos))
+        return;
     paxos->election.campaign_us = 0;
     if (!ballot_equal(ballot, paxos->own))
         paxos->election.preempted = 0;

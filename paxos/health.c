@@ -3,8 +3,8 @@
 // large packet, so they prove nothing about these.
 //
 // Health is relative. If all nodes are slow, an election does not help. A slow node yields only to
-// a clearly faster node that could lead. That also holds for its links: the other nodes wait longer
-// for a leader whose replies are late (timing.c), so it must yield by itself.
+// a clearly faster node that could lead. That also holds for links. A far leader yields. One that
+// loses packets could not say so in time, so its followers judge it.
 #include "paxos/core.h"
 
 #define USUAL_MAX_US 3600000000u // cap on the flush time that a peer reports
@@ -14,8 +14,7 @@ enum {
     SLOWER_FACTOR = 4,         // the factor of slowness that justifies an election
     GAVE_UP_HEARTBEATS = 100,  // how long other nodes go first after an abandoned campaign
     YIELDED_HEARTBEATS = 6000, // how long a node that has yielded reports its round trip of then
-    BUSIER_FACTOR = 32,        // see spread_factor
-    MEASURED_ROUNDS = 50,      // before that, a node has seen too few late replies to compare well
+    MEASURED_ROUNDS = 50,      // before that, a node's links have had too little load to compare
     ROUND_TRIPS = 2,           // that a candidate needs: for the promises, and for missing entries
     FLUSHES = 2,               // flushes that a vote may take: one may already be running
     PROGRESS_HEARTBEATS =
@@ -77,7 +76,8 @@ static uint64_t trip_to_report_us(const struct paxos *paxos)
     bool yielded =
         paxos->step.now_us < election->yielded_us + YIELDED_HEARTBEATS * paxos->config.heartbeat_us;
 
-    return 1 + larger(paxos__quorum_trip_us(paxos, true), yielded ? election->yielded_trip_us : 0);
+    return 1 + larger(paxos__quorum_trip_us(paxos, TRIP_USUAL),
+                      yielded ? election->yielded_trip_us : 0);
 }
 
 // A node that could not lead says so, so that no leader yields to it.
@@ -182,49 +182,27 @@ static bool is_clearly_better(const struct paxos *paxos, const struct paxos_dela
 }
 
 // Returns what `time_us` must shrink to for an election to pay, or 0 if it is short enough.
-static uint64_t clearly_below_us(const struct paxos *paxos, uint64_t time_us, uint64_t factor)
+static uint64_t clearly_below_us(const struct paxos *paxos, uint64_t time_us)
 {
-    return time_us > paxos->config.heartbeat_us ? time_us / factor : 0;
+    return time_us > paxos->config.heartbeat_us ? time_us / SLOWER_FACTOR : 0;
 }
 
 bool paxos__is_remote(const struct paxos *paxos, const struct peer *peer)
 {
-    uint64_t trip_us = paxos__quorum_trip_us(paxos, true);
+    uint64_t trip_us = paxos__quorum_trip_us(paxos, TRIP_USUAL);
 
-    return trip_us != 0 && trip_us < clearly_below_us(paxos, peer->trip.distance_us, SLOWER_FACTOR);
+    return trip_us != 0 && trip_us < clearly_below_us(paxos, peer->trip.distance_us);
 }
 
-// Returns by what factor a voter's spread must be smaller than this leader's, or 0 if the spread is
-// no reason to yield. It is one only while a quorum is late, because it may be from a trouble that
-// is over. Replies that are late by one round may have waited for this node's processor. A
-// successor would get the same load, so it must have plenty of time.
-static uint64_t spread_factor(const struct paxos *paxos, uint64_t distance_us)
-{
-    uint64_t due = paxos->election.round - distance_us / paxos->config.heartbeat_us;
-
-    if (paxos->leadership.outdone == PAXOS_BY_LINKS ||
-        paxos__followers(paxos, due - 1) < paxos->quorum)
-        return SLOWER_FACTOR;
-    return paxos__followers(paxos, due) < paxos->quorum ? BUSIER_FACTOR : 0;
-}
-
-// Returns the round trip below which a voter outdoes this node: it is much nearer to a quorum, or
-// its replies are much steadier. A leader that was asked to lead does not yield for its distance,
-// because the operator knows it. A candidate finishes its campaign.
+// Returns the round trip below which a voter outdoes this node. A leader that was asked to lead
+// does not yield for its distance, which the operator knows. A candidate finishes its campaign.
 static uint64_t to_beat_us(const struct paxos *paxos)
 {
-    bool leads = paxos->role == PAXOS_LEADER;
-    uint64_t trip_us = paxos__quorum_trip_us(paxos, true);
-    uint64_t distance_us = trip_us - paxos__quorum_trip_us(paxos, false);
-    uint64_t spread_us = (leads ? trip_us : trip_to_report_us(paxos)) - distance_us;
-    uint64_t factor = leads ? spread_factor(paxos, distance_us) : SLOWER_FACTOR;
-    uint64_t steadier_us = factor != 0 ? clearly_below_us(paxos, spread_us, factor) : 0;
-
-    if (paxos->role == PAXOS_CANDIDATE)
+    if (paxos->role == PAXOS_FOLLOWER)
+        return clearly_below_us(paxos, trip_to_report_us(paxos));
+    if (paxos->role == PAXOS_CANDIDATE || paxos->election.asked)
         return 0;
-    if (steadier_us != 0)
-        return distance_us + steadier_us;
-    return leads && paxos->election.asked ? 0 : clearly_below_us(paxos, distance_us, SLOWER_FACTOR);
+    return clearly_below_us(paxos, paxos->election.distance_us);
 }
 
 // A node that has just returned has no load yet, so its disk seems fast. But it must catch up
@@ -265,7 +243,22 @@ void paxos__note_outdone(struct paxos *paxos)
     if (paxos->leadership.outdone != PAXOS_BY_LINKS)
         return;
     paxos->election.yielded_us = paxos->step.now_us;
-    paxos->election.yielded_trip_us = paxos__quorum_trip_us(paxos, true);
+    paxos->election.yielded_trip_us = paxos__quorum_trip_us(paxos, TRIP_USUAL);
+}
+
+// A full link and a busy processor can make a sound leader lag by a heartbeat. If this node's own
+// quorum is later than that at times, as under a CPU limit, a successor would lag as well.
+void paxos__judge_leader(struct paxos *paxos)
+{
+    struct election *election = &paxos->election;
+    const struct peer *leader = paxos__peer(paxos, election->leader_ballot.node);
+    uint64_t allowed_us = larger(paxos->config.heartbeat_us * 3 / 2, election->lag_allowed_us);
+    bool lags = leader != NULL && leader->trip.lag_us > allowed_us &&
+                leader->trip.lag_us > paxos__quorum_trip_us(paxos, TRIP_SPREAD) &&
+                paxos__quorum_trip_us(paxos, TRIP_USUAL) != 0 &&
+                paxos__quorum_trip_us(paxos, TRIP_LAG) < leader->trip.lag_us / SLOWER_FACTOR;
+
+    election->lagging = lags ? leader->node : 0;
 }
 
 bool paxos__lets_others_go_first(const struct paxos *paxos)

@@ -81,15 +81,6 @@ struct paxos_message *paxos__message(struct paxos *paxos, uint16_t to, enum paxo
     return message;
 }
 
-struct peer *paxos__peer(struct paxos *paxos, uint16_t node)
-{
-    for (size_t i = 0; i < paxos->peer_count; i++) {
-        if (paxos->peers[i].node == node)
-            return &paxos->peers[i];
-    }
-    return NULL;
-}
-
 size_t paxos__room(const struct paxos *paxos)
 {
     uint64_t open = paxos->log.last - paxos->log.applied;
@@ -497,7 +488,9 @@ void paxos_status(const struct paxos *paxos, struct paxos_status *status)
                    paxos->execution.done >= paxos->leadership.start_slot,
         .began_log = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot == 1,
         .wait_us = paxos->election.wait_us,
+        .distance_us = paxos->election.distance_us,
         .outdone = paxos->role == PAXOS_LEADER ? paxos->leadership.outdone : PAXOS_NOT_OUTDONE,
+        .leader_lags = working_leader(paxos) != 0 && paxos->leader == paxos->election.lagging,
         .obstacle = paxos->election.obstacle,
     };
     if (is_sole_leader(paxos)) {

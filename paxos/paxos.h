@@ -258,7 +258,9 @@ struct paxos_status {
     bool began_log; // it leads, and its first entry is the first one of the cluster
     // What to add to a timeout for each round trip to a voter. 0: all are near and answer promptly.
     uint64_t wait_us;
+    uint64_t distance_us;       // the round trip to a quorum: `confirmed_us` is always that old
     enum paxos_outdone outdone; // leader: why it yields
+    bool leader_lags; // follower: it would replace the leader, because its replies are late
     struct paxos_obstacle obstacle;
 };
 void paxos_status(const struct paxos *paxos, struct paxos_status *status);

@@ -392,17 +392,25 @@ void paxos__proposer_peer_down(struct paxos *paxos, uint16_t node)
     try_to_lead(paxos);
 }
 
+// A fetch that times out is not repeated, because a second FETCH would fill a slow link with
+// duplicates. The node that has the entries can lead without any transfer. That costs only round
+// trips, so late replies are no reason to wait longer.
+static bool fetch_is_overdue(struct paxos *paxos)
+{
+    const struct peer *winner = paxos__peer(paxos, paxos->candidacy.fetching_from);
+
+    if (winner == NULL)
+        return false;
+    uint64_t limit_us = FETCH_HEARTBEATS * (paxos->config.heartbeat_us + winner->trip.distance_us);
+    return paxos->step.now_us > paxos->candidacy.fetching_since_us + limit_us;
+}
+
 void paxos__proposer_tick(struct paxos *paxos)
 {
     if (paxos->role != PAXOS_CANDIDATE || !ballot_equal(paxos->durable.promised, paxos->own) ||
         paxos->step.now_us < paxos->candidacy.asked_us + paxos->config.heartbeat_us / 2)
         return;
-    // A fetch that times out is not repeated, because a second FETCH would fill a slow link with
-    // duplicates. The node that has the entries can lead without any transfer.
-    if (paxos->candidacy.fetching_from != 0 &&
-        paxos->step.now_us >
-            paxos->candidacy.fetching_since_us +
-                FETCH_HEARTBEATS * (paxos->config.heartbeat_us + paxos->election.wait_us)) {
+    if (fetch_is_overdue(paxos)) {
         forfeit(paxos);
         return;
     }

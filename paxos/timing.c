@@ -3,17 +3,20 @@
 // than a near one it may take for anything. No other file of the core estimates a delay of the
 // network. These numbers affect only progress: a campaign or a resend is safe at any time.
 //
-// A round trip has two parts. The distance is its shortest duration. The spread is what comes on
-// top at times, because a packet is lost, a link is full, or one of the two nodes is throttled.
+// The distance is the shortest round trip. Replies are later than that if a packet is lost, a link
+// is full, or one of the two nodes is throttled. The spread is how late they are at worst, and sets
+// the waits. The lag is how late they were on average in the last second, and compares the nodes.
 #include "paxos/core.h"
 
 enum {
     NEAR_US = 10000,      // a shorter extra wait counts as none
     DISTANCE_RISING = 32, // each round moves the distance up by this part of the difference
-    SPREAD_FADING = 128,  // each round takes this part from the spread
+    FADING = 128,         // each round takes this part from the spread and the allowed lag
     SPREAD_STEP = 8,      // in one round, the spread at most doubles, plus this part of a heartbeat
+    LAG_ROUNDS = 8,       // the lag is about the average of so many rounds
     SPREADS = 4,          // a reply may be late by so many spreads,
     LATE_HEARTBEATS_MAX = 10,   // but a silent leader is replaced after about 13 heartbeats
+    SILENT_HEARTBEATS_MAX = 3,  // see update_lag
     FIRST_FLIGHT_BYTES = 14000, // what TCP sends in the first round trip after a pause
 };
 
@@ -55,60 +58,91 @@ void paxos__note_reply(const struct paxos *paxos, struct peer *peer, uint64_t ro
 }
 
 // Throttling and lost packets make replies late by all amounts, so the spread can grow in steps. A
-// reply that is far later than any before ends an outage, and must not delay the next failover.
+// reply that is far later than any before ends an outage, and must not delay the next failover. But
+// if the next one is as late, the trouble lasts.
 static void update(const struct paxos *paxos, struct trip *trip)
 {
     uint64_t heartbeat_us = paxos->config.heartbeat_us;
     uint64_t most_us = 2 * trip->spread_us + heartbeat_us / SPREAD_STEP;
     uint64_t outage_us = 2 * (trip->distance_us + trip->spread_us) + heartbeat_us * 3 / 2;
 
-    trip->spread_us -= trip->spread_us / SPREAD_FADING;
+    trip->spread_us -= trip->spread_us / FADING;
     if (trip->slowest_us == 0)
         return;
     uint64_t late_us = trip->slowest_us - trip->distance_us;
-    if (late_us < outage_us)
+    if (late_us < outage_us || trip->was_very_late)
         trip->spread_us = larger(trip->spread_us, smaller(late_us, most_us));
+    trip->was_very_late = late_us >= outage_us;
     trip->distance_us += (trip->newest_us - trip->distance_us) / DISTANCE_RISING;
     trip->slowest_us = 0;
 }
 
-// A leader is late because of its load, which moves on with the leadership. So a new leader begins
-// with the spread of the previous one.
-static uint64_t spread_us(const struct paxos *paxos, const struct peer *peer)
+// Counts the reply that is still awaited, because a lossy connection stalls for seconds. Meanwhile
+// the other connections deliver. A leader that is silent on all of them may only be throttled, as
+// its successor would be, so that counts for little.
+static void update_lag(const struct paxos *paxos, struct peer *peer)
 {
-    bool leads = peer->node == paxos->election.leader_ballot.node;
+    const struct election *election = &paxos->election;
+    struct trip *trip = &peer->trip;
+    uint64_t heartbeat_us = paxos->config.heartbeat_us, awaited = peer->replied_round + 1;
+    bool is_silent = peer->node == election->leader_ballot.node &&
+                     election->heard_leader_us + heartbeat_us <= paxos->step.now_us;
+    uint64_t late_us = (is_silent ? SILENT_HEARTBEATS_MAX : LATE_HEARTBEATS_MAX) * heartbeat_us;
 
-    return larger(peer->trip.spread_us, leads ? paxos->election.leader_spread_us : 0);
+    if (awaited > election->round || trip->distance_us == 0)
+        late_us = 0;
+    else if (is_noted(paxos, awaited) && age_us(paxos, awaited) < trip->distance_us + late_us)
+        late_us = larger(age_us(paxos, awaited), trip->distance_us) - trip->distance_us;
+    trip->lag_us = (trip->lag_us * (LAG_ROUNDS - 1) + late_us) / LAG_ROUNDS;
+}
+
+// A leader may be late because of its load, which moves on with the leadership. So its successor
+// begins with its spread, and may lag twice as much until it has been prompt for a while. The
+// successor's lag as a follower does not count: it may have been down.
+static void inherit(struct paxos *paxos)
+{
+    struct election *election = &paxos->election;
+    const struct peer *previous = paxos__peer(paxos, election->timed_leader);
+    struct peer *leader = paxos__peer(paxos, election->leader_ballot.node);
+
+    election->timed_leader = election->leader_ballot.node;
+    if (leader != previous && leader != NULL)
+        leader->trip.lag_us = 0;
+    if (leader != previous && leader != NULL && previous != NULL) {
+        leader->trip.spread_us = larger(leader->trip.spread_us, previous->trip.spread_us);
+        election->lag_allowed_us = larger(election->lag_allowed_us, 2 * previous->trip.lag_us);
+    }
+    if (leader == NULL || leader->trip.lag_us < election->lag_allowed_us / 4)
+        election->lag_allowed_us -= election->lag_allowed_us / FADING;
 }
 
 void paxos__update_trips(struct paxos *paxos)
 {
     struct election *election = &paxos->election;
 
+    inherit(paxos);
     election->measured++;
-    election->leader_spread_us -= election->leader_spread_us / SPREAD_FADING;
     election->wait_us = 0;
     for (size_t i = 0; i < paxos->peer_count; i++) {
         struct peer *peer = &paxos->peers[i];
         update(paxos, &peer->trip);
-        if (peer->node == election->leader_ballot.node)
-            election->leader_spread_us = spread_us(paxos, peer);
+        update_lag(paxos, peer);
         if (peer->voter)
             election->wait_us = larger(election->wait_us, paxos__wait_us(paxos, peer));
     }
+    uint64_t trip_us = paxos__quorum_trip_us(paxos, TRIP_USUAL);
+    if (trip_us != 0)
+        election->distance_us = trip_us - paxos__quorum_trip_us(paxos, TRIP_LAG);
 }
 
 // ---- Waits --------------------------------------------------------------------------------------
 
-// A node of an older release gets no time for its spread. If it led over bad links, it would not
-// yield (health.c), so the others must replace it.
 uint64_t paxos__wait_us(const struct paxos *paxos, const struct peer *peer)
 {
-    uint64_t wait_us = peer->trip.distance_us + peer->trip.distance_us / 4;
+    uint64_t most_us = LATE_HEARTBEATS_MAX * paxos->config.heartbeat_us;
+    uint64_t wait_us = peer->trip.distance_us + peer->trip.distance_us / 4 +
+                       smaller(SPREADS * peer->trip.spread_us, most_us);
 
-    if (peer->trip.reported_us != 0)
-        wait_us += smaller(SPREADS * spread_us(paxos, peer),
-                           LATE_HEARTBEATS_MAX * paxos->config.heartbeat_us);
     return wait_us < NEAR_US ? 0 : wait_us;
 }
 
@@ -130,17 +164,18 @@ bool paxos__replied_within(const struct paxos *paxos, const struct peer *peer, u
            (is_noted(paxos, awaited) && age_us(paxos, awaited) < paxos__wait_us(paxos, peer));
 }
 
-uint64_t paxos__quorum_trip_us(const struct paxos *paxos, bool with_distance)
+uint64_t paxos__quorum_trip_us(const struct paxos *paxos, enum trip_part part)
 {
     uint64_t trips_us[1 + PEERS_MAX] = {0};
     size_t count = 1;
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
+        const uint64_t parts_us[] = {[TRIP_USUAL] = peer->trip.distance_us + peer->trip.lag_us,
+                                     [TRIP_LAG] = peer->trip.lag_us,
+                                     [TRIP_SPREAD] = peer->trip.spread_us};
         if (peer->voter && paxos__replied_within(paxos, peer, ROUNDS_KEPT))
-            insert_ascending(trips_us, count++,
-                             (with_distance ? peer->trip.distance_us : 0) +
-                                 peer->trip.spread_us / 2);
+            insert_ascending(trips_us, count++, parts_us[part]);
     }
     return count < paxos->quorum ? 0 : trips_us[paxos->quorum - 1];
 }

@@ -50,18 +50,23 @@ static void note_leader(struct node *node, const struct paxos_status *status)
     node->core.was_led = true;
 }
 
-// Logs once in a ballot why this node is about to lose its leadership.
+// Logs once in a ballot why its leader is about to be replaced.
 static void note_outdone(struct node *node, const struct paxos_status *status)
 {
-    if (status->outdone == PAXOS_NOT_OUTDONE ||
+    if ((status->outdone == PAXOS_NOT_OUTDONE && !status->leader_lags) ||
         ballot_compare(status->ballot, node->core.outdone_ballot) == 0)
         return;
     node->core.outdone_ballot = status->ballot;
-    log_write(LOG_WARNING, "this node yields the leadership to a clearly faster voter",
-              "reason=\"%s\"",
-              status->outdone == PAXOS_BY_LINKS
-                  ? "replies reach it late: it is far away, loses packets, or lacks processor time"
-                  : "its disk or its execution of writes is slow");
+    if (status->leader_lags)
+        log_write(LOG_WARNING, "the leader answers much later than the other voters",
+                  "node=%u action=\"check the links to it, and its CPU limit\"",
+                  (unsigned)status->leader);
+    else
+        log_write(LOG_WARNING, "this node yields the leadership to a clearly faster voter",
+                  "reason=\"%s\"",
+                  status->outdone == PAXOS_BY_LINKS
+                      ? "it is far from the other voters, or its links are full"
+                      : "its disk or its execution of writes is slow");
 }
 
 static void on_timer(uv_timer_t *timer);

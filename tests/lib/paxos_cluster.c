@@ -283,8 +283,7 @@ static bool find_arrived(struct cluster *cluster)
     for (size_t i = 0; i < cluster->queue_count; i++) {
         size_t at = (cluster->queue_first + i) % CLUSTER_QUEUE;
         if (cluster->queue[at].due_us > cluster->now_us ||
-            cluster->stalled_us[cluster->queue[at].from] > cluster->now_us ||
-            cluster->stalled_us[cluster->queue[at].to] > cluster->now_us)
+            cluster->stalled_us[cluster->queue[at].from][cluster->queue[at].to] > cluster->now_us)
             continue;
         struct cluster_packet packet = cluster->queue[at];
         for (; i > 0; i--)

@@ -153,7 +153,7 @@ MUTANTS = [
     ('leader_is_never_stuck', 'paxos/health.c', S, 'since_us = paxos->leadership.decided_us;', ';'),
     ('slow_node_is_never_detected', 'paxos/health.c', E, 'length_us(own) > timeout_us(paxos)', 'false'),
     ('reply_counts_only_in_its_round', 'paxos/timing.c', E, 'wait_us < NEAR_US', 'true'),
-    ('throttled_nodes_get_no_time', 'paxos/timing.c', E, 'peer->trip.reported_us != 0', 'false'),
+    ('throttled_nodes_get_no_time', 'paxos/timing.c', E, 'SPREADS * peer->trip.spread_us', '0'),
     ('slow_disks_get_no_time', 'paxos/health.c', E, 'FLUSHES * quorum_usual_us(paxos)', '0'),
     ('execution_is_not_watched', 'server/replication/replica_step.c', S,
      'fitness_issue(&replica->fitness.execute, output->apply_to, now.monotonic_ns);', ';'),

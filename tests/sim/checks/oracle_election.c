@@ -201,7 +201,7 @@ void oracle_skipped(struct node *node, paxos_slot slot)
 }
 
 // Without faults, an epoch needs few leaders: the first, one more while the nodes have not measured
-// their round trips, and the one that a remote leader yields to.
+// their round trips, and the one that replaces a remote or lagging leader.
 static void check_few_leaders(struct node *node)
 {
     enum { LEADERS_MAX = 3 };
@@ -221,11 +221,11 @@ void oracle_stepped(struct node *node)
     const struct paxos_status *status = &node->status;
 
     epochs_check(node);
+    if ((status->outdone == PAXOS_BY_LINKS || status->leader_lags) && node->world->swarm.is_distant)
+        oracle->yielded_ns = node->world->now_ns;
     if (status->role != PAXOS_LEADER)
         return;
     check_confirmed(node);
-    if (status->outdone == PAXOS_BY_LINKS && node->world->swarm.is_distant)
-        oracle->yielded_ns = node->world->now_ns;
     struct leader *known = find_leader(oracle, status->ballot);
     if (known != NULL && known->run == node->run && status->ballot.node == node->id)
         return;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Elections between nodes that are far apart, or whose replies are late at times.
+#include <string.h>
+
 #include "tests/lib/paxos_cluster.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -47,20 +49,28 @@ static struct cluster *near_cluster(void)
     return cluster;
 }
 
-static void stall(struct cluster *cluster, uint16_t node, unsigned ms)
+static void stall_link(struct cluster *cluster, uint16_t from, uint16_t to, unsigned ms)
 {
-    cluster->stalled_us[node] = cluster->now_us + ms * (uint64_t)1000;
+    cluster->stalled_us[from][to] = cluster->now_us + ms * (uint64_t)1000;
 }
 
-// Stalls the links of a node twice a second, for a time that grows slowly to 0.4 s. Only the growth
-// keeps the first stalls from ending a leadership.
+static void stall(struct cluster *cluster, uint16_t node, unsigned ms)
+{
+    for (uint16_t other = 1; other <= cluster->count; other++) {
+        stall_link(cluster, node, other, ms);
+        stall_link(cluster, other, node, ms);
+    }
+}
+
+// Stalls the links of a node twice a second, for a time that grows slowly to 460 ms. Only the
+// growth keeps the first stalls from ending a leadership.
 static void stutter(struct cluster *cluster, uint16_t which, unsigned seconds)
 {
     for (unsigned i = 0; i < 2 * seconds; i++) {
         uint16_t leader = cluster_leader(cluster);
         for (uint16_t node = 1; node <= cluster->count; node++) {
             if (which == EVERY_NODE || node == (which == THE_LEADER ? leader : which))
-                stall(cluster, node, i < 8 ? 120 : i < 16 ? 200 : 400);
+                stall(cluster, node, i < 8 ? 120 : i < 16 ? 200 : 460);
         }
         cluster_run_ms(cluster, 500);
     }
@@ -214,7 +224,120 @@ static void equally_late_nodes_hold_no_election(void **state)
     cluster_free(cluster);
 }
 
-static void leader_with_bad_links_yields(void **state)
+// As with lost packets: a quorum soon answers, and the followers hear the leader all the time.
+static void leader_whose_links_stall_in_turn_is_replaced_soon(void **state)
+{
+    (void)state;
+    for (uint64_t random = 1; random <= 20; random++) {
+        struct cluster *cluster = near_cluster();
+        uint16_t leader = cluster_leader(cluster), follower = leader % 3 + 1;
+        uint64_t round = round_of_ballot(cluster);
+        cluster->random = random;
+        for (int i = 0; i < 4; i++) {
+            stall_link(cluster, i % 2 == 0 ? follower : follower % 3 + 1, leader, 750);
+            cluster_run_ms(cluster, 400);
+        }
+        assert_int_not_equal(cluster_leader(cluster), leader);
+        assert_int_equal(round_of_ballot(cluster), round + 1);
+        cluster_free(cluster);
+    }
+}
+
+static void nodes_that_are_all_late_at_times_bear_a_stall_of_the_leader(void **state)
+{
+    struct cluster *cluster = near_cluster();
+    uint64_t round = round_of_ballot(cluster);
+
+    (void)state;
+    stutter(cluster, EVERY_NODE, 20);
+    cluster_run_ms(cluster, 2000);
+    stall(cluster, cluster_leader(cluster), 1000);
+    cluster_run_ms(cluster, 2000);
+    assert_int_equal(round_of_ballot(cluster), round);
+    cluster_free(cluster);
+}
+
+static void follower_with_a_bad_link_keeps_the_leader(void **state)
+{
+    struct cluster *cluster = near_cluster();
+    uint16_t leader = cluster_leader(cluster), follower = leader % 3 + 1;
+    uint64_t round = round_of_ballot(cluster);
+
+    (void)state;
+    for (int i = 0; i < 20; i++) {
+        stall_link(cluster, follower, leader, 750);
+        cluster_run_ms(cluster, 800);
+        assert_true(status_of(cluster, follower).leader_lags);
+        assert_int_equal(status_of(cluster, follower).leader, leader);
+    }
+    assert_int_equal(round_of_ballot(cluster), round);
+    cluster_free(cluster);
+}
+
+// On a full link, the candidate's heartbeats arrive long before its PREPARE.
+static void leader_awaits_the_result_of_a_campaign(void **state)
+{
+    struct cluster *cluster = near_cluster();
+    uint16_t leader = cluster_leader(cluster), candidate = leader % 3 + 1;
+
+    (void)state;
+    cluster->mute = candidate;
+    transfer(cluster, leader, candidate);
+    cluster_run_ms(cluster, 700);
+    assert_int_equal(status_of(cluster, leader).ballot.node, leader);
+    assert_int_equal(status_of(cluster, candidate).role, PAXOS_CANDIDATE);
+    cluster->mute = 0;
+    cluster_run_ms(cluster, 200);
+    assert_int_equal(cluster_leader(cluster), candidate);
+    cluster_free(cluster);
+}
+
+// Its last reply still counts, and says that it has no leader.
+static void late_candidate_gets_no_rival(void **state)
+{
+    struct cluster *cluster = near_cluster();
+    uint16_t leader = cluster_leader(cluster), first = leader == 1 ? 2 : 1;
+    uint64_t round = round_of_ballot(cluster);
+
+    (void)state;
+    stutter(cluster, EVERY_NODE, 20);
+    cluster_kill(cluster, leader);
+    await_successor(cluster, leader);
+    assert_int_equal(cluster_leader(cluster), first);
+    stall(cluster, first, 600);
+    cluster_run_ms(cluster, 2000);
+    assert_int_equal(round_of_ballot(cluster), round + 1);
+    cluster_free(cluster);
+}
+
+static void candidate_that_lacks_much_forfeits_soon_although_replies_were_late(void **state)
+{
+    static char value[1000000];
+    struct cluster *cluster = near_cluster();
+    uint16_t leader = cluster_leader(cluster), ahead = leader % 3 + 1, behind = ahead % 3 + 1;
+    struct paxos_message campaign = {.type = MESSAGE_TRANSFER,
+                                     .epoch = 1,
+                                     .from = ahead,
+                                     .to = behind,
+                                     .ballot = status_of(cluster, leader).ballot};
+
+    (void)state;
+    stutter(cluster, EVERY_NODE, 20);
+    cluster_cut(cluster, leader, behind, true);
+    memset(value, 'v', sizeof value - 1);
+    for (int i = 0; i < 5; i++)
+        assert_int_not_equal(cluster_propose(cluster, leader, value), 0);
+    cluster_run_ms(cluster, 10);
+    cluster_cut(cluster, leader, ahead, true);
+    cluster->rate = 2;
+    cluster_step(cluster, behind,
+                 (struct paxos_input){.type = PAXOS_MESSAGE, .message = &campaign});
+    cluster_run_ms(cluster, 600);
+    assert_int_equal(status_of(cluster, behind).role, PAXOS_FOLLOWER);
+    cluster_free(cluster);
+}
+
+static void leader_with_bad_links_is_replaced(void **state)
 {
     (void)state;
     for (int is_old = 0; is_old <= 1; is_old++) {
@@ -231,7 +354,7 @@ static void leader_with_bad_links_yields(void **state)
     }
 }
 
-static void far_leader_with_bad_links_yields_to_an_equally_far_voter(void **state)
+static void far_leader_with_bad_links_is_replaced(void **state)
 {
     struct cluster *cluster = far_cluster(3, 3);
     uint16_t leader = cluster_leader(cluster);
@@ -256,6 +379,24 @@ static void leadership_does_not_swing_back(void **state)
     cluster_free(cluster);
 }
 
+// The queues of full links make whichever node leads seem far.
+static void leadership_does_not_swing_back_on_full_links(void **state)
+{
+    struct cluster *cluster = near_cluster();
+
+    (void)state;
+    for (int i = 0; i < 120; i++) {
+        uint16_t leader = cluster_leader(cluster);
+        for (uint16_t a = 1; a <= 3; a++) {
+            for (uint16_t b = 1; b <= 3; b++)
+                cluster->delay_ms[a][b] = a == leader || b == leader ? 60 : 0;
+        }
+        cluster_run_ms(cluster, 1000);
+    }
+    assert_in_range(round_of_ballot(cluster), 2, cluster->count);
+    cluster_free(cluster);
+}
+
 static void outages_do_not_delay_the_next_failover(void **state)
 {
     struct cluster *cluster = near_cluster();
@@ -267,6 +408,18 @@ static void outages_do_not_delay_the_next_failover(void **state)
         assert_in_range(await_successor(cluster, leader), 200, 450);
         cluster_run_ms(cluster, 1000);
     }
+    cluster_free(cluster);
+}
+
+static void replies_that_stay_very_late_lengthen_the_wait(void **state)
+{
+    struct cluster *cluster = near_cluster();
+    uint16_t leader = cluster_leader(cluster), follower = leader % 3 + 1;
+
+    (void)state;
+    cluster->delay_ms[follower][leader] = 400;
+    cluster_run_ms(cluster, 1000);
+    assert_true(status_of(cluster, follower).wait_us > 400000);
     cluster_free(cluster);
 }
 
@@ -314,10 +467,18 @@ int main(void)
         cmocka_unit_test(leader_that_stops_passes_over_a_remote_voter),
         cmocka_unit_test(leader_proposes_less_often_while_a_remote_voter_catches_up),
         cmocka_unit_test(equally_late_nodes_hold_no_election),
-        cmocka_unit_test(leader_with_bad_links_yields),
-        cmocka_unit_test(far_leader_with_bad_links_yields_to_an_equally_far_voter),
+        cmocka_unit_test(leader_whose_links_stall_in_turn_is_replaced_soon),
+        cmocka_unit_test(nodes_that_are_all_late_at_times_bear_a_stall_of_the_leader),
+        cmocka_unit_test(follower_with_a_bad_link_keeps_the_leader),
+        cmocka_unit_test(leader_awaits_the_result_of_a_campaign),
+        cmocka_unit_test(late_candidate_gets_no_rival),
+        cmocka_unit_test(candidate_that_lacks_much_forfeits_soon_although_replies_were_late),
+        cmocka_unit_test(leader_with_bad_links_is_replaced),
+        cmocka_unit_test(far_leader_with_bad_links_is_replaced),
         cmocka_unit_test(leadership_does_not_swing_back),
+        cmocka_unit_test(leadership_does_not_swing_back_on_full_links),
         cmocka_unit_test(outages_do_not_delay_the_next_failover),
+        cmocka_unit_test(replies_that_stay_very_late_lengthen_the_wait),
         cmocka_unit_test(late_leader_that_falls_silent_is_replaced_in_bounded_time),
         cmocka_unit_test(node_without_a_leader_names_the_obstacle),
     };
