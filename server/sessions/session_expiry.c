@@ -401,7 +401,8 @@ static bool in_contact(const struct session_expiry *expiry, const struct paxos_s
 {
     uint64_t age_us = now_ns / 1000 - status->confirmed_us;
 
-    return status->confirmed_us != 0 && age_us < expiry->settings.contact_ns / 1000;
+    return status->confirmed_us != 0 &&
+           age_us < status->distance_us + expiry->settings.contact_ns / 1000;
 }
 
 // A new leader does not know which sessions the old one heard from.
@@ -536,7 +537,7 @@ void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns)
     expiry->ports.get_status(expiry->ports.context, &status);
     follow_role(expiry, &status, now_ns);
     pass_on_heard(expiry, &status, now_ns);
-    uint64_t again_ns = ASK_AGAIN_NS + status.wait_us * 1000;
+    uint64_t again_ns = ASK_AGAIN_NS + status.distance_us * 1000;
     renewals_rewind(&expiry->renewals, now_ns > again_ns ? now_ns - again_ns : 0);
     renewals_expire(&expiry->renewals, atomic_load(&expiry->retired) ? UINT64_MAX : now_ns,
                     &expired);

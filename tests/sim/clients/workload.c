@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "storage/view/sessions.h"
+#include "tests/sim/epochs.h"
 #include "tests/sim/node/node_sessions.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/clients/user_client.h"
@@ -310,6 +311,12 @@ static bool waits_for_write(const struct world *world, const struct operation *o
            node_sessions_was_silent(world, operation->session);
 }
 
+// A renewal begins anew in each ballot. At a distance, the voters can change faster than it ends.
+static bool waits_for_ballot(const struct world *world, const struct operation *operation)
+{
+    return operation->asks == ASKS_RENEWAL && world->swarm.is_distant && !epochs_settled(world);
+}
+
 static void finish_refused(struct world *world, struct client *client, enum error error)
 {
     struct operation *operation = operation_of(world, client);
@@ -320,7 +327,7 @@ static void finish_refused(struct world *world, struct client *client, enum erro
     }
     uint64_t elected_ns = SECOND_NS + (world->swarm.is_distant ? world->swarm.strain_ns : 0);
     if (world->mode == MODE_QUIET && world->now_ns > elected_ns &&
-        !waits_for_write(world, operation))
+        !waits_for_write(world, operation) && !waits_for_ballot(world, operation))
         world_fail(world, SIM_CORRECTNESS, "quiet", "a %s is refused: %s",
                    operation->read ? "read" : "write", error_entry(error)->slug);
     world_count(world, operation->read ? COUNT_READS_FAILED : COUNT_WRITES_REFUSED);

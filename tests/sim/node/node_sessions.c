@@ -298,6 +298,7 @@ void node_sessions_tick(struct node *node)
 {
     follow(node);
     session_expiry_tick(node->node_sessions->expiry, node_time(node).monotonic_ns);
+    node_sessions_run(node); // as in the daemon, before any frame arrives
     world_schedule(node->world, 0,
                    (struct event){.kind = EVENT_AFTER_TICK, .node = node->index, .run = node->run});
 }

@@ -145,7 +145,7 @@ static void pass(struct stage *stage, unsigned milliseconds)
     for (unsigned i = 0; i < milliseconds; i += STEP_MS) {
         stage->now_ns += STEP_MS * ms;
         if (stage->status.confirmed_us != 0)
-            stage->status.confirmed_us = stage->now_ns / 1000;
+            stage->status.confirmed_us = stage->now_ns / 1000 - stage->status.distance_us;
         session_expiry_tick(stage->expiry, stage->now_ns);
         session_expiry_run(stage->expiry, stage->now_ns);
         session_expiry_advance(stage->expiry, stage->now_ns, stage->now_ns);
@@ -304,6 +304,7 @@ static void only_a_leader_in_contact_lets_time_pass(void **state)
     }
     assert_int_equal(stage->submitted, 0);
     stage->status.confirmed_us = stage->now_ns / 1000;
+    stage->status.distance_us = 1000000;   // makes each confirmation old, but is no stall
     pass(stage, TIMEOUT_MS - 2 * STEP_MS); // the full timeout again
     assert_int_equal(stage->submitted, 0);
     pass(stage, 6 * STEP_MS);
@@ -623,6 +624,7 @@ static void lost_renewal_is_resent_and_a_late_answer_counts_once(void **state)
     struct client client;
     uint64_t id = open_one(stage);
 
+    stage->status.wait_us = 1000000; // must not count: a new leader drops the first frames
     renew(stage, &client, id);
     buffer_append(&first, stage->sent.data, stage->sent.length);
     pass(stage, 200);
