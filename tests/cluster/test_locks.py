@@ -9,7 +9,7 @@ import time
 import pytest
 
 from harness.connection import Lost, NotSent
-from harness.faults.nemesis import isolated
+from harness.faults.nemesis import isolated, paused
 from harness.lock_entries import LockEntry
 from harness.pace import leisure
 
@@ -105,4 +105,18 @@ def test_cut_off_holder_is_disconnected_before_another_gets_the_lock(make_cluste
             reader.join()
         (how, when), = ends
         assert how == 'cut' and when < held
+    cluster.check_logs()
+
+
+def test_stream_holder_outlasts_an_outage_of_nearly_half_its_timeout(make_cluster):
+    """The outage ends after the confirmation that came with the token has run out."""
+    cluster = make_cluster(3).start()
+    follower, timeout_s = cluster.others(cluster.leader())[0], leisure(24)
+    with take(follower, LOCK, f'timeout={timeout_s * 1000:.0f}ms') as holder:
+        token = holder.token()
+        time.sleep(0.23 * timeout_s)
+        with paused(*cluster.others(follower)):
+            time.sleep(0.45 * timeout_s)
+        cluster.wait(lambda: (reply := follower.ask('DELETE', f'{LOCK}?token={token}')) and reply.status < 300, 'the lock is freed')
+        assert holder.end() != 'cut'
     cluster.check_logs()

@@ -43,7 +43,7 @@
 
 enum {
     HEARTBEATS = 6,    // minimum number of heartbeats per timeout
-    RENEWALS = 4,      // per timeout, in the state HOLDING
+    RENEWALS = 12,     // per timeout, so that a holder outlasts an outage of about half of it
     SILENCE_MS = 5000, // time between the heartbeats sent to a waiting client
     HEARD_MS = 8000,   // SILENCE_MS plus one heartbeat interval, with a margin
     PROOF_MS = 5000,   // how long FIRST and PROVING may last beyond the client's ?wait
@@ -115,7 +115,7 @@ static bool begin_renewal(struct lock_entry *entry)
 
 // A failed renewal leaves `confirmed_ns` unchanged, so the next heartbeat retries it. Without that
 // retry, the holder could lose the lock even if the majority returns in time. Not tested: it needs
-// a long timeout and an outage of more than a quarter of it.
+// a long timeout and an outage of several seconds.
 static void end_renewal(struct lock_entry *entry, enum error error)
 {
     pthread_mutex_lock(&entry->lock);
@@ -136,20 +136,22 @@ static void renewed(struct read_wait *wait, enum error error)
     end_renewal(CONTAINER_OF(wait, struct lock_entry, renewal), error);
 }
 
+// A renewal gets as much time as its confirmation counts: see has_proof and renewed_until_ns.
 static void renew(struct lock_entry *entry)
 {
     const struct backend *backend = &entry->tether.request->service->backend;
     uint64_t within_ns = timeout_ns(entry);
+    bool holds = atomic_load(&entry->state) == HOLDING;
 
     if (!begin_renewal(entry))
         return;
     if (within_ns > LOCK_ENTRY_WAITING_MS * ns_per_ms)
         within_ns = LOCK_ENTRY_WAITING_MS * ns_per_ms;
-    if (entry->tether.passive && atomic_load(&entry->state) == HOLDING)
+    if (entry->tether.passive && holds)
         entry->renewal = read_wait_about(entry->settings.token, &entry->user, 0);
     else
         entry->renewal = read_wait_renewal(entry->settings.token, &entry->user, 0);
-    entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3;
+    entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3 * (holds ? 2 : 1);
     entry->renewal.complete = renewed;
     backend->read(backend->context, &entry->renewal);
 }
