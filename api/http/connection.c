@@ -190,12 +190,15 @@ bool connection_is_lost(const struct connection *connection)
     return poll(&wire, 1, 0) > 0;
 }
 
-// When a content reader fails, libmicrohttpd 0.9.75 closes the connection only at the next event on
-// its socket. Without the shutdown, the client would wait for ever.
-void connection_abort_reply(struct connection *connection)
+// When a content reader ends a connection, libmicrohttpd 0.9.75 closes it only at the next event on
+// its socket, or after all older idle connections. It reports no event of a resumed connection. But
+// it closes one immediately if a write fails, so it gets a byte that cannot be sent.
+ssize_t connection_close_reply(struct connection *connection, char *into)
 {
     atomic_store(&connection->hangup.cut, true);
     shutdown(connection->fd, SHUT_RDWR);
+    *into = '\0';
+    return 1;
 }
 
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,

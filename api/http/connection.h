@@ -66,6 +66,7 @@ struct connection {
     uint64_t discarded;            // body bytes thrown away
     bool head_seen;                // the head was dispatched, and the request counts as in flight
     bool has_backup_timeout;       // the library's timeout is PAUSE_MAX_S, until the next request
+    bool has_chunks;               // the request's version of HTTP can end a reply without closing
     bool parked;                   // suspended; worker thread only
 };
 
@@ -106,10 +107,9 @@ void connection_refuse(struct connection *connection, enum connection_phase phas
 // Returns whether the client's socket has failed or is shut down. With TLS, writes do not show
 // this, because the tunnel keeps accepting data (tunnel.h).
 bool connection_is_lost(const struct connection *connection);
-// Aborts a reply that cannot be completed. A content reader must call this before it returns an
-// error, because the library closes such a connection only at the next event on its socket. Thread:
-// the worker's.
-void connection_abort_reply(struct connection *connection);
+// Ends the connection after what a content reader has written so far. The reader must return the
+// result, and `into` is its buffer. Thread: the worker's.
+ssize_t connection_close_reply(struct connection *connection, char *into);
 
 // Sends 408 to, and shuts down, connections that have been reading since before `reading_before_ns`
 // or idle since before `idle_before_ns`. The library closes silent connections earlier. So such an

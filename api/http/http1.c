@@ -134,6 +134,7 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
     struct request *request = &connection->request;
 
     connection->head_seen = true;
+    connection->has_chunks = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
     heads_end(connection);
     end_backup_timeout(http1, connection);
     exchange_begin(request);

@@ -16,10 +16,7 @@ static ssize_t read_piece(void *context, uint64_t position, char *into, size_t r
     connection->library->idle_runs = 0;
     if (!connection_is_lost(connection))
         length = exchange_read_download(&connection->request, position, into, room);
-    if (length >= 0)
-        return length;
-    connection_abort_reply(connection);
-    return MHD_CONTENT_READER_END_WITH_ERROR;
+    return length >= 0 ? length : connection_close_reply(connection, into);
 }
 
 enum MHD_Result http_download_queue(struct connection *connection)

@@ -29,6 +29,13 @@ static void hang_up(void *context, bool left)
     stream_hang_up(context, left);
 }
 
+static ssize_t end_reply(struct connection *connection, char *into, bool is_cut)
+{
+    if (is_cut || !connection->has_chunks)
+        return connection_close_reply(connection, into);
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
 // Parks the connection before the stream sleeps, because from then on any thread that wakes the
 // stream may resume the connection.
 static ssize_t read_next(void *context, uint64_t position, char *into, size_t room)
@@ -49,14 +56,10 @@ static ssize_t read_next(void *context, uint64_t position, char *into, size_t ro
         return length;
     }
     if (length == STREAM_AT_END)
-        return MHD_CONTENT_READER_END_OF_STREAM;
-    bool waits = length == 0 && request->carrier->park(request);
-    if (!waits && (length == STREAM_BROKEN_OFF || stream_is_cut(reading->stream))) {
-        connection_abort_reply(reading->connection);
-        return MHD_CONTENT_READER_END_WITH_ERROR;
-    }
-    if (!waits)
-        return MHD_CONTENT_READER_END_OF_STREAM;
+        return end_reply(reading->connection, into, false);
+    if (length != 0 || !request->carrier->park(request))
+        return end_reply(reading->connection, into,
+                         length == STREAM_BROKEN_OFF || stream_is_cut(reading->stream));
     if (!stream_sleep(reading->stream))
         resume(reading->connection);
     return 0;

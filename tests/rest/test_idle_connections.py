@@ -3,10 +3,12 @@
 import contextlib
 import os
 import resource
+import socket
 
 import pytest
 
-from harness.client import Client, expect
+from harness.client import Client, Wire, expect
+from harness.closed import Closed
 from harness.streams import Stream
 from harness.wait import wait_until
 
@@ -19,13 +21,17 @@ def descriptors():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 
 
-def epolls(daemon):
-    """Each daemon of the library has one."""
+def count_descriptors(daemon, kind):
     count = 0
     for entry in os.scandir(f'/proc/{daemon.process.pid}/fd'):
         with contextlib.suppress(FileNotFoundError):
-            count += os.readlink(entry) == 'anon_inode:[eventpoll]'
+            count += os.readlink(entry).startswith(kind)
     return count
+
+
+def epolls(daemon):
+    """Each daemon of the library has one."""
+    return count_descriptors(daemon, 'anon_inode:[eventpoll]')
 
 
 def watchers(daemon):
@@ -56,6 +62,32 @@ def test_a_node_stops_with_streams_in_several_daemons(start):
     daemon.stop()
     for stream in streams:
         stream.close()
+
+
+@contextlib.contextmanager
+def stream_beside_an_idle_connection(node, line, begun):
+    """The block must end the stream. The idle connection begins with a watch, so that the same worker has both."""
+    user = node.user('holder', {'/': 'write'})
+    head = f'Host: localhost\r\nAccept: application/x-ndjson\r\nAuthorization: {user.authorization}\r\n\r\n'
+    with Wire(node.server.port, b'GET /v1/watch/job HTTP/1.1\r\nHost: localhost\r\n\r\n') as idle:
+        expect(idle.response(), 401)
+        before = count_descriptors(node.server, 'socket:')
+        with Wire(node.server.port, f'{line}\r\n{head}'.encode()) as stream:
+            while begun not in stream.buffer:
+                assert stream._more()
+            yield stream
+            wait_until(lambda: count_descriptors(node.server, 'socket:') <= before, what='the node closes the stream')
+
+
+def test_a_cut_stream_is_closed_although_an_older_connection_is_idle(start):
+    node = Closed(start('--access', 'closed'))
+    with stream_beside_an_idle_connection(node, 'POST /v1/locks/job HTTP/1.1', b'"token"'):
+        assert node.root.request('DELETE', '/v1/users/holder').status in (200, 204)
+
+
+def test_a_left_stream_of_http_1_0_is_closed_although_an_older_connection_is_idle(start):
+    with stream_beside_an_idle_connection(Closed(start('--access', 'closed')), 'GET /v1/watch/job HTTP/1.0', b'bookmark') as stream:
+        stream.socket.shutdown(socket.SHUT_RDWR)
 
 
 def test_descriptors_are_left_for_the_daemons(start):

@@ -6,6 +6,7 @@ import time
 
 from harness.load.clients import Client
 from harness.load.workload import MIX, Workload
+from harness.wait import wait_until
 
 from . import growth, holders, operators, troubles, watchers, writers
 from .diary import FLOOD, HANG, KILL, OUTAGE, STALL, STOP, TIMEOUT_S, Diary
@@ -184,8 +185,8 @@ class Day:
         node, young = self.veteran, self.plant.others(self.veteran)[0]
         young.terminate()
         self.plant.start(young.number)
-        self.plant.wait(lambda: growth.measure(node.process.pid).descriptors <= growth.measure(young.process.pid).descriptors + 4,
-                        f'{node} closes the descriptors of its clients', 60)
+        wait_until(lambda: growth.measure(node.process.pid).descriptors <= growth.measure(young.process.pid).descriptors + 4, 60,
+                   f'{node} closes the descriptors of its clients', lambda: ''.join(growth.describe(each) for each in (node, young)))
         for node in self.plant:
             node.terminate()
         self.plant.check_logs()

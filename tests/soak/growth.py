@@ -4,6 +4,7 @@ import collections
 import os
 import pathlib
 import re
+import subprocess
 
 Sample = collections.namedtuple('Sample', 'kib descriptors')
 ALLOWED = Sample(kib=6144, descriptors=16)
@@ -16,6 +17,12 @@ def measure(pid):
     """Counts neither the page cache nor the database, because both follow the limit. Core dumps leave out the database (`dd`)."""
     regions = re.findall(r'^Anonymous: +(\d+) kB$.*?^VmFlags:(.*?)$', pathlib.Path(f'/proc/{pid}/smaps').read_text(encoding='utf-8'), re.M | re.S)
     return Sample(sum(int(kib) for kib, flags in regions if 'dd' not in flags.split()), len(os.listdir(f'/proc/{pid}/fd')))
+
+
+def describe(node):
+    """Lists the node's descriptors and connections."""
+    files = subprocess.run(['ls', '-l', f'/proc/{node.process.pid}/fd'], capture_output=True, text=True, check=False).stdout
+    return f'{node}:\n{files}{node.cluster.network.spaces[node.number].run("ss", "-taneo", "exclude", "time-wait")}'
 
 
 class Growth:
