@@ -32,6 +32,7 @@ api_libapi_a_SOURCES = \
 	api/http/early.c api/http/early.h \
 	api/http/exchange.c api/http/exchange.h \
 	api/http/first_line.c api/http/first_line.h \
+	api/http/handover.c api/http/handover.h \
 	api/http/http.c api/http/http.h \
 	api/http/http1.c api/http/http1.h \
 	api/http/h2.c api/http/h2.h api/http/h2_parts.h \
@@ -39,8 +40,8 @@ api_libapi_a_SOURCES = \
 	api/http/http_download.c api/http/http_download.h \
 	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_reply.c api/http/http_reply.h \
-	api/http/http_stream.c api/http/http_stream.h \
 	api/http/kept_replies.c api/http/kept_replies.h \
+	api/http/outlet.c api/http/outlet.h \
 	api/http/relay.c api/http/relay.h \
 	api/http/reply_head.c api/http/reply_head.h \
 	api/http/tunnel.c api/http/tunnel.h \

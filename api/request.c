@@ -65,7 +65,7 @@ static void reset_reply(struct reply *reply)
     reply->curlew_stat[0] = '\0';
     reply->allow = 0;
     reply->retry_after_s = 0;
-    stream_unref(reply->stream);
+    stream_free(reply->stream);
     reply->stream = NULL;
     download_unref(reply->download);
     reply->download = NULL;

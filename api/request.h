@@ -147,7 +147,7 @@ struct request {
     struct buffer path;        // decoded variable of the route, NUL-terminated; owned
     size_t path_length;        // without the NUL
     bool trailing_slash;
-    struct headers headers; // the values belong to the HTTP library; valid until the request ends
+    struct headers headers;     // the values belong to the connection; valid until the request ends
     struct buffer prefer_lines; // the value of Prefer, if it has several lines; owned
     struct buffer cookie_lines; // the same for Cookie
     struct query query;

@@ -13,6 +13,8 @@ struct frontend *frontend_start(const struct frontend_limits *limits)
 
     frontend->limits = *limits;
     frontend->admission = admission_new(limits->connections, limits->connections_per_address);
+    if (limits->descriptors > 0)
+        admission_limit_descriptors(frontend->admission, limits->descriptors);
     frontend->hangups = hangups_new();
     frontend->budget.limit = limits->memory_bytes;
     rates_init(&frontend->rates);

@@ -21,6 +21,7 @@ struct admission; // admission.h
 struct frontend_limits {
     uint32_t connections;             // open at the same time; above: OVERLOADED
     uint32_t connections_per_address; // above: TOO_MANY_REQUESTS
+    uint64_t descriptors;             // for connections and their socket pairs; 0: no limit
     uint64_t memory_bytes;            // for requests and unread replies; above: OVERLOADED
 };
 

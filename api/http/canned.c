@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/http/exchange.h"
+#include "api/http/first_line.h"
 #include "base/assert.h"
 
 static const char *reason_phrase(int status)
@@ -65,13 +66,8 @@ static size_t alive(const struct service *service, char into[CANNED_MAX])
     return (size_t)length;
 }
 
-size_t canned_refusal(struct service *service, bool probes, enum error error, char into[CANNED_MAX])
-{
-    return probes ? alive(service, into)
-                  : canned_reply(service, error, exchange_detail(error), into);
-}
-
-size_t canned_goaway(enum error error, char into[CANNED_MAX])
+// Writes SETTINGS of HTTP/2, and a GOAWAY that accepts no stream and names the reason.
+static size_t goaway(enum error error, char into[CANNED_MAX])
 {
     enum { HEAD = 9, SETTINGS = 4, GOAWAY = 7, FIELDS = 8 };
     enum { ENHANCE_YOUR_CALM = 11, INADEQUATE_SECURITY = 12 };
@@ -87,4 +83,20 @@ size_t canned_goaway(enum error error, char into[CANNED_MAX])
     memcpy(into, frames, sizeof frames);
     memcpy(into + sizeof frames, detail, length - FIELDS);
     return 2 * HEAD + length;
+}
+
+// Above a limit, a watch gets no reply, because an EventSource reconnects after a closed
+// connection, but not after an error status.
+size_t canned_refusal(struct service *service, int first_line, enum error error,
+                      char into[CANNED_MAX])
+{
+    bool at_limit = error != ERROR_TLS_REQUIRED;
+
+    if ((at_limit && first_line == FIRST_LINE_WATCHES) || first_line == FIRST_TLS)
+        return 0;
+    if (first_line == FIRST_LINE_PREFACE)
+        return goaway(error, into);
+    return at_limit && first_line == FIRST_LINE_PROBES
+               ? alive(service, into)
+               : canned_reply(service, error, exchange_detail(error), into);
 }

@@ -3,7 +3,6 @@
 // closed, and its descriptor from being reused, while another thread shuts it down.
 #include "api/http/connection.h"
 
-#include <poll.h>
 #include <stdlib.h>
 
 #include "api/http/exchange.h"
@@ -58,7 +57,8 @@ static bool park(struct request *request)
     if (!exchange_park(request))
         return false;
     connection->parked = true;
-    MHD_suspend_connection(connection->handle);
+    if (connection->handle != NULL)
+        MHD_suspend_connection(connection->handle);
     if (request->gone != NULL)
         hangups_arm(request->service->frontend->hangups, &connection->hangup, report_gone, request);
     return true;
@@ -146,6 +146,7 @@ void connections_close(struct connections *connections, struct connection *conne
     LIST_REMOVE(connection, link);
     pthread_mutex_unlock(&connections->lock);
     request_deinit(&connection->request);
+    free(connection->header_values);
     free(connection);
 }
 
@@ -180,25 +181,6 @@ void connection_refuse(struct connection *connection, enum connection_phase phas
     size_t length = canned_reply(service, error, detail, canned);
     (void)send(connection->fd, canned, length, MSG_DONTWAIT | MSG_NOSIGNAL);
     shutdown(connection->fd, SHUT_RDWR);
-}
-
-bool connection_is_lost(const struct connection *connection)
-{
-    // No events: poll reports only errors and hangups.
-    struct pollfd wire = {.fd = connection->client.wire};
-
-    return poll(&wire, 1, 0) > 0;
-}
-
-// When a content reader ends a connection, libmicrohttpd 0.9.75 closes it only at the next event on
-// its socket, or after all older idle connections. It reports no event of a resumed connection. But
-// it closes one immediately if a write fails, so it gets a byte that cannot be sent.
-ssize_t connection_close_reply(struct connection *connection, char *into)
-{
-    atomic_store(&connection->hangup.cut, true);
-    shutdown(connection->fd, SHUT_RDWR);
-    *into = '\0';
-    return 1;
 }
 
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,

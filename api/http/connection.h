@@ -42,13 +42,16 @@ struct client {
     struct client_address address; // first, because the library takes this struct for an address
     int wire;                      // its TCP socket
     struct relay *relay;           // NULL without TLS; it owns `wire` and the address's subjects
+    uint64_t parsed;               // bytes of its requests, as far as they are known (handover.c)
 };
 
 struct connection {
     struct request request;
     LIST_ENTRY(connection) link;
     struct connections *owner;
-    void *handle;           // the HTTP library's connection
+    void *handle; // the HTTP library's connection; NULL after the handover to `outlet`
+    struct outlet *outlet;
+    char *header_values;    // owned; set from the beginning of the handover
     const char *target_end; // end of the target in the library's buffer
     struct library *library;
     struct worker_task resume;
@@ -67,6 +70,7 @@ struct connection {
     bool head_seen;                // the head was dispatched, and the request counts as in flight
     bool has_backup_timeout;       // the library's timeout is PAUSE_MAX_S, until the next request
     bool has_chunks;               // the request's version of HTTP can end a reply without closing
+    bool is_reusable;              // another request may follow the outlet's stream
     bool parked;                   // suspended; worker thread only
 };
 
@@ -103,13 +107,6 @@ void connection_progress(struct connection *connection, size_t bytes);
 // Thread: the worker's, or any that holds the list's lock.
 void connection_refuse(struct connection *connection, enum connection_phase phase, enum error error,
                        const char *detail);
-
-// Returns whether the client's socket has failed or is shut down. With TLS, writes do not show
-// this, because the tunnel keeps accepting data (tunnel.h).
-bool connection_is_lost(const struct connection *connection);
-// Ends the connection after what a content reader has written so far. The reader must return the
-// result, and `into` is its buffer. Thread: the worker's.
-ssize_t connection_close_reply(struct connection *connection, char *into);
 
 // Sends 408 to, and shuts down, connections that have been reading since before `reading_before_ns`
 // or idle since before `idle_before_ns`. The library closes silent connections earlier. So such an

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Classifies a connection by its first request line, before the HTTP library sees it. Streams and
-// long polls get their own workers, because they stay suspended for a long time, and the library
-// scans all suspended connections of a daemon whenever it resumes one. On a reused connection they
-// stay with that connection's worker, where thousands of them slow down every write.
+// long polls get their own workers, because one change can wake thousands of them. On a reused
+// connection they stay with that connection's worker, where so many of them slow down writes.
 #pragma once
 
 #include "edge/protocol.h"

@@ -103,7 +103,7 @@ static const struct carrier carrier = {.park = park,
 
 // ---- Spare streams -----------------------------------------------------------------------------
 
-static void stream_free(struct h2_stream *stream)
+static void free_stream(struct h2_stream *stream)
 {
     request_deinit(&stream->request);
     buffer_deinit(&stream->head);
@@ -135,7 +135,7 @@ static void keep_spare(struct h2_connection *connection, struct h2_stream *strea
     bool further = !LIST_EMPTY(&connection->spares);
 
     if (further && connection->h2->spare_count == SPARES_MAX) {
-        stream_free(stream);
+        free_stream(stream);
         return;
     }
     if (stream->head.capacity > KEPT_HEAD_BYTES)
@@ -154,7 +154,7 @@ void h2_trim_spares(struct h2_connection *connection, size_t kept)
         if (i >= kept) {
             LIST_REMOVE(stream, link);
             connection->h2->spare_count -= !LIST_EMPTY(&connection->spares);
-            stream_free(stream);
+            free_stream(stream);
         }
         stream = next;
     }

@@ -166,22 +166,14 @@ static void adopt(void *context, struct transport transport, int first_line)
     worker_post(arrival->lane->worker, &arrival->task);
 }
 
-// Above a limit, a watch gets no reply, because an EventSource reconnects after a closed
-// connection, but not after an error status.
 static void refuse(void *context, int fd, int first_line, enum error error)
 {
     struct http *http = context;
-    bool at_limit = error != ERROR_TLS_REQUIRED;
     char canned[CANNED_MAX];
 
-    if (at_limit)
+    if (error != ERROR_TLS_REQUIRED)
         counter_add(&http->service->metrics.refused, 1);
-    if ((at_limit && first_line == FIRST_LINE_WATCHES) || first_line == FIRST_TLS)
-        return;
-    size_t length = first_line == FIRST_LINE_PREFACE
-                        ? canned_goaway(error, canned)
-                        : canned_refusal(http->service, at_limit && first_line == FIRST_LINE_PROBES,
-                                         error, canned);
+    size_t length = canned_refusal(http->service, first_line, error, canned);
     (void)send(fd, canned, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 

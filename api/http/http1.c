@@ -12,12 +12,15 @@
 
 #include "api/body_turn.h"
 #include "api/http/api.h"
+#include "api/http/canned.h"
 #include "api/http/dispatch.h"
 #include "api/http/exchange.h"
+#include "api/http/first_line.h"
+#include "api/http/handover.h"
 #include "api/http/http_download.h"
 #include "api/http/http_heads.h"
 #include "api/http/http_reply.h"
-#include "api/http/http_stream.h"
+#include "api/http/outlet.h"
 #include "api/watching/shared_reading.h"
 #include "base/assert.h"
 #include "base/memory.h"
@@ -47,8 +50,10 @@ struct http1 {
     struct worker *worker;
     struct kept_replies *kept;
     struct relays *relays;
+    struct outlets *outlets;
     struct heads heads;
     struct shared_reading shared_reading;
+    bool hands_over;     // the library's next log line is about a handover, and no error
     unsigned announced;  // counts the connections that the library has announced
     size_t daemons_used; // none of the later ones has ever run
     size_t daemons_most;
@@ -86,13 +91,16 @@ static bool must_close(const struct request *request)
             (length != NULL && strtoull(length, NULL, 10) > DISCARDED_MAX));
 }
 
-static enum MHD_Result queue_reply(struct connection *connection)
+static enum MHD_Result queue_reply(struct http1 *http1, struct connection *connection)
 {
     struct request *request = &connection->request;
 
     exchange_prepare_reply(request, 0);
-    if (request->reply.stream != NULL && request->method != METHOD_HEAD)
-        return http_stream_queue(connection);
+    if (request->reply.stream != NULL && request->method != METHOD_HEAD) {
+        handover_begin(connection);
+        http1->hands_over = true;
+        return MHD_NO;
+    }
     atomic_store(&connection->output, OUTPUT_SENDING);
     if (request->reply.download != NULL)
         return http_download_queue(connection);
@@ -135,6 +143,9 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
 
     connection->head_seen = true;
     connection->has_chunks = strcmp(version, MHD_HTTP_VERSION_1_0) != 0;
+    connection->client.parsed +=
+        MHD_get_connection_info(connection->handle, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)
+            ->header_size;
     heads_end(connection);
     end_backup_timeout(http1, connection);
     exchange_begin(request);
@@ -145,7 +156,7 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
         return MHD_YES;
     if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
         return MHD_NO;
-    return queue_reply(connection);
+    return queue_reply(http1, connection);
 }
 
 // The sender's deadline stops while its body waits.
@@ -182,7 +193,7 @@ static enum MHD_Result take_body(struct connection *connection, const char *data
     return connection->discarded <= DISCARDED_MAX ? MHD_YES : MHD_NO;
 }
 
-static enum MHD_Result answer(struct connection *connection)
+static enum MHD_Result answer(struct http1 *http1, struct connection *connection)
 {
     struct request *request = &connection->request;
 
@@ -202,7 +213,7 @@ static enum MHD_Result answer(struct connection *connection)
     if (request->reply.hang_up)
         return MHD_NO;
     ASSERT(request->reply.status != STATUS_NONE);
-    return queue_reply(connection);
+    return queue_reply(http1, connection);
 }
 
 static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, const char *url,
@@ -219,13 +230,14 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, con
     if (!connection->head_seen)
         return answer_head(context, connection, method, version);
     if (*length == 0)
-        return answer(connection);
+        return answer(context, connection);
     if (connection->parked && !end_waiting(connection))
         return MHD_NO;
     if (awaits_turn(connection, *length))
         return MHD_YES;
     size_t taken = *length;
     *length = 0;
+    connection->client.parsed += taken;
     return take_body(connection, data, taken);
 }
 
@@ -266,16 +278,12 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     (void)handle_;
     (void)code;
     *state = NULL;
-    if (connection == NULL)
+    http1->hands_over = false;
+    if (connection == NULL || connection->header_values != NULL)
         return;
     heads_end(connection);
     if (connection->parked)
         connection_leave_park(connection);
-    if (connection->request.reply.stream != NULL) {
-        hangups_settle(http1->service->frontend->hangups, &connection->hangup);
-        client_host_set_timeout(connection->client.wire, CONNECTION_TIMEOUT_MS);
-        atomic_store(&connection->has_own_timeout, false);
-    }
     if (connection->used != NULL)
         kept_replies_give(connection->library->kept, connection->used);
     connection->used = NULL;
@@ -295,6 +303,25 @@ static void release(struct http1 *http1, const struct client *client)
         relay_release(client->relay);
     else
         admission_leave(http1->service->frontend->admission, &client->address.any);
+    counter_add(&http1->service->metrics.closed, 1);
+}
+
+static void leave_library(struct http1 *http1, struct connection *connection)
+{
+    struct transport transport;
+    struct buffer unsent = {0};
+
+    if (connection->header_values != NULL) {
+        if (handover_finish(connection, &transport, &unsent)) {
+            outlet_open(http1->outlets, connection, transport, unsent);
+            return;
+        }
+        exchange_end(&connection->request, true);
+    }
+    heads_end(connection);
+    hangups_forget(http1->service->frontend->hangups, &connection->hangup);
+    release(http1, &connection->client);
+    connections_close(http1->connections, connection);
 }
 
 static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
@@ -306,7 +333,6 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
 
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         int fd = MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-        counter_add(&http1->service->metrics.opened, 1);
         const void *client =
             MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
         connection = connections_open(http1->connections, fd, client);
@@ -318,11 +344,7 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         *socket_context = connection;
     } else if (connection != NULL) {
         daemon->open--;
-        heads_end(connection);
-        hangups_forget(http1->service->frontend->hangups, &connection->hangup);
-        release(http1, &connection->client);
-        connections_close(http1->connections, connection);
-        counter_add(&http1->service->metrics.closed, 1);
+        leave_library(http1, connection);
         *socket_context = NULL;
     }
 }
@@ -338,7 +360,7 @@ log_library(void *context, const char *format, va_list arguments)
     uint64_t left_out;
 
     heads_inspect_log(&http1->heads, format, arguments);
-    if (!log_pace_allows(http1->pace, 1, &left_out))
+    if (http1->hands_over || !log_pace_allows(http1->pace, 1, &left_out))
         return;
     vsnprintf(text, sizeof text, format, arguments);
     text[strcspn(text, "\r\n")] = '\0';
@@ -437,22 +459,48 @@ static struct daemon *choose_daemon(struct http1 *http1)
 
 // ---- The worker's loop -------------------------------------------------------------------------
 
+// Closes a connection for whose relay no descriptors are free.
+static void refuse(struct http1 *http1, struct transport *transport)
+{
+    struct service *service = http1->service;
+    const struct buffer *early = &transport->early;
+    int first_line = early->length > 0 ? first_line_judge((const char *)early->data, early->length)
+                                       : FIRST_LINE_USUAL;
+    char canned[CANNED_MAX];
+
+    admission_leave(service->frontend->admission, &transport->address.any);
+    transport_write(transport, canned,
+                    canned_refusal(service, first_line, ERROR_OVERLOADED, canned));
+    transport_deinit(transport);
+    counter_add(&service->metrics.refused, 1);
+    counter_add(&service->metrics.closed, 1);
+}
+
 // The library copies as many bytes of the address as it is given, without interpreting them. If it
 // fails, it closes the socket, perhaps after it has announced the connection and its end.
-void http1_adopt(struct http1 *http1, struct transport transport)
+static void enter_library(void *context, struct transport transport, uint64_t parsed)
 {
-    struct client client = {.address = transport.address, .wire = transport.fd};
+    struct http1 *http1 = context;
+    struct client client = {.address = transport.address, .wire = transport.fd, .parsed = parsed};
     struct daemon *daemon = choose_daemon(http1);
     int fd = transport.fd;
 
     if (transport.tls != NULL &&
-        (client.relay = relay_open(http1->relays, transport, &daemon->library.due, &fd)) == NULL)
+        (client.relay = relay_open(http1->relays, transport, &daemon->library.due, &fd)) == NULL) {
+        refuse(http1, &transport);
         return;
+    }
     unsigned announced = http1->announced;
     if (MHD_add_connection(daemon->handle, fd, &client.address.any, sizeof client) != MHD_YES &&
         announced == http1->announced)
         release(http1, &client);
     daemon->library.due = true;
+}
+
+void http1_adopt(struct http1 *http1, struct transport transport)
+{
+    counter_add(&http1->service->metrics.opened, 1);
+    enter_library(http1, transport, 0);
 }
 
 static int library_wait_ms(const struct daemon *daemon)
@@ -493,8 +541,9 @@ int http1_finish(struct http1 *http1)
         if (i > 0 && daemon->open == 0)
             stop_daemon(daemon);
     }
-    int relays_ms = relays_finish(http1->relays);
-    return library_ms < relays_ms ? library_ms : relays_ms;
+    int relays_ms = relays_finish(http1->relays), outlets_ms = outlets_finish(http1->outlets);
+    int own_ms = relays_ms < outlets_ms ? relays_ms : outlets_ms;
+    return library_ms < own_ms ? library_ms : own_ms;
 }
 
 struct http1 *http1_new(struct connections *connections, struct worker *worker,
@@ -509,6 +558,7 @@ struct http1 *http1_new(struct connections *connections, struct worker *worker,
     http1->worker = worker;
     http1->kept = kept_replies_new();
     http1->relays = relays_new(worker, http1->service->frontend->admission);
+    http1->outlets = outlets_new(http1->service, worker, enter_library, http1);
     http1->daemons_most = most;
     if (start_daemon(http1, 0))
         return http1;
@@ -520,6 +570,7 @@ void http1_stop(struct http1 *http1)
 {
     for (size_t i = 0; i < http1->daemons_used; i++)
         stop_daemon(&http1->daemons[i]);
+    outlets_stop(http1->outlets);
 }
 
 bool http1_is_done(const struct http1 *http1)
@@ -529,6 +580,7 @@ bool http1_is_done(const struct http1 *http1)
 
 void http1_free(struct http1 *http1)
 {
+    outlets_free(http1->outlets);
     relays_free(http1->relays);
     kept_replies_free(http1->kept);
     free(http1);

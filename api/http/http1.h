@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// HTTP/1.1 for one worker: daemons of libmicrohttpd, and the relays of its TLS connections.
+// HTTP/1.1 for one worker: daemons of libmicrohttpd, the relays of its TLS connections, and the
+// outlets of its streams.
 //
 // To resume one connection, a daemon walks all of its suspended ones. So a worker starts another
-// daemon for every API_DAEMON_CONNECTIONS connections, and idle streams cost the others little.
+// daemon for every API_DAEMON_CONNECTIONS connections, and long polls cost the others little.
 //
 // The library's own threads are not used, for two reasons. First, their loop blocks for ever when
 // the number of ready sockets is exactly what one epoll_wait can return (128 in version 0.9.75):

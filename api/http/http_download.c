@@ -3,10 +3,32 @@
 // that the body is incomplete.
 #include "api/http/http_download.h"
 
+#include <poll.h>
+
 #include "api/http/exchange.h"
 #include "api/http/http_reply.h"
 
 enum { PIECE_BYTES = 64 << 10 };
+
+// With TLS, writes do not show that the client's socket has failed, because the tunnel keeps
+// accepting data (tunnel.h).
+static bool is_lost(const struct connection *connection)
+{
+    // No events: poll reports only errors and hangups.
+    struct pollfd wire = {.fd = connection->client.wire};
+
+    return poll(&wire, 1, 0) > 0;
+}
+
+// When a content reader ends a connection, libmicrohttpd 0.9.75 closes it only at the next event on
+// its socket, or after all older idle connections. It reports no event of a resumed connection. But
+// it closes one immediately if a write fails, so it gets a byte that cannot be sent.
+static ssize_t cut_off(struct connection *connection, char *into)
+{
+    shutdown(connection->fd, SHUT_RDWR);
+    *into = '\0';
+    return 1;
+}
 
 static ssize_t read_piece(void *context, uint64_t position, char *into, size_t room)
 {
@@ -14,9 +36,9 @@ static ssize_t read_piece(void *context, uint64_t position, char *into, size_t r
     ssize_t length = -1;
 
     connection->library->idle_runs = 0;
-    if (!connection_is_lost(connection))
+    if (!is_lost(connection))
         length = exchange_read_download(&connection->request, position, into, room);
-    return length >= 0 ? length : connection_close_reply(connection, into);
+    return length >= 0 ? length : cut_off(connection, into);
 }
 
 enum MHD_Result http_download_queue(struct connection *connection)

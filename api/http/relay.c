@@ -89,9 +89,10 @@ struct relay *relay_open(struct relays *relays, struct transport transport, bool
 {
     int pair[2], bytes = BUDGET_SMALL_BYTES;
 
+    if (!admission_take_pair(relays->admission))
+        return NULL;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0) {
-        admission_leave(relays->admission, &transport.address.any);
-        transport_deinit(&transport);
+        admission_give_pair(relays->admission);
         return NULL;
     }
     for (int i = 0; i < 2; i++)
@@ -123,16 +124,37 @@ void relay_release(struct relay *relay)
     set_deadline(relay);
 }
 
+// Frees all but the transport.
+static struct transport dismantle(struct relay *relay)
+{
+    struct transport transport = relay->transport;
+
+    for (enum tunnel_end end = 0; end < TUNNEL_ENDS; end++)
+        worker_watch(relay->relays->worker, &relay->ends[end], 0);
+    tunnel_deinit(&relay->tunnel);
+    close(relay->tunnel.fd[TUNNEL_INNER]);
+    admission_give_pair(relay->relays->admission);
+    free(relay);
+    return transport;
+}
+
+uint64_t relay_received(const struct relay *relay)
+{
+    return relay->tunnel.received;
+}
+
+struct transport relay_dissolve(struct relay *relay, struct buffer *unsent)
+{
+    tunnel_take_down(&relay->tunnel, unsent, relay->relays->scratch);
+    return dismantle(relay);
+}
+
 static void relay_free(struct relays *relays, struct relay *relay)
 {
     TAILQ_REMOVE(&relays->leaving, relay, link);
-    for (enum tunnel_end end = 0; end < TUNNEL_ENDS; end++)
-        worker_watch(relays->worker, &relay->ends[end], 0);
-    admission_leave(relays->admission, &relay->transport.address.any);
-    tunnel_deinit(&relay->tunnel);
-    close(relay->tunnel.fd[TUNNEL_INNER]);
-    transport_deinit(&relay->transport);
-    free(relay);
+    struct transport transport = dismantle(relay);
+    admission_leave(relays->admission, &transport.address.any);
+    transport_deinit(&transport);
 }
 
 // Frees the relays whose deadline is not after `now_ns`. Returns the first of the others.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// libmicrohttpd cannot take over a finished TLS handshake. So each TLS connection of HTTP/1.1 has a
-// relay: a tunnel (tunnel.h) that its worker drives. Thread: that worker, for all functions.
+// libmicrohttpd cannot take over a finished TLS handshake. So each TLS connection in that library
+// has a relay: a tunnel (tunnel.h) that its worker drives. Thread: that worker, for all functions.
 #pragma once
 
 #include <stdatomic.h>
@@ -23,12 +23,17 @@ bool relays_are_leaving(const struct relays *relays);
 void relays_free(struct relays *relays);
 
 // Takes over the transport and its count in the admission. Stores the socket for the library in
-// *fd, which the caller owns. Returns NULL, and closes the connection, if descriptors are short.
-// The relay sets *input whenever it has passed something on.
+// *fd, which the caller owns. Returns NULL, and takes nothing, if descriptors are short. The
+// relay sets *input whenever it has passed something on.
 struct relay *relay_open(struct relays *relays, struct transport transport, bool *input, int *fd);
 // Makes the relay set *cut before it disconnects a client whose certificate is revoked. The flag is
 // borrowed until relay_release.
 void relay_report_cut(struct relay *relay, atomic_bool *cut);
+// Returns how many bytes the relay has decrypted.
+uint64_t relay_received(const struct relay *relay);
+// Frees the relay instead of relay_release, and returns the transport with its count in the
+// admission. Appends what the client has not got to `unsent`. Call it in the worker's `finish`.
+struct transport relay_dissolve(struct relay *relay, struct buffer *unsent);
 // Reports that the library has closed its socket, or is about to. Until then, the transport stays
 // open. Afterwards the relay lasts while the client reads the rest.
 void relay_release(struct relay *relay);

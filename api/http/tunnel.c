@@ -81,6 +81,7 @@ void tunnel_pass_up(struct tunnel *tunnel, const uint8_t *data, size_t length)
 {
     ssize_t sent = send_up(tunnel, data, length);
 
+    tunnel->received += length;
     if (sent < 0)
         end_up(tunnel);
     else if ((size_t)sent < length)
@@ -178,6 +179,18 @@ void tunnel_carry(struct tunnel *tunnel, enum tunnel_end end, uint32_t events, u
             carry_down(tunnel, scratch);
     }
     finish_if_drained(tunnel);
+}
+
+void tunnel_take_down(struct tunnel *tunnel, struct buffer *into, uint8_t *scratch)
+{
+    struct held *down = &tunnel->down;
+    ssize_t got;
+
+    if (down->data != NULL)
+        buffer_append(into, down->data + down->done, down->length - down->done);
+    release_held(down);
+    while ((got = recv(tunnel->fd[TUNNEL_INNER], scratch, TUNNEL_SCRATCH_BYTES, MSG_DONTWAIT)) > 0)
+        buffer_append(into, scratch, (size_t)got);
 }
 
 void tunnel_deinit(struct tunnel *tunnel)

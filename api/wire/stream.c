@@ -15,7 +15,6 @@ struct stream {
     const struct stream_source *source;
     void *context;
     atomic_int state;
-    atomic_int references;
     atomic_bool gone;
     void (*resume)(void *context);
     void *resume_context;
@@ -32,19 +31,12 @@ struct stream *stream_new(const struct stream_source *source, void *context)
 
     stream->source = source;
     stream->context = context;
-    atomic_init(&stream->references, 1);
     return stream;
 }
 
-struct stream *stream_ref(struct stream *stream)
+void stream_free(struct stream *stream)
 {
-    atomic_fetch_add(&stream->references, 1);
-    return stream;
-}
-
-void stream_unref(struct stream *stream)
-{
-    if (stream == NULL || atomic_fetch_sub(&stream->references, 1) > 1)
+    if (stream == NULL)
         return;
     stream->source->close(stream->context);
     buffer_deinit(&stream->piece);

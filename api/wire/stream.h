@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A streamed reply. The connection asks the source for the next piece when the previous one is
-// sent, and is suspended while there is none. So at most one piece is buffered for a slow reader:
+// sent, and is parked while there is none. So at most one piece is buffered for a slow reader:
 // the source keeps a position, not a queue. Independent of the HTTP library.
 #pragma once
 
@@ -35,9 +35,11 @@ struct stream_source {
 
 enum { STREAM_PIECE_BYTES = 64 << 10 };
 
-// Creates a stream with one reference, which the caller owns. `source` must outlive the stream, and
-// `context` must stay valid until `close` is called.
+// Creates a stream, which the caller owns. `source` must outlive the stream, and `context` must
+// stay valid until `close` is called.
 struct stream *stream_new(const struct stream_source *source, void *context);
+// Calls `close`. NULL is allowed.
+void stream_free(struct stream *stream);
 // Makes a sleeping stream ask its source again. Do not call it after `close` has returned. Thread:
 // any.
 void stream_wake(struct stream *stream);
@@ -45,8 +47,6 @@ bool stream_is_cut(const struct stream *stream);
 
 // ---- For the HTTP server -----------------------------------------------------------------------
 
-struct stream *stream_ref(struct stream *stream);
-void stream_unref(struct stream *stream);
 // Sets the callback with which stream_wake resumes a sleeping stream.
 void stream_attach(struct stream *stream, void (*resume)(void *context), void *context);
 // stream_read copies the next bytes to send. It returns their number, 0 if there are none yet, or

@@ -19,6 +19,8 @@ struct admission {
     uint32_t total;
     uint32_t total_max;
     uint32_t per_address_max;
+    uint32_t pairs;
+    uint64_t descriptors_max;
     uint64_t seed;
     struct map counts; // key of an address -> its number of connections, cast to a pointer
 };
@@ -30,8 +32,14 @@ struct admission *admission_new(uint32_t total_max, uint32_t per_address_max)
     pthread_mutex_init(&admission->lock, NULL);
     admission->total_max = total_max;
     admission->per_address_max = per_address_max;
+    admission->descriptors_max = UINT64_MAX;
     admission->seed = random_u64();
     return admission;
+}
+
+void admission_limit_descriptors(struct admission *admission, uint64_t most)
+{
+    admission->descriptors_max = most;
 }
 
 void admission_free(struct admission *admission)
@@ -56,7 +64,12 @@ static uint64_t key_of(const struct admission *admission, const struct sockaddr 
     return hash64(bytes, sizeof bytes, admission->seed) | 1;
 }
 
-// count_of and count_in require the lock.
+// This function and the next two require the lock.
+static bool has_descriptors(const struct admission *admission, uint64_t count)
+{
+    return admission->total + 2ull * admission->pairs + count <= admission->descriptors_max;
+}
+
 static uintptr_t count_of(const struct admission *admission, uint64_t key)
 {
     return (uintptr_t)map_get(&admission->counts, key);
@@ -75,7 +88,7 @@ enum error admission_enter(struct admission *admission, const struct sockaddr *a
     enum error error = ERROR_OK;
 
     pthread_mutex_lock(&admission->lock);
-    if (admission->total >= admission->total_max)
+    if (admission->total >= admission->total_max || !has_descriptors(admission, 3))
         error = ERROR_OVERLOADED;
     else if (count_of(admission, key) >=
              (most > 0 ? most : admission->total_max - admission->total))
@@ -90,6 +103,23 @@ void admission_keep(struct admission *admission, const struct sockaddr *address)
 {
     pthread_mutex_lock(&admission->lock);
     count_in(admission, key_of(admission, address));
+    pthread_mutex_unlock(&admission->lock);
+}
+
+bool admission_take_pair(struct admission *admission)
+{
+    pthread_mutex_lock(&admission->lock);
+    bool fits = has_descriptors(admission, 2);
+    admission->pairs += fits;
+    pthread_mutex_unlock(&admission->lock);
+    return fits;
+}
+
+void admission_give_pair(struct admission *admission)
+{
+    pthread_mutex_lock(&admission->lock);
+    ASSERT(admission->pairs > 0);
+    admission->pairs--;
     pthread_mutex_unlock(&admission->lock);
 }
 

@@ -53,6 +53,11 @@ bool client_host_has_room(int fd)
     return is_open(&info);
 }
 
+uint64_t client_host_received(int fd)
+{
+    return ask_kernel(fd).tcpi_bytes_received;
+}
+
 struct client_traffic client_host_traffic(int fd)
 {
     struct tcp_info info = ask_kernel(fd);

@@ -16,6 +16,8 @@ bool client_host_has_room(int fd);
 bool client_host_answers(int fd, uint32_t milliseconds);
 // Returns whether the host has acknowledged all sent data.
 bool client_host_has_taken_all(int fd);
+// Returns how many bytes have arrived, read or not; 0 if the kernel does not answer.
+uint64_t client_host_received(int fd);
 
 struct client_traffic {
     bool closed; // the client has closed or reset the connection, or closed its sending half

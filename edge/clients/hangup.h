@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Detects that the client of a suspended connection has disconnected. The HTTP library cannot,
-// because it removes suspended sockets from its epoll set.
+// Detects that the client of a stream or a suspended connection has disconnected. The HTTP library
+// cannot, because it removes suspended sockets from its epoll set.
 //
 // A client that closes only its sending half also counts as disconnected, because only a write
 // could show the difference. A network timeout (TCP_USER_TIMEOUT) ends a connection too, but proves

@@ -14,8 +14,7 @@
 
 enum {
     DOOR_PROTOCOLS_MAX = 2,
-    DOOR_REFUSALS_MAX = 64,   // refused connections kept open; beyond that, the oldest is closed
-    DOOR_TLS_DESCRIPTORS = 3, // per TLS connection: the client's socket, and the pair of a tunnel
+    DOOR_REFUSALS_MAX = 64, // refused connections kept open; beyond that, the oldest is closed
 };
 
 struct door_settings {

@@ -19,6 +19,7 @@ enum {
     FILES_PER_LIBRARY = 2, // the same for each daemon of libmicrohttpd
     FILES_PER_PEER = 6,    // three connections each way
     CLIENTS_MIN = 16,      // the node does not start with fewer
+    PAIRS_KEPT = 64,       // socket pairs that streams with TLS leave to other requests
     LARGE_BLOCK_BYTES = 128 << 10,
     ARENAS = 2,
 };
@@ -42,47 +43,60 @@ static uint64_t own_descriptors(const struct options *options)
     return own + FILES_PER_PEER * (PAXOS_NODES_MAX - 1) + 2 * PENDING_INBOUND_MAX;
 }
 
-// If TLS is configured, any connection may use it.
-static uint64_t descriptors_of_a_client(const struct options *options)
-{
-    return options_serve_tls(options) ? DOOR_TLS_DESCRIPTORS : 1;
-}
-
 // Each HTTP worker has one daemon. More start with the connections, in both kinds of workers.
 static uint64_t descriptors_of_daemons(uint64_t connections)
 {
     return 2 * FILES_PER_LIBRARY * (connections / API_DAEMON_CONNECTIONS);
 }
 
+// Returns how many connections fit into the descriptors for clients. With TLS, the HTTP library
+// needs a socket pair for each of its connections, so some descriptors are kept for these.
+static uint64_t connections_for(uint64_t descriptors, bool tls)
+{
+    uint64_t pairs = descriptors / 3 < PAIRS_KEPT ? descriptors / 3 : PAIRS_KEPT;
+
+    return tls ? descriptors - 2 * pairs : descriptors;
+}
+
+static uint64_t raise_descriptor_limit(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return UINT64_MAX;
+    limit.rlim_cur = limit.rlim_max;
+    if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
+        getrlimit(RLIMIT_NOFILE, &limit);
+    return limit.rlim_cur;
+}
+
 // Lowers --max-connections to what the descriptor limit allows. Excess connections then get an
 // error reply instead of being left waiting.
 static enum error fit_connections(struct options *options, struct failure *failure)
 {
-    uint64_t own = own_descriptors(options);
-    uint64_t each = descriptors_of_a_client(options);
-    struct rlimit limit;
+    const bool tls = options_serve_tls(options);
+    const uint64_t own = own_descriptors(options), limit = raise_descriptor_limit();
+    const uint64_t wanted = options->max_connections, left = limit > own ? limit - own : 0;
+    const uint64_t clients = left - descriptors_of_daemons(left < wanted ? left : wanted);
+    const uint64_t possible = connections_for(clients, tls), each = tls ? 3 : 1;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
-        return ERROR_OK;
-    limit.rlim_cur = limit.rlim_max;
-    if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
-        getrlimit(RLIMIT_NOFILE, &limit);
-    uint64_t needed =
-        own + options->max_connections * each + descriptors_of_daemons(options->max_connections);
-    if (limit.rlim_cur >= needed)
-        return ERROR_OK;
-    uint64_t left = limit.rlim_cur > own ? limit.rlim_cur - own : 0;
-    uint64_t possible = (left - descriptors_of_daemons(left / each)) / each;
-    if (possible < CLIENTS_MIN)
+    if (clients < each * (wanted < CLIENTS_MIN ? wanted : CLIENTS_MIN))
         return failure_set(failure, ERROR_USAGE,
                            "this process may have %" PRIu64
                            " file descriptors; a node needs %" PRIu64
                            " for itself and %d for clients (ulimit -n, or LimitNOFILE of systemd)",
-                           (uint64_t)limit.rlim_cur, own, CLIENTS_MIN * (int)each);
-    log_write(LOG_WARNING, "fewer connections than --max-connections: too few file descriptors",
-              "connections=%" PRIu64 " descriptors=%" PRIu64 " needed=%" PRIu64, possible,
-              (uint64_t)limit.rlim_cur, needed);
-    options->max_connections = possible;
+                           limit, own, CLIENTS_MIN * (int)each);
+    if (possible < wanted) {
+        log_write(LOG_WARNING, "fewer connections than --max-connections: too few file descriptors",
+                  "connections=%" PRIu64 " descriptors=%" PRIu64 " needed=%" PRIu64, possible,
+                  limit, own + wanted + descriptors_of_daemons(wanted) + (each - 1) * PAIRS_KEPT);
+        options->max_connections = possible;
+    }
+    if (clients / each < options->max_connections)
+        log_write(LOG_INFO,
+                  "file descriptors limit the HTTP/1.1 clients with TLS that have no stream",
+                  "connections=%" PRIu64 " descriptors=%" PRIu64, clients / each, limit);
+    options->client_descriptors = tls ? clients : 0;
     return ERROR_OK;
 }
 

@@ -74,6 +74,7 @@ struct options {
     uint64_t checkpoint_journal_bytes;
     uint64_t max_connections; // 0: derived from the memory limit
     uint64_t max_connections_per_address;
+    uint64_t client_descriptors; // no option: limits_fit sets it with TLS; otherwise 0
     uint64_t http_workers;
     uint64_t stream_workers;
     uint64_t max_url_bytes;

@@ -10,6 +10,7 @@ struct frontend_limits options_frontend_limits(const struct options *options)
     return (struct frontend_limits){
         .connections = (uint32_t)options->max_connections,
         .connections_per_address = (uint32_t)options->max_connections_per_address,
+        .descriptors = options->client_descriptors,
         .memory_bytes = options->max_bodies_bytes,
     };
 }

@@ -49,6 +49,15 @@ def environment(**more):
     return {**{k: v for k, v in os.environ.items() if not k.startswith('CURLEW')}, **more}
 
 
+def count_descriptors(daemon, kind):
+    """Counts the node's descriptors of a kind, such as 'socket:'."""
+    count = 0
+    for entry in os.scandir(f'/proc/{daemon.process.pid}/fd'):
+        with contextlib.suppress(FileNotFoundError):
+            count += os.readlink(entry).startswith(kind)
+    return count
+
+
 class Daemon:
     """One curlewd process on one data directory. It can be started again after it has exited. Its log goes to
     `log_file`, or else to memory."""

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """An HTTP worker spreads many connections over several daemons of its library (api/http/http1.h)."""
 import contextlib
-import os
 import resource
 import socket
 
@@ -9,6 +8,8 @@ import pytest
 
 from harness.client import Client, Wire, expect
 from harness.closed import Closed
+from harness.exposition import POLLS, gauge
+from harness.node import count_descriptors
 from harness.streams import Stream
 from harness.wait import wait_until
 
@@ -19,14 +20,6 @@ STREAMS = 600
 @pytest.fixture(autouse=True)
 def descriptors():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-
-
-def count_descriptors(daemon, kind):
-    count = 0
-    for entry in os.scandir(f'/proc/{daemon.process.pid}/fd'):
-        with contextlib.suppress(FileNotFoundError):
-            count += os.readlink(entry).startswith(kind)
-    return count
 
 
 def epolls(daemon):
@@ -44,19 +37,21 @@ def watchers(daemon):
 def test_daemons_come_and_go_with_the_connections(start):
     daemon = start('--max-connections-per-address', 2 * STREAMS)
     api = Client(daemon.port)
-    expect(api.put('/w'), 201)
+    zxid = expect(api.put('/w'), 201).zxid
     before = epolls(daemon)
     for _ in range(2):
-        streams = watchers(daemon)
+        poll = f'GET /v1/znodes/w?wait=5m&since={zxid} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
+        polls = [Wire(daemon.port, poll) for _ in range(STREAMS)]
+        wait_until(lambda: gauge(daemon.port, **POLLS) == STREAMS, what='all polls wait')
         assert epolls(daemon) >= before + STREAMS // 256
         zxid = expect(api.put('/w', 'x'), 200).zxid
-        assert {stream.change().zxid for stream in streams} == {zxid}
-        for stream in streams:
-            stream.close()
+        assert {poll.response().zxid for poll in polls} == {zxid}
+        for poll in polls:
+            poll.socket.close()
         wait_until(lambda: epolls(daemon) == before, what='the end of the further daemons')
 
 
-def test_a_node_stops_with_streams_in_several_daemons(start):
+def test_a_node_stops_with_many_streams(start):
     daemon = start('--max-connections-per-address', 2 * STREAMS)
     streams = watchers(daemon)
     daemon.stop()

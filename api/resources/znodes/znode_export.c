@@ -251,7 +251,7 @@ static enum error begin_stream(struct request *request, const struct lines *line
     if (error == ERROR_OK)
         request->reply.stream = spool->stream;
     else
-        stream_unref(spool->stream);
+        stream_free(spool->stream);
     return error;
 }
 

@@ -89,7 +89,7 @@ static void detach(struct lock_client *lock_client)
     lock_client->connection++;
     lock_client->asleep = false;
     if (lock_client->stream != NULL)
-        stream_unref(lock_client->stream);
+        stream_free(lock_client->stream);
     lock_client->stream = NULL;
     if (!lock_client->done)
         later(lock_client, 10 * MILLISECOND_NS);

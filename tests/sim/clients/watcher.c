@@ -202,7 +202,7 @@ static void detach(struct watcher *watcher)
     watcher->node = NULL;
     watcher->connection++;
     watcher->asleep = false;
-    stream_unref(stream);
+    stream_free(stream);
     buffer_deinit(&watcher->request.query.paths);
     auth_deinit(&watcher->request.auth);
     buffer_clear(&watcher->line);

@@ -133,7 +133,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    stream_unref(fixture.request.reply.stream);
+    stream_free(fixture.request.reply.stream);
     if (fixture.renewal != NULL)
         complete_renewal(ERROR_DRAINING);
     hub_stop(fixture.frontend.hub);
@@ -184,7 +184,7 @@ static void a_renewal_may_outlive_its_stream(void **state)
 {
     (void)state;
     assert_int_equal(read_stream(), 0);
-    stream_unref(fixture.request.reply.stream);
+    stream_free(fixture.request.reply.stream);
     fixture.request.reply.stream = NULL;
     complete_renewal(ERROR_OK);
 }

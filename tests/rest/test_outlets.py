@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A stream of HTTP/1.1 leaves the HTTP library (api/http/outlet.h), and its connection behaves as any other."""
+import contextlib
+import email.utils
+import http.client
+import json
+import os
+import socket
+import ssl
+import time
+
+import pytest
+
+from harness.certificates import make_authority, make_certificate
+from harness.client import Client, Wire, expect
+from harness.node import Daemon, count_descriptors
+from harness.pace import leisure
+from harness.streams import Stream
+from harness.wait import wait_until
+
+pytestmark = pytest.mark.http1
+HOST = '127.0.0.1'
+VALUE = 'x' * 700000
+VALUES = 12  # more than the buffers of a connection hold
+EXPORT = '/v1/znodes/large?view=tree&detail=data'
+
+
+@pytest.fixture(scope='module')
+def files(module_path):
+    directory = module_path / 'certificates'
+    make_authority(directory)
+    make_certificate(directory, HOST)
+    return directory
+
+
+def certificate(files):
+    return '--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key'
+
+
+def trusting(files):
+    return ssl.create_default_context(cafile=files / 'authority.pem')
+
+
+def fill(node):
+    api = Client(node.port)
+    for number in range(VALUES):
+        expect(api.put(f'/large/{number}', VALUE, parents=True), 201)
+    api.close()
+    return node
+
+
+@pytest.fixture(scope='module')
+def daemon(module_path, files):
+    node = fill(Daemon(module_path / 'data', *certificate(files), '--log-level', 'debug').start())
+    yield node
+    node.stop()
+
+
+@pytest.fixture(params=['plain', 'TLS'])
+def tls(request, files):
+    return trusting(files) if request.param == 'TLS' else None
+
+
+def get(target, more='', version='1.1'):
+    return f'GET {target} HTTP/{version}\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n{more}\r\n'.encode()
+
+
+def connect(node, tls, data):
+    wire = Wire(node.port)
+    wire.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    if tls:
+        wire.socket = tls.wrap_socket(wire.socket, server_hostname=HOST, suppress_ragged_eofs=False)
+    wire.send(data)
+    return wire
+
+
+def is_whole(export):
+    return [json.loads(line)['data'] for line in export.body.splitlines()[1:]] == [VALUE] * VALUES
+
+
+def sockets(node):
+    return count_descriptors(node, 'socket:')
+
+
+# ---- The connection after a stream ---------------------------------------------------------------
+
+def test_further_requests_follow_a_stream_on_its_connection(daemon, tls):
+    with connect(daemon, tls, get('/metrics')) as wire:
+        def accepted():
+            return next(line for line in wire.response().body.splitlines() if line.startswith(b'curlew_connections_total'))
+
+        before = accepted()
+        for _ in range(2):
+            wire.send(b'PUT /v1/znodes/small HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nabc')
+            assert wire.response().status in (200, 201)
+            wire.send(get(EXPORT))
+            export = wire.response()
+            assert is_whole(export) and 'Connection' not in export.headers
+            assert abs(email.utils.parsedate_to_datetime(export.headers['Date']).timestamp() - time.time()) < 3600
+        wire.send(get('/metrics'))
+        assert accepted() == before
+    assert 'internal error' not in daemon.log()
+
+
+def test_a_request_that_arrives_during_a_stream_is_answered_after_it(daemon, tls):
+    with connect(daemon, tls, get(EXPORT)) as wire:
+        assert wire._more()
+        wire.send(get('/livez'))
+        assert is_whole(wire.response())
+        expect(wire.response(), 200)
+
+
+@pytest.mark.parametrize('data', [get(EXPORT) + get('/livez'), get(EXPORT) + b'GET /liv', get(EXPORT, 'Connection: close\r\n'),
+                                  get(EXPORT, version='1.0')], ids=['pipelined', 'half a request', 'asked', 'HTTP/1.0'])
+def test_a_stream_says_if_it_is_the_last_reply(daemon, tls, data):
+    """The library has dropped what it has read ahead, so the client must send that again."""
+    with connect(daemon, tls, data) as wire:
+        assert wire._more()
+        wire.send(b'more than the node reads')
+        export = wire.response()
+        assert is_whole(export) and export.headers['Connection'] == 'close'
+        assert wire.closed()
+
+
+def test_earlier_replies_precede_a_stream(daemon, tls):
+    with connect(daemon, tls, get('/v1/znodes/large/0?raw') * VALUES + get(EXPORT)) as wire:
+        for _ in range(VALUES):
+            assert wire.response().body == VALUE.encode()
+        assert is_whole(wire.response())
+
+
+def test_closing_the_connection_of_http_client_frees_a_lock(daemon, tls, api, top):
+    """After `Connection: close`, only closing the response would do that."""
+    connection = http.client.HTTPSConnection(HOST, daemon.port, context=tls) if tls else http.client.HTTPConnection(HOST, daemon.port)
+    connection.request('POST', f'/v1/locks{top}?timeout=1h', 'holder')
+    reply = connection.getresponse()
+    assert int(reply.readline()) > 0
+    assert api.get(top, view='children').json['children']
+    connection.close()
+    wait_until(lambda: not api.get(top, view='children').json.get('children'), what='the end of the entry')
+
+
+def test_a_client_that_does_nothing_is_closed_after_the_idle_timeout(start, files, tls):
+    node = start(*certificate(files), '--idle-timeout', f'{leisure(2) * 1000:.0f}ms')
+    before = sockets(node)
+    fill(node)
+    with connect(node, tls, get(EXPORT)) as not_reading, connect(node, tls, get(EXPORT)) as finished:
+        assert is_whole(finished.response())
+        assert not_reading._more()
+        watcher = Stream(node.port, '/w', tls=tls)
+        watcher.wait_begun()
+        wait_until(lambda: sockets(node) == before + 1, what='the node closes all but the watch')
+        zxid = expect(Client(node.port).put('/w'), 201).zxid
+        assert watcher.change().zxid == zxid
+        watcher.close()
+
+
+# ---- What a stream costs -------------------------------------------------------------------------
+
+def open_until_refused(open_one):
+    opened = []
+    with contextlib.suppress(OSError):
+        while len(opened) < 1000:
+            opened.append(open_one())
+    return opened
+
+
+def test_with_tls_a_stream_takes_one_descriptor_and_another_connection_three(start, files):
+    node = start(*certificate(files), prefix=('prlimit', '--nofile=360'))
+    streams = int(node.wait_line(r'too few file descriptors.* connections=(\d+)')[1])
+    others = int(node.wait_line(r'that have no stream.* connections=(\d+)')[1])
+    before, tls = sockets(node), trusting(files)
+
+    def begin(target):
+        wire = connect(node, tls, get(target))
+        assert wire._more() and wire.buffer.startswith(b'HTTP/1.1 200 ')
+        return wire
+
+    for target, count, each in (('/v1/watch/a', streams, 1), ('/readyz', others, 3)) * 2:
+        wires = open_until_refused(lambda: begin(target))
+        assert len(wires) == count
+        wait_until(lambda: sockets(node) == before + count * each, what=f'{each} descriptors for each')
+        for wire in wires:
+            wire.socket.close()
+        wait_until(lambda: sockets(node) == before, what='the end of the connections')
+    assert streams > others
+
+
+def test_an_admitted_client_gets_503_if_others_have_taken_the_socket_pairs(start, files):
+    node = start(*certificate(files), prefix=('prlimit', '--nofile=200'))
+    others = int(node.wait_line(r'that have no stream.* connections=(\d+)')[1])
+    tls = trusting(files)
+    wires = [connect(node, tls, b'') for _ in range(others)]
+    wires += [connect(node, tls, get('/readyz'))]
+    statuses = [wires[-1].response().status]
+    for wire in wires[:-1]:
+        wire.send(get('/readyz'))
+        statuses.append(wire.response().status)
+    assert set(statuses) == {200, 503} and statuses.count(200) == others
+    for wire in wires:
+        wire.socket.close()
+
+
+@pytest.mark.optimised
+def test_a_stream_does_not_keep_the_memory_of_the_library(start):
+    node, count = start(), 900
+
+    def resident():
+        with open(f'/proc/{node.process.pid}/statm', encoding='ascii') as pages:
+            return int(pages.read().split()[1]) * os.sysconf('SC_PAGE_SIZE')
+
+    before, streams = resident(), []
+    for _ in range(count):
+        streams.append(Stream(node.port, '/w'))
+        streams[-1].wait_begun()
+    assert (resident() - before) / count < 10 << 10
+    for stream in streams:
+        stream.close()
