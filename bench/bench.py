@@ -32,6 +32,7 @@ import locks
 import nodes
 import python_client
 import starved
+import viewers
 import watch
 from measure import ROUNDS, SECONDS, baseline, compare, curlewd, fill, load, processor_s, request, resident_mib, row
 
@@ -283,7 +284,7 @@ def parts_of(arguments):
     tables = ((arguments.starved, starved.PARTS), (arguments.distant, []),
               (arguments.etcd is not None, beside_etcd.PARTS), (arguments.zookeeper, beside_zookeeper.PARTS),
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
-              (arguments.watch, watch.PARTS), (arguments.locks, locks.PARTS),
+              (arguments.watch, watch.PARTS + viewers.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
     return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "undo", "long", "checkpoints", "million", "footprint"])
 
@@ -293,7 +294,7 @@ def main():
     parser.add_argument("--nodes", type=int, choices=range(1, 8), default=1, metavar="1..7",
                         help="size of the cluster; 1 selects the table of a single node")
     parser.add_argument("--znodes", type=int, default=1000000, help="number of znodes in the large tree")
-    parser.add_argument("--watch", action="store_true", help="the table of watches and sessions")
+    parser.add_argument("--watch", action="store_true", help="the table of watches and sessions; --only viewers compares with nchan")
     parser.add_argument("--access", action="store_true", help="the table of access control, TLS and HTTP/2")
     parser.add_argument("--etcd", nargs="?", const="", metavar="PROGRAM",
                         help="three nodes beside three of Debian's etcd, or of PROGRAM")
@@ -340,6 +341,8 @@ def main():
             adopt.table(directory, arguments.znodes)
         elif arguments.watch:
             watch.table(directory, arguments.only)
+            if arguments.only in (None, *viewers.PARTS):
+                viewers.table(directory)
         elif arguments.locks:
             locks.table(directory, arguments.only)
         elif arguments.growth:

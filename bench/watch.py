@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Benchmarks of watches and sessions on a single node: the cost of many idle streams, how fast a change reaches all
-watchers, and the cost of many sessions while they are open and when they end together."""
+"""Benchmarks of watches and sessions on a single node: the cost of many idle streams, how changes for all watchers
+delay other writes, and the cost of many sessions while they are open and when they end together."""
 import contextlib
 import http.client
 import json
@@ -24,9 +24,9 @@ ROOM = ("--max-connections", "20000", "--max-connections-per-address", "20000")
 class Streams:
     """Many streams, held by bench/streams.c."""
 
-    def __init__(self, port, count, path):
+    def __init__(self, port, count, path, *headers):
         self.count = count
-        self.process = subprocess.Popen([BUILD / "bench/streams", f"127.0.0.1:{port}", str(count), path],
+        self.process = subprocess.Popen([BUILD / "bench/streams", f"127.0.0.1:{port}", str(count), path, *headers],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.answer()
 
@@ -102,33 +102,14 @@ def idle(directory, count, name="idle streams", path="/v1/watch/idle/%u"):
 
 # ---- One change, many streams ------------------------------------------------------------------
 
-def last_ms(port, held):
-    """Returns the time from just before a write until the last stream has received the change."""
-    held.ask("zero")
-    began = time.monotonic_ns()
-    request(port, "PUT", "/v1/znodes/hot", str(began).encode())
-    counted = held.wait(held.count)
-    if counted is None or counted["reached"] != held.count:
-        sys.exit(f"a change did not reach all streams: {held.ask('count')}")
-    return (counted["last_ns"] - began) / 1e6
-
-
-def percentile(values, share):
-    return sorted(values)[min(len(values) - 1, int(len(values) * share))]
-
-
 def fanout(directory, count):
     with server(f"{directory}/fanout") as one:
         request(one.port, "PUT", "/v1/znodes/hot", b"")
         with streams(one.port, count, "/v1/watch/hot?data") as held:
-            times = [last_ms(one.port, held) for _ in range(20)]
-            row(f"a change to {count:,} streams: the last", statistics.median(times), "ms", aim="<= 200")
-            row("  the slowest of 20", max(times), "ms")
-            held.ask("zero")
             alone = [write_load(one.port, 16)["p99_us"] for _ in range(ROUNDS)]
             beside = [beside_changes(one.port, held) for _ in range(ROUNDS)]
             ours, other = statistics.median(each["p99_us"] for each in beside), statistics.median(alone)
-            row("  p99 of other writes, 2 changes/s, and none", ours / 1000, "ms", other / 1000, ours / other,
+            row(f"write p99 beside 2 changes/s to {count:,} streams", ours / 1000, "ms", other / 1000, ours / other,
                 "<= 3.00")
             row("  events/s of those changes", statistics.median(each["delivered"] for each in beside) / (2 * SECONDS),
                 "1/s", 2.0 * count, aim=">= 0.90",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The load generators of `./dev bench --etcd` do not hide a stall, a missing key or a lost member."""
+"""The load generators of `./dev bench` do not hide a stall, a missing key, a lost member or a missed event."""
 import json
 import os
 import pathlib
@@ -10,6 +10,7 @@ from typing import Iterator
 
 import pytest
 
+from harness.certificates import make_node_options
 from harness.client import Client
 from harness.needs import find, needs
 from harness.node import SOURCE, Daemon
@@ -77,3 +78,28 @@ def test_a_fleet_notices_a_lost_member(node: Daemon, tmp_path: pathlib.Path) -> 
         assert Client(node.port).request('DELETE', '/v1/znodes/fleet/member-0000000039').status < 300
         assert fleet.wait(patience(30)) == 1
         assert 'a member is lost' in fleet.stderr.read()
+
+
+@needs('certtool')
+def test_viewers_return_with_their_last_event_id(tmp_path: pathlib.Path) -> None:
+    node = Daemon(tmp_path / 'data', *make_node_options(tmp_path / 'tls')).start()
+    try:
+        with subprocess.Popen([compiled('streams', tmp_path), f'127.0.0.1:{node.port}', '3', '/v1/watch/board?data'], text=True,
+                              env={**os.environ, 'TLS': '1'}, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as viewers:
+            def ask(command: str) -> dict:
+                print(command, file=viewers.stdin, flush=True)
+                return json.loads(viewers.stdout.readline())
+
+            assert json.loads(viewers.stdout.readline()) == {'ready': 3}
+            assert Client(node.port).request('PUT', '/v1/znodes/board', b'seen').status == 201
+            wait_until(lambda: ask('count')['changes'] == 3, what='the first event')
+            ask('leave')
+            ask('zero')
+            assert Client(node.port).request('PUT', '/v1/znodes/board', b'x' * 1000).status == 200
+            assert ask('return') == {'ready': 3}
+            wait_until(lambda: ask('count')['reached'] == 3, what='the missed event')
+            counted = ask('count')
+            assert (counted['changes'], counted['resets'], counted['lost']) == (3, 0, 0)
+            assert 3 * 1000 < counted['change_bytes'] < 3 * 1500
+    finally:
+        node.stop()
