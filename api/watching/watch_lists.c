@@ -3,6 +3,8 @@
 // the stream cannot show.
 #include "api/watching/watch.h"
 
+#include <string.h>
+
 #include "api/visible.h"
 #include "storage/view/lists.h"
 
@@ -76,12 +78,28 @@ enum error watch_check_lists(struct watch *watch, struct view *view, bool *chang
     return error;
 }
 
+// The search is bounded, and may not reach a watched path that lies below another one.
+static void note_inner_paths(struct watch *watch, struct view *view)
+{
+    const char *names = (const char *)watch->names.data;
+    struct znode node;
+
+    for (const char *path = names; path < names + watch->names.length; path += strlen(path) + 1) {
+        size_t length = strlen(path);
+        size_t top_length = watch->filter.paths[filter_find(&watch->filter, path, length)].length;
+        if (top_length < length && view_get(view, path, length, false, &node) != ERROR_NO_NODE)
+            denied_note(&watch->denied, &watch->request->auth.principal, view, top_length, path,
+                        length);
+    }
+}
+
 enum error watch_search_denied(struct watch *watch, struct view *view)
 {
     const struct filter *filter = &watch->filter;
     enum error error = ERROR_OK;
 
     denied_deinit(&watch->denied);
+    note_inner_paths(watch, view);
     for (size_t i = 0; i < filter->count && error == ERROR_OK; i++)
         error = denied_search(&watch->denied, &watch->request->auth.principal, view,
                               filter->paths[i].path, filter->paths[i].length, filter->recursive);

@@ -148,3 +148,10 @@ def test_a_list_names_at_most_a_hundred_znodes(start):
     api = Client(start().port)
     expect(api.multi(*({'op': 'create', 'path': f'/{i:03}', 'acl': [PRIVATE]} for i in range(150))), 200)
     assert json.loads(api.request('GET', '/v1/locks').body) == {'locks': [], 'denied': [f'/{i:03}' for i in range(100)]}
+
+
+def test_a_stream_names_a_watched_znode_before_the_others(start):
+    api = Client(start().port)
+    expect(api.multi(*({'op': 'create', 'path': f'/{i:03}', 'acl': [PRIVATE]} for i in range(150))), 200)
+    with Stream(api.port, '/', '/149', recursive=True) as stream:
+        assert stream.until_bookmark()[-1].data['denied'][:2] == ['/149', '/000']
