@@ -1436,10 +1436,11 @@ class Member {
 
 /**
  * @typedef {object} Snapshot
- * @property {'loading' | 'live' | 'stale' | 'refused'} state
+ * @property {'loading' | 'live' | 'stale' | 'refused' | 'denied'} state
  * @property {ReadonlyMap<string, Znode>} znodes the subtree, by full path
  * @property {readonly string[]} members the texts of the ephemeral children, oldest first
  * @property {CurlewError | null} error why the watch is refused
+ * @property {readonly string[]} denied the topmost paths that are left out, because you may not read them
  */
 /**
  * @typedef {object} Watch
@@ -1452,10 +1453,18 @@ class Member {
 const LIVE_MS = 10000; // how long a confirmation lasts
 const BREAK_MS = 2000; // how long it lasts without a stream
 const QUERY_MAX = 7000; // nodes and proxies take URLs of 8 KiB
+const DENIED_MAX = 100, DENIED_BYTES = 4096; // a bookmark's list `denied` is cut off at either limit
 const ENTRY_NAME = /(__r?lock__|^member-)\d{10}$/; // entries with a ttl are not ephemeral
 
 /** @param {string} path @param {string} top */
 const isWithin = (path, top) => top === '/' || `${path}/`.startsWith(`${top}/`);
+
+/** @param {Snapshot} snapshot */
+const isConfirmed = ({state}) => state === 'live' || state === 'denied';
+
+/** @type {(old: readonly string[], texts: string[]) => readonly string[]} */
+const keepIfSame = (old, texts) =>
+	texts.length === old.length && texts.every((text, index) => text === old[index]) ? old : Object.freeze(texts);
 
 /** The copy of one subtree. It is complete at its position (rule 9). */
 class Copy {
@@ -1473,14 +1482,16 @@ class Copy {
 	phase = 'new';
 	/** The last state that a warning has shown. */
 	reported = 'live';
-	/** @type {string[]} the paths of this subtree in `denied` of the last bookmark */
+	/** @type {string[]} the paths of this subtree in `denied` of the last confirmation */
 	#denied = [];
-	/** A denied znode above the path, or ''. A stream that also watches a path above that znode hides this copy. */
+	/** A denied znode, or ''. A stream that also watches that znode hides this copy, or has no room to name it. */
 	hiddenBy = '';
 	/** @type {Set<(snapshot: Snapshot) => void>} */
 	listeners = new Set();
 	/** @type {Snapshot} */
-	snapshot = Object.freeze({state: 'loading', znodes: this.#znodes, members: Object.freeze([]), error: null});
+	snapshot = Object.freeze({
+		state: 'loading', znodes: this.#znodes, members: Object.freeze([]), error: null, denied: Object.freeze([]),
+	});
 	#published = this.snapshot;
 
 	/** @param {string} path @param {(copy: Copy) => void} onListeners */
@@ -1516,7 +1527,7 @@ class Copy {
 
 	/** After a blocked event loop, the program can ask before the timer has run. */
 	#current() {
-		if (this.snapshot.state === 'live' && now() >= this.liveUntil)
+		if (isConfirmed(this.snapshot) && now() >= this.liveUntil)
 			this.snapshot = Object.freeze({...this.snapshot, state: 'stale'});
 		return this.snapshot;
 	}
@@ -1552,18 +1563,27 @@ class Copy {
 			return;
 		}
 		this.#znodes.set(path, new Znode(path, dataOf(event), stat));
+		if (this.#denied.includes(path)) this.#denied = this.#denied.filter(other => other !== path); // it was replaced
 		const isChild = (path.slice(0, slash) || '/') === this.path;
 		if (isChild && (stat.ephemeralOwner || ENTRY_NAME.test(path.slice(slash + 1))))
 			this.#ages.set(path, stat.czxid);
 	}
 
 	/** @param {string[]} paths of all copies of a stream */
-	reportDenied(paths) {
-		const own = paths.filter(path => isWithin(path, this.path));
-		const added = own.filter(path => !this.#denied.includes(path));
+	confirm(paths) {
+		const own = paths.filter(path => isWithin(path, this.path)).sort();
+		const added = own.filter(path => path !== this.path && !this.#denied.includes(path));
 		if (added.length > 0)
 			warn(`${this.path}: the watch leaves out what you may not read, at and below ${added.join(', ')}`);
 		this.#denied = own;
+		Object.assign(this, {liveUntil: now() + LIVE_MS, phase: 'settled'});
+	}
+
+	/** @returns {Snapshot['state']} */
+	get state() {
+		if (this.#error) return 'refused';
+		if (!this.#loaded) return 'loading';
+		return now() >= this.liveUntil ? 'stale' : this.#denied.includes(this.path) ? 'denied' : 'live';
 	}
 
 	/** @param {CurlewError} error */
@@ -1571,18 +1591,18 @@ class Copy {
 		if (this.#error?.message !== error.message) this.#error = error;
 		if (this.#znodes.size > 0) this.#znodes = new Map();
 		this.#ages.clear();
+		this.#denied = [];
 		Object.assign(this, {position: null, liveUntil: 0, phase: 'resting'});
 	}
 
 	/** Replaces the snapshot if something differs. */
 	update() {
-		const old = this.snapshot, error = this.#error, znodes = this.#znodes;
-		const state = error ? 'refused' : !this.#loaded ? 'loading' : now() < this.liveUntil ? 'live' : 'stale';
-		if (state === old.state && error === old.error && znodes === old.znodes) return;
+		const {snapshot: old, state} = this, error = this.#error, znodes = this.#znodes;
+		const denied = keepIfSame(old.denied, this.#denied);
+		if (state === old.state && error === old.error && znodes === old.znodes && denied === old.denied) return;
 		const texts = [...this.#ages].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1))
 			.map(([path]) => znodes.get(path)?.text ?? '');
-		const same = texts.length === old.members.length && texts.every((text, index) => text === old.members[index]);
-		this.snapshot = Object.freeze({state, znodes, members: same ? old.members : Object.freeze(texts), error});
+		this.snapshot = Object.freeze({state, znodes, members: keepIfSame(old.members, texts), error, denied});
 	}
 
 	notify() {
@@ -1687,20 +1707,21 @@ class Feed {
 		if (!event.id || (this.#phase === 'snapshot' && !isBookmark)) return false;
 		this.#commit(event.id);
 		if (!isBookmark) return false;
-		for (const copy of this.copies.values()) copy.reportDenied(event.denied ?? []);
 		const confirms = this.#phase !== 'resumed';
 		this.#phase = '';
-		if (confirms) this.watches.confirm([...this.copies.values()]);
+		if (confirms) this.watches.confirm([...this.copies.values()], event.denied ?? []);
 		return confirms;
 	}
 
 	/**
-	 * Closes the feed if it hides a whole copy, which then gets another stream.
+	 * Closes the feed if it hides a whole copy, or may do so without saying it. That copy gets another stream.
 	 * @param {string[]} denied
 	 */
 	#separate(denied) {
+		const isCutOff = denied.length >= DENIED_MAX || toBytes(denied.join()).length + 1 >= DENIED_BYTES;
 		const hidden = [...this.copies.values()].filter(copy => {
-			const hiddenBy = denied.find(path => copy.path !== path && isWithin(copy.path, path));
+			const hiddenBy = denied.find(path => copy.path !== path && isWithin(copy.path, path)) ??
+				(isCutOff && !denied.some(path => isWithin(path, copy.path)) && denied[0]);
 			return hiddenBy && Object.assign(copy, {hiddenBy, position: null, liveUntil: 0, phase: 'new'});
 		});
 		if (hidden.length === 0) return;
@@ -1821,11 +1842,12 @@ class Watches {
 		return copy.watch;
 	}
 
-	/** @param {Copy[]} copies */
-	confirm(copies) {
+	/** @param {Copy[]} copies @param {string[]} denied */
+	confirm(copies, denied) {
 		this.#regroups ||= copies.some(copy => copy.phase === 'new');
-		for (const copy of copies) Object.assign(copy, {liveUntil: now() + LIVE_MS, phase: 'settled'});
-		report(copies, 'live');
+		for (const copy of copies) copy.confirm(denied);
+		report(copies.filter(copy => copy.state === 'live'), 'live');
+		report(copies.filter(copy => copy.state === 'denied'), 'denied', 'an access list hides this znode');
 		this.changed();
 	}
 
@@ -1860,7 +1882,7 @@ class Watches {
 		}
 		if (this.#regroups) this.#regroup();
 		for (const copy of copies) copy.update(); // all first, so that listeners see one moment
-		const next = copies.filter(copy => copy.snapshot.state === 'live')
+		const next = copies.filter(copy => isConfirmed(copy.snapshot))
 			.reduce((first, copy) => Math.min(first, copy.liveUntil), this.#retryAt);
 		this.#soon = false;
 		if (next < Infinity && this.#active.size > 0)

@@ -70,13 +70,15 @@ export interface Member {
 }
 
 export interface Snapshot {
-	readonly state: 'loading' | 'live' | 'stale' | 'refused';
+	readonly state: 'loading' | 'live' | 'stale' | 'refused' | 'denied';
 	/** The subtree, by full path. */
 	readonly znodes: ReadonlyMap<string, Znode>;
 	/** The texts of the ephemeral children, oldest first. */
 	readonly members: readonly string[];
 	/** Why the watch is refused. */
 	readonly error: CurlewError | null;
+	/** The topmost paths that are left out, because you may not read them. */
+	readonly denied: readonly string[];
 }
 
 export interface Watch {

@@ -59,6 +59,7 @@ demo.subscribe(({state, error}) => {
 		live: 'A majority of the nodes confirms these values',
 		stale: `Since ${clock(Date.now())}, these values may be out of date`,
 		refused: error?.message ?? '',
+		denied: 'An access list hides these values',
 	}[state];
 	if (!document.hidden) note(state === 'live' ? 'good' : 'bad', `The page is ${state}`);
 });

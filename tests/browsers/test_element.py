@@ -90,3 +90,18 @@ def test_forbidden_and_bad_paths_do_not_stop_the_others(cluster, dashboard, top)
 
     cluster.grant(top[1:], {f'{top}/b': 'read', f'{top}-secret': 'read'})
     tab.wait(equals(f'[{STATES}, {TEXTS}]', [['refused', 'live', 'refused', 'live'], ['', 'secret', '', 'new b']]), 30)
+
+
+def test_a_hidden_znode_is_denied_even_if_a_bookmark_cannot_name_all(cluster, dashboard, top):
+    paths = [f'{top}/{number:03}' for number in range(110)]
+
+    def set_lists(entry):
+        cluster.ask('POST', '/v1/multi', {'ops': [{'op': 'set_acl', 'path': path, 'acl': [entry]} for path in paths[1:]]})
+
+    cluster.put(dict.fromkeys(paths, 'value'))
+    tab = dashboard(values(paths))
+    tab.wait(shows(['value'] * 110))
+    set_lists('world:anyone:cdwa')
+    tab.wait(equals(f'[{STATES}, {TEXTS}]', [['live'] + ['denied'] * 109, ['value'] + [''] * 109]))
+    set_lists('world:anyone:cdrwa')
+    tab.wait(shows(['value'] * 110))

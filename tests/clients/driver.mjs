@@ -52,7 +52,7 @@ function observeLease(on, lease) {
 }
 
 function observeWatch(on, {subscribe}) {
-	return {close: subscribe(({state, znodes, members, error}) => say({on, snapshot: {state, znodes, members, error}}))};
+	return {close: subscribe(snapshot => say({on, snapshot}))};
 }
 
 const keep = (_, object) => object;

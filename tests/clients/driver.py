@@ -9,7 +9,7 @@ and forces no exit. Names and units are those of the Python client: `timeout` an
   call    {"id": 7, "on": 3, "name": "lock", "args": ["/a"], "options": {"wait": 2}}
   reply   {"id": 7, "at": T, "result": VALUE}
           {"id": 7, "at": T, "error": {"type": "lock-held", "class": "LockHeld", "outcome": "not_applied", "problem": {...}}}
-  events  {"on": 7, "at": T, "snapshot": {"state": "live", "znodes": {PATH: ZNODE}, "members": [...], "error": ERROR}}
+  events  {"on": 7, "at": T, "snapshot": {"state": "live", "znodes": {PATH: ZNODE}, "members": [...], "error": ERROR, "denied": [...]}}
           {"on": 7, "at": T, "lost": ERROR, "held_until": T}
 
 `name` is a method or property of the object `on`. The name "Client" needs no object. The calls "Client", "lock",

@@ -12,6 +12,7 @@ from .network import page, watching
 
 pytestmark = pytest.mark.real_time
 FIRST_BOOKMARK = rb'bookmark.*?\}\n+'
+OPEN, PRIVATE = 'world:anyone:cdrwa', 'world:anyone:cdwa'
 
 
 def put_all(api, values):
@@ -163,3 +164,37 @@ def test_f13_the_values_of_a_withdrawn_token_vanish(connect, api, top, tmp_path)
     assert client.fails('get', top).type == 'unauthenticated'
     token.write_text(user(api, top, {top: 'read'})['token'])
     watch.until('live', values, error=None)
+
+
+def set_list(api, path, entry):
+    expect(api.multi({'op': 'set_acl', 'path': path, 'acl': [entry]}), 200)
+
+
+def test_a_watch_says_what_an_access_list_hides(connect, network, api, top):
+    secret = top + '/secret'
+    values = put_all(api, {top: 'open', secret: 'secret'})
+    set_list(api, secret, PRIVATE)
+    client = connect(token=user(api, top, {top: 'read'})['token'])
+    inner, outer = client.watch(secret), client.watch(top)
+
+    def assert_hidden():
+        inner.until('denied', {}, denied=[secret], error=None)
+        outer.until('live', {top: 'open'}, denied=[secret])
+
+    def assert_shown():
+        inner.until('live', {secret: 'secret'}, denied=[])
+        outer.until('live', values, denied=[])
+
+    assert_hidden()
+    set_list(api, secret, OPEN)
+    assert_shown()
+    set_list(api, secret, PRIVATE)
+    assert_hidden()
+    with network.down():
+        inner.until('stale', {}, denied=[secret])
+    assert_hidden()
+    expect(api.multi({'op': 'delete', 'path': secret}, {'op': 'create', 'path': secret, 'data': 'secret'}), 200)
+    assert_shown()
+    assert all(snapshot['state'] != 'live' or snapshot['znodes'] for snapshot in inner.snapshots())
+    assert not any(set(snapshot['denied']) & set(snapshot['znodes']) for snapshot in inner.snapshots() + outer.snapshots())
+    assert client.driver.warnings(f'{secret}: the watch is denied') and client.driver.warnings(f'{top}: the watch leaves out')

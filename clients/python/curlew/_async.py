@@ -252,7 +252,7 @@ class AsyncClient(AsyncWriter):
         return await self._queue.call(lambda: self._client.children(path))
 
     def watch(self, path: str) -> OpeningWatch:
-        """Loads a subtree, and keeps the copy current. Returns when it is live."""
+        """Loads a subtree, and keeps the copy current. Returns when it is live or denied."""
         return OpeningWatch(lambda: self._client.watch(path), AsyncWatch)
 
     def lock(self, path: str, *, label: str = "", wait: float | None = None) -> Opening[AsyncLease]:

@@ -99,7 +99,7 @@ class Client(Writer):
             cursor = "&cursor=" + urllib.parse.quote(page["next"], safe="")
 
     def watch(self, path: str) -> Watch:
-        """Loads a subtree, and keeps the copy current. Returns when it is live."""
+        """Loads a subtree, and keeps the copy current. Returns when it is live or denied."""
         follower = Follower(self._nodes, path)
         watch = Watch(follower)
         try:

@@ -23,7 +23,8 @@ from ._stop import Stop, is_stopped, on_stop, pause
 from ._values import Json, Znode, data_of, encode_path, make_znode
 from ._wire import Wire
 
-WatchState = Literal["loading", "live", "stale", "refused"]
+WatchState = Literal["loading", "live", "stale", "refused", "denied"]
+CONFIRMED = ("live", "denied")
 
 LIVE_SECONDS = 10  # how long a confirmation lasts
 BREAK_SECONDS = 2  # how long it lasts without a stream
@@ -41,10 +42,12 @@ class Snapshot:
     """The texts of the ephemeral children, oldest first: a group's addresses, or the leader and the waiting clients."""
     error: Error | None
     """Why the watch is refused."""
+    denied: tuple[str, ...] = ()
+    """The topmost paths that are left out, because you may not read them."""
 
     def __reduce__(self) -> tuple[Any, ...]:
         """The read-only view cannot be pickled."""
-        return Snapshot, (self.state, dict(self.znodes), self.members, self.error)
+        return Snapshot, (self.state, dict(self.znodes), self.members, self.error, self.denied)
 
 
 class Copy:
@@ -52,6 +55,7 @@ class Copy:
 
     def __init__(self, path: str):
         self.znodes: dict[str, Znode] = {}
+        self.denied: tuple[str, ...] = ()  # as in the last confirmation
         self._path = path
         self._ages: dict[str, int] = {}  # the czxid of each member
 
@@ -63,6 +67,8 @@ class Copy:
             return
         stat, (parent, _, name) = event["stat"], path.rpartition("/")
         self.znodes[path] = make_znode(path, data_of(event), stat)
+        if path in self.denied:  # it was replaced
+            self.denied = tuple(other for other in self.denied if other != path)
         if (parent or "/") == self._path and (stat["ephemeralOwner"] or ENTRY_NAME.search(name)):
             self._ages[path] = stat["czxid"]
 
@@ -111,7 +117,6 @@ class Follower(Monitor):
         self._loaded = self.closed = False
         self._error: Error | None = None
         self._trouble = "no node answers"
-        self._denied: list[str] = []  # as in the last bookmark
         self._snapshot = Snapshot("loading", types.MappingProxyType({}), (), None)
         self._shown: dict[str, Znode] = {}  # behind the snapshot's znodes
         self._forked()
@@ -155,19 +160,21 @@ class Follower(Monitor):
             self._awaited_until = now() + BREAK_SECONDS
 
     def await_live(self) -> None:
-        """Raises if the copy is not live within the timeout."""
+        """Raises if the copy is not confirmed within the timeout."""
         snapshot = self.await_copy()
         self.rest()
         if self.closed:
             raise closed_error()
-        if snapshot.state != "live":
+        if snapshot.state not in CONFIRMED:
             raise copy.copy(snapshot.error) or make_error("unavailable", f"no node answered in time; {self._trouble}")
 
     @property
     def _state(self) -> WatchState:
         if self._error:
             return "refused"
-        return "loading" if not self._loaded else "live" if now() < self._live_until else "stale"
+        if not self._loaded:
+            return "loading"
+        return "stale" if now() >= self._live_until else "denied" if self._path in self._copy.denied else "live"
 
     @property
     def snapshot(self) -> Snapshot:
@@ -175,12 +182,13 @@ class Follower(Monitor):
             if not self._thread and not self.closed:
                 self._stop, self._awaited_until = Stop(), now() + self._nodes.timeout
                 self._thread = spawn("watch", functools.partial(self._run, self._stop))
-            state, old = self._state, self._snapshot
+            state, old, denied = self._state, self._snapshot, self._copy.denied
             if self._touched and self._copy.znodes != self._shown:
                 self._shown = self._copy.znodes.copy()
-                self._snapshot = Snapshot(state, types.MappingProxyType(self._shown), self._copy.members(), self._error)
-            elif state != old.state or self._error is not old.error:
-                self._snapshot = Snapshot(state, old.znodes, old.members, self._error)
+                znodes = types.MappingProxyType(self._shown)
+                self._snapshot = Snapshot(state, znodes, self._copy.members(), self._error, denied)
+            elif state != old.state or self._error is not old.error or denied != old.denied:
+                self._snapshot = Snapshot(state, old.znodes, old.members, self._error, denied)
             self._touched = False
             return self._snapshot
 
@@ -188,7 +196,7 @@ class Follower(Monitor):
         """Returns None after `close`."""
         with self.changed:
             while (newest := self.snapshot) is last and not self.closed:
-                wait(self.changed, self._live_until if newest.state == "live" else math.inf)
+                wait(self.changed, self._live_until if newest.state in CONFIRMED else math.inf)
             return None if self.closed else newest
 
     def close(self) -> None:
@@ -240,13 +248,13 @@ class Follower(Monitor):
         state = self._state
         if state != self._logged and self._loaded and not is_stopped() and now() >= self._awaited_until:
             self._logged = state
-            reason = " again" if state == "live" else f": {self._error or self._trouble}"
+            why = "an access list hides this znode" if state == "denied" else self._error or self._trouble
+            reason = " again" if state == "live" else f": {why}"
             log.warning("%s: the watch is %s%s", self._path, state, reason)
 
     def _log_denied(self, paths: list[str]) -> None:
-        if new := [path for path in paths if path not in self._denied]:
+        if new := [path for path in paths if path != self._path and path not in self._copy.denied]:
             log.warning("%s: the watch leaves out what you may not read, at and below %s", self._path, ", ".join(new))
-        self._denied = paths
 
     def _refuse(self, error: Error) -> None:
         if str(self._error) != str(error):
@@ -278,16 +286,17 @@ class Follower(Monitor):
             if name in ("snapshot", "created", "changed", "deleted"):
                 (loading.apply if loading else pending.append)(event)
             if name == "bookmark":
-                self._log_denied(event.get("denied", []))
-                self._commit(event["id"], loading, pending, confirms)
+                if confirms:
+                    self._log_denied(event.get("denied", []))
+                self._commit(event, loading, pending, confirms)
                 if confirms:
                     tour.succeeded()
                     self._log_state()
                 loading, confirms = None, True
             elif event.get("id") and not loading:
-                self._commit(event["id"], None, pending, False)
+                self._commit(event, None, pending, False)
 
-    def _commit(self, position: str, loaded: Copy | None, pending: list[Json], confirms: bool) -> None:
+    def _commit(self, last: Json, loaded: Copy | None, pending: list[Json], confirms: bool) -> None:
         with self.changed:
             if is_stopped():
                 return
@@ -297,7 +306,8 @@ class Follower(Monitor):
             for event in pending:
                 self._copy.apply(event)
             pending.clear()
-            self._position = position
+            self._position = last["id"]
             if confirms:
+                self._copy.denied = tuple(sorted(last.get("denied", [])))
                 self._live_until, self._awaited_until = now() + LIVE_SECONDS, 0
             self._notify()
