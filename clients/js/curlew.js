@@ -447,6 +447,13 @@ function parseJson(text) {
 	}
 }
 
+/**
+ * Returns an error if a stream is not in JSON lines. Without Accept, a node sends SSE, or the bare token of a lock.
+ * @param {Response} response
+ */
+const wrongForm = ({headers}) => /^text\/(event-stream|plain)/.test(headers.get('content-type') ?? '') &&
+	makeError('bad-proxy', 'the reply is not JSON lines; the proxy must pass on the header Accept');
+
 /** One HTTP request to one address. It throws a CurlewError for a node's problem, and else an Error. */
 class Exchange {
 	#controller = new AbortController();
@@ -756,6 +763,7 @@ async function attempt(exchange, request, patience, deadline, signal) {
 /** The way of one call or stream through the addresses (rule 2). */
 class Tour {
 	#failures = 0;
+	#badProxies = 0;
 	#movedAt = -Infinity;
 	#failsSince = -Infinity;
 	/** Whether the other calls of the client follow it. */
@@ -786,15 +794,16 @@ class Tour {
 	}
 
 	/**
-	 * Whether the error is the result. After a 507, the other addresses get one attempt.
+	 * Whether the error is the result. After a 507 or a bad proxy, the other addresses get one attempt.
 	 * @param {CurlewError} error
 	 */
 	endsWith(error) {
+		if (error.type === 'bad-proxy') return ++this.#badProxies >= this.nodes.urls.length;
 		return !isPassing(error) && (error.type !== 'disk-full' || this.#failures + 1 >= this.nodes.urls.length);
 	}
 
 	succeeded() {
-		this.#failures = 0;
+		this.#failures = this.#badProxies = 0;
 		if (this.guides) this.nodes.current = this.url;
 		this.nodes.learn();
 	}
@@ -1209,7 +1218,7 @@ class Entry {
 	 * @param {Tour} tour @param {Request} request
 	 */
 	async #follow(tour, request) {
-		const {stream} = this.subject, exchange = new Exchange(tour.url, this.nodes);
+		const exchange = new Exchange(tour.url, this.nodes);
 		const heard = () => {
 			this.#streams.set(exchange, now() + (this.#granted ? this.nodes.timeoutMs / 2 : SILENCE_MS));
 			this.trouble = SILENT;
@@ -1220,6 +1229,12 @@ class Entry {
 		try {
 			const response = await exchange.send(request, patience);
 			if (!this.#accept(response)) return;
+			const unreadable = wrongForm(response);
+			if (unreadable) {
+				this.#fail(exchange, unreadable, tour, request);
+				await exchange.value(request, response, () => {}).catch(() => {}); // it still holds the entry
+				return;
+			}
 			heard();
 			await exchange.events(event => {
 				if (tour.url === exchange.url && ['waiting', 'held', 'bound'].includes(event.event)) tour.succeeded();
@@ -1227,17 +1242,28 @@ class Entry {
 				heard();
 			});
 		} catch (error) {
-			this.#mayExist ||= exchange.mayApply;
-			this.trouble = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
-			if (request !== stream && hasType(error, 'bad-query')) this.#request &&= stream; // a node of release 0.3.0
-			else if (isLoss(error)) this.lose(error);
-			else if (error instanceof CurlewError && tour.endsWith(error) && this.state !== 'held')
-				this.#end(Object.assign(error, {outcome: this.outcome}));
+			this.#fail(exchange, error, tour, request);
 		} finally {
 			exchange.close();
 			this.#streams.delete(exchange);
 			this.#bell.ring();
 		}
+	}
+
+	/**
+	 * Counts a stream as silent, and ends the entry if no other stream can succeed.
+	 * @param {Exchange} exchange @param {unknown} error @param {Tour} tour @param {Request} request
+	 */
+	#fail(exchange, error, tour, request) {
+		const {stream} = this.subject;
+		this.#streams.set(exchange, 0);
+		this.#mayExist ||= exchange.mayApply;
+		this.trouble = `${exchange.url}: ${error instanceof Error ? error.message : error}`;
+		if (request !== stream && hasType(error, 'bad-query')) this.#request &&= stream; // a node of release 0.3.0
+		else if (isLoss(error)) this.lose(error);
+		else if (error instanceof CurlewError && tour.endsWith(error) && this.state !== 'held')
+			this.#end(Object.assign(error, {outcome: this.outcome}));
+		this.#bell.ring();
 	}
 
 	/**
@@ -1657,7 +1683,7 @@ class Feed {
 				await this.#read(exchange, tour);
 			} catch (error) {
 				if (error instanceof Error) reason = error.message;
-				if (!signal.aborted && error instanceof CurlewError && !isPassing(error)) {
+				if (!signal.aborted && error instanceof CurlewError && tour.endsWith(error)) {
 					const copy = this.copies.get(error.problem.path);
 					this.watches.refuse(copy ? [copy] : [...this.copies.values()], error);
 					this.close();
@@ -1683,7 +1709,9 @@ class Feed {
 		this.#phase = oldest ? 'resumed' : 'snapshot';
 		this.#pending = [];
 		exchange.expect(patience);
-		await exchange.send({method: 'GET', target, headers: {accept: JSON_LINES}}, patience);
+		const response = await exchange.send({method: 'GET', target, headers: {accept: JSON_LINES}}, patience);
+		const unreadable = wrongForm(response);
+		if (unreadable) throw unreadable;
 		exchange.expect(SILENCE_MS);
 		await exchange.events(event => {
 			if (event.event === 'heartbeat') return;

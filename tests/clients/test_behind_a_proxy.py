@@ -5,6 +5,7 @@ import collections
 import contextlib
 import http.client
 import http.server
+import itertools
 import json
 import socket
 import threading
@@ -66,7 +67,8 @@ FAULTS = {
     'repeated-503-server': (after(problem(503, 'no-leader', more='Server: nginx\r\n')), 'unknown'),
     'repeated-429-via': (after(problem(429, 'rate-limited', more='Via: 1.1 edge\r\n')), 'unknown'),
 }
-ENDINGS = {'pass': lambda _: None, 'refuse': lambda _: problem(401, 'unauthenticated'),
+ENDINGS = {**dict.fromkeys(['pass', 'no-accept', 'no-accept-or-close'], lambda _: None),  # the last is like Nuxt's proxy
+           'refuse': lambda _: problem(401, 'unauthenticated'),
            'full': after(problem(507, 'disk-full', more='Server: nginx\r\n')),
            'no-room': lambda _: problem(507, 'disk-full'),
            'busy': lambda _: problem(429, 'rate-limited', outcome='unknown', more='Server: nginx\r\n')}
@@ -79,12 +81,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         _, fault, method, target = self.path.split('/', 3)
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
         headers = {**{name.lower(): value for name, value in self.headers.items()}, 'connection': 'close', 'content-length': len(body)}
+        if fault.startswith('no-accept'):
+            headers['accept'] = '*/*'
         lines = [f'{self.command} /{target} HTTP/1.1', *(f'{name}: {value}' for name, value in headers.items()), '', '']
         self.message = '\r\n'.join(lines).encode() + body
         act = ENDINGS.get(fault) or FAULTS[fault][0]
+        if fault.startswith('no-accept') and self.command == 'DELETE' and next(self.server.deletions[target]) < 4:
+            act = FAULTS['503'][0]  # a client must not end before it has removed its entry
         with contextlib.suppress(OSError):
             answer = act(self.ask) if method in (self.command, 'all') else None
-            self.wfile.write(answer) if answer else self.pass_on()
+            self.wfile.write(answer) if answer else self.pass_on(closes=fault != 'no-accept-or-close')
 
     do_GET = do_PUT = do_POST = do_PATCH = do_DELETE = serve
 
@@ -99,16 +105,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
             reply.begin()
             return Reply(reply.status, reply.headers, reply.readline() if reply.length is None else reply.read())
 
-    def pass_on(self):
+    def pass_on(self, closes):
         def end_with_client():
             with contextlib.suppress(OSError):
                 self.connection.recv(1)
             shut(node)
 
         with self.send_to_node() as node:
-            spawn(end_with_client)
+            if closes:
+                spawn(end_with_client)
             while piece := node.recv(65536):
-                self.wfile.write(piece)
+                with contextlib.suppress(OSError):
+                    self.wfile.write(piece)
 
 
 class Proxy(http.server.ThreadingHTTPServer):
@@ -122,7 +130,7 @@ class Proxy(http.server.ThreadingHTTPServer):
 def proxy(module_path):
     node = Daemon(module_path / 'data').start()
     with Proxy(('127.0.0.1', 0), Handler) as server:
-        server.node_port = node.port
+        server.node_port, server.deletions = node.port, collections.defaultdict(itertools.count)
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         yield server
         server.shutdown()
@@ -236,3 +244,33 @@ def test_a_request_for_a_lock_is_fenced_but_not_its_release(program, proxy, api,
     client = program(CURLEW_FENCE=str(outer)).client(proxy.urls('pass'), timeout=NEVER_S)
     assert client.fails('request', 'POST', f'/v1/locks{top}/late?ttl=1h').type == 'lock-lost'
     client.request('DELETE', f'/v1/locks{top}/inner?token={inner}')
+
+
+@pytest.mark.parametrize('faults, linger', [(['no-accept-or-close'], True), (['no-accept', 'no-accept-or-close'], False)], ids=['one', 'two'])
+def test_without_accept_calls_name_the_cause_and_leave_nothing(program, proxy, api, top, faults, linger):
+    """The candidate of the election has to wait for its turn."""
+    def sessions():
+        return {session['id'] for session in expect(api.request('GET', '/v1/sessions'), 200).json['sessions']}
+
+    leader = int(expect(api.request('POST', f'/v1/locks{top}/election?ttl=1h', b''), 200).body)
+    before, driver = sessions(), program()
+    client = driver.client(proxy.urls(*faults), timeout=NEVER_S, linger=linger)
+    errors = [client.watch(top).until('refused')['error']]
+    errors += [client.start(*call).reply().get('error') for call in (
+        ['lock', top + '/lock'], ['lock', top + '/election'], ['join', top + '/group', 'a:1'], ['session'])]
+    assert all(error['type'] == 'bad-proxy' and 'the proxy must pass on the header Accept' in error['message'] for error in errors), errors
+    client.close()
+    assert driver.finish() == 0
+    assert [entries(api, f'{top}/{name}') for name in ('lock', 'election', 'group')] == [[], [leader], []]
+    assert sessions() <= before
+
+
+def test_a_client_leaves_a_proxy_that_drops_accept(program, proxy, api, top):
+    driver = program()
+
+    def connect():
+        return driver.client(proxy.urls('no-accept', 'pass'), timeout=NEVER_S, linger=False)
+
+    lock = connect().lock(top)
+    assert lock.held() and entries(api, top) == [lock.fence()] and connect().session().held()
+    connect().watch(top).until('live', members=[''])

@@ -14,7 +14,7 @@ import threading
 from typing import Mapping
 
 from ._errors import Error, Outcome, is_loss, make_error
-from ._exchange import FAILURES, Exchange, Request, read_events
+from ._exchange import FAILURES, Exchange, Request, read_body, read_events, wrong_form
 from ._nodes import Nodes, Tour
 from ._process import THREADS_NEED_TURNS, Monitor, is_before_raw_fork, log, now, spawn, wait
 from ._renewal import Renewal
@@ -138,7 +138,7 @@ class Entry(Monitor):
     def await_removal(self, until: float | None = None) -> None:
         """The program must learn of a loss immediately, so the thread then gets only a moment to log it."""
         with self.changed:
-            if self.state is not State.CLOSED:
+            if self.state is State.LOST:
                 until = self._ended_at + LOG_SECONDS
             until = until or now() + self.nodes.timeout
             while self._running and now() < until:
@@ -234,26 +234,38 @@ class Entry(Monitor):
         """Reads one stream until the node ends it, even after it was silent (rule 6)."""
         try:
             response = exchange.send(request, patience, math.inf, math.inf)
-            if self._accept(exchange, response):
-                for event in read_events(response):
-                    self._handle(exchange, event, tour)
+            if not self._accept(exchange, response):
+                return
+            if unreadable := wrong_form(response):
+                self._fail(exchange, unreadable, tour, request)
+                with contextlib.suppress(*FAILURES):
+                    read_body(response)  # it still holds the entry
+                return
+            for event in read_events(response):
+                self._handle(exchange, event, tour)
         except FAILURES as error:
-            with self.changed:
-                if exchange.may_apply:
-                    self._outcome = "unknown"
-                self.trouble = f"{exchange.wire.address.url}: {error}"
-                if isinstance(error, Error) and error.type == "bad-query" and request is not self.subject.stream:
-                    self._request = self._request and self.subject.stream  # a node of release 0.3.0
-                elif isinstance(error, Error) and is_loss(error):
-                    self.lose(error)
-                elif isinstance(error, Error) and tour.ends_with(error) and self.state is not State.HELD:
-                    error.outcome = self.outcome
-                    self._end(error)
+            self._fail(exchange, error, tour, request)
         finally:
             exchange.wire.release()
             with self.changed:
                 del self._streams[exchange]
                 self._notify()
+
+    def _fail(self, exchange: Exchange, error: Exception, tour: Tour, request: Request) -> None:
+        """Counts a stream as silent, and ends the entry if no other stream can succeed."""
+        with self.changed:
+            self._streams[exchange] = 0
+            if exchange.may_apply:
+                self._outcome = "unknown"
+            self.trouble = f"{exchange.wire.address.url}: {error}"
+            if isinstance(error, Error) and error.type == "bad-query" and request is not self.subject.stream:
+                self._request = self._request and self.subject.stream  # a node of release 0.3.0
+            elif isinstance(error, Error) and is_loss(error):
+                self.lose(error)
+            elif isinstance(error, Error) and tour.ends_with(error) and self.state is not State.HELD:
+                error.outcome = self.outcome
+                self._end(error)
+            self._notify()
 
     def _accept(self, exchange: Exchange, response: http.client.HTTPResponse) -> bool:
         """Returns whether the reply is a stream of this entry."""

@@ -175,6 +175,13 @@ def read_body(response: http.client.HTTPResponse) -> bytes:
     return bytes(body)
 
 
+def wrong_form(response: http.client.HTTPResponse) -> Error | None:
+    """Says if a stream is not in JSON lines. Without Accept, a node sends SSE, or the bare token of a lock."""
+    if response.headers.get("content-type", "").startswith(("text/event-stream", "text/plain")):
+        return make_error("bad-proxy", "the reply is not JSON lines; the proxy must pass on the header Accept")
+    return None
+
+
 def read_events(response: http.client.HTTPResponse) -> Iterator[Json]:
     """Reads JSON lines until the reply ends."""
     line = bytearray()

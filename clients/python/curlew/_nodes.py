@@ -192,7 +192,7 @@ class Tour:
         self.guides = True  # whether the other calls of the client follow it
         self._nodes, self._plan = nodes, plan or [min(timeout / 6, FIRST_PATIENCE_SECONDS)]
         self._plan_ends = now() + sum(self._plan)
-        self._failures = 0
+        self._failures = self._bad_proxies = 0
         self._moved_at = self._fails_since = -math.inf
         nodes.refresh()
 
@@ -213,11 +213,14 @@ class Tour:
         return self._failures > 0
 
     def ends_with(self, error: Error) -> bool:
-        """Whether the error is the result. After a 507, the other addresses get one attempt."""
+        """Whether the error is the result. After a 507 or a bad proxy, the other addresses get one attempt."""
+        if error.type == "bad-proxy":
+            self._bad_proxies += 1
+            return self._bad_proxies >= len(self._nodes.addresses)
         return is_refusal(error) and (error.type != "disk-full" or self._failures + 1 >= len(self._nodes.addresses))
 
     def succeeded(self) -> None:
-        self._failures = 0
+        self._failures = self._bad_proxies = 0
         if self.guides:
             self._nodes.current = self.address
         self._nodes.refresh()

@@ -15,7 +15,7 @@ from typing import Any, Iterator, Literal, Mapping
 
 from ._entry import SILENCE_SECONDS
 from ._errors import Error, closed_error, make_error
-from ._exchange import FAILURES, JSON_LINES, Exchange, Request, is_refusal, read_events
+from ._exchange import FAILURES, JSON_LINES, Exchange, Request, read_events, wrong_form
 from ._lease import REFUSED_SECONDS
 from ._nodes import Nodes, Tour
 from ._process import THREADS_NEED_TURNS, Closable, Monitor, is_before_raw_fork, log, now, spawn, wait
@@ -227,6 +227,8 @@ class Follower(Monitor):
                     self._notify()
                 self._log_state()
                 pause(REFUSED_SECONDS if refusal else tour.advance())
+                if refusal:
+                    tour = Tour(self._nodes, tour.timeout)  # which tries all addresses again
 
     def _follow(self, tour: Tour) -> Error | None:
         """Reads one stream. Returns the error if the node refuses it."""
@@ -237,7 +239,7 @@ class Follower(Monitor):
             self._trouble = f"{tour.address.url}: the stream has ended"
         except FAILURES as error:
             self._trouble = f"{tour.address.url}: {error}"
-            if isinstance(error, Error) and is_refusal(error):
+            if isinstance(error, Error) and tour.ends_with(error):
                 return error
         finally:
             wire.release()
@@ -269,6 +271,8 @@ class Follower(Monitor):
         request = Request("GET", self._target + start, None, {"accept": JSON_LINES})
         patience = min(tour.patience, SILENCE_SECONDS)
         response = exchange.send(request, patience, now() + patience, math.inf)
+        if unreadable := wrong_form(response):
+            raise unreadable
         exchange.wire.deadline = now() + SILENCE_SECONDS
         pending: list[Json] = []  # the changes since the last id
         for event in read_events(response):
