@@ -17,11 +17,12 @@ from harness.pace import patience
 from harness.wait import wait_until
 
 GUIDE = page('docs/frameworks.md')
-CLIENT, DASHBOARD, VITE, NEXT, MEMBERSHIP, VUE = re.findall(r'^```jsx?\n(.*?)^```$', GUIDE, re.M | re.S)
+CLIENT, DASHBOARD, VITE, NEXT, NUXT, MEMBERSHIP, VUE = re.findall(r'^```jsx?\n(.*?)^```$', GUIDE, re.M | re.S)
 # The second dashboard hydrates late, when the first one has its values. `Draft` would loop if `parsed` changed.
 APP = '''
 import {lazy, StrictMode, Suspense, useEffect, useState} from 'react';
-import Dashboard, {useWatch} from './Dashboard.jsx';
+import Dashboard from './Dashboard.jsx';
+import {useWatch} from './watch.jsx';
 import {useMembership} from './membership.js';
 const Late = globalThis.location ? lazy(() => new Promise(resolve => { self.hydrateLate = () => resolve({default: Draft}); })) : Draft;
 function Draft() {
@@ -79,6 +80,7 @@ def site(cluster, project):
 
 def bundle(project, token):
     write(project, {'client.js': CLIENT.replace('READ-ONLY-TOKEN', token), 'Dashboard.jsx': DASHBOARD, 'membership.js': MEMBERSHIP,
+                    'watch.jsx': DASHBOARD + 'export {useWatch};',
                     'app.jsx': APP, 'server.jsx': SERVER, 'browser.jsx': BROWSER})
     for name, platform in ('server', 'node'), ('browser', 'browser'):
         subprocess.run(['esbuild', f'{name}.jsx', '--bundle', '--jsx=automatic', f'--platform={platform}', '--outdir=out', '--log-level=error',
@@ -165,12 +167,19 @@ def test_the_node_of_the_guide_gives_its_value_to_the_hook_for_vue(project):
 
 
 @needs('node')
-def test_the_settings_for_vite_and_next_lead_to_the_node(tmp_path):
-    write(tmp_path, {'vite.mjs': VITE, 'next.mjs': NEXT})
+def test_the_settings_for_vite_next_and_nuxt_lead_to_the_node(tmp_path):
+    """Debian has none of them, so three functions stand in for Nuxt."""
+    write(tmp_path, {'vite.mjs': VITE, 'next.mjs': NEXT, 'nuxt.mjs': NUXT})
     assert node(tmp_path, '''
         const asked = '/curlew/v1/watch?initial';
         const [[prefix, {target, rewrite}]] = Object.entries((await import('./vite.mjs')).default.server.proxy);
         const [{source, destination}] = await (await import('./next.mjs')).default.rewrites();
         console.log(asked.startsWith(prefix) && target + rewrite(asked));
         console.log(asked.replace(source.replace(':path*', ''), destination.replace(':path*', '')));
-        ''').split() == ['http://127.0.0.1:2181/v1/watch?initial'] * 2
+
+        Object.assign(globalThis, {defineEventHandler: handler => handler, getHeader: (event, name) => event.node.req.headers[name],
+            proxyRequest: (event, url, options) => ({url, ...options})});
+        const res = new (await import('node:events')).EventEmitter(), req = {url: asked, headers: {accept: 'application/x-ndjson'}};
+        const {url, headers, fetchOptions: {signal}} = (await import('./nuxt.mjs')).default({node: {req, res}});
+        console.log(url, headers.accept, signal.aborted, res.emit('close') && signal.aborted);
+        ''').split() == ['http://127.0.0.1:2181/v1/watch?initial'] * 3 + ['application/x-ndjson', 'false', 'true']
