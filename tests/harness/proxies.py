@@ -51,14 +51,16 @@ class Proxy:
         self.process.wait(DEADLINE_S)
 
 
-def nginx(directory, nodes, certificate=None, scheme='http', compresses=False):
+def nginx(directory, nodes, certificate=None, scheme='http', compresses=False, authority=None):
     """Starts nginx with the document's settings, embedded in those of a fresh installation. With `certificate`, it
     also has the settings for browsers. That function returns the files of a certificate and its key for an address.
-    `scheme` is that of the nodes."""
+    `scheme` is that of the nodes. With the file `authority`, it has the settings that check their certificates."""
     host, shown = loopback_address(), settings('nginx').replace('proxy_pass http:', f'proxy_pass {scheme}:')
+    if authority:
+        shown = shown.replace('server {\n', 'server {\n' + settings('nginx', 1).replace('/etc/nginx/prod.pem', str(authority)))
     if certificate:
         public, key = certificate(host)
-        lines = settings('nginx', 1).replace('/etc/nginx/curlew.pem', str(public)).replace('/etc/nginx/curlew.key', str(key))
+        lines = settings('nginx', 2).replace('/etc/nginx/curlew.pem', str(public)).replace('/etc/nginx/curlew.key', str(key))
         shown = shown.replace('server {\n', f'server {{\n{lines}')
     user = 'user root;' if os.geteuid() == 0 else ''  # workers write large bodies to files in the test's private directory
     text = f'''{user} daemon off; pid {directory}/pid; error_log {directory}/errors; worker_processes 1;

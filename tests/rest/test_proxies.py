@@ -13,6 +13,7 @@ import pytest
 
 from harness import proxies
 from harness.client import Client, expect
+from harness.cluster_keys import Key
 from harness.faults.nemesis import paused
 from harness.loopback import loopback_address
 from harness.pace import leisure, patience
@@ -198,6 +199,18 @@ def test_a_default_node_refuses_proxied_requests_until_access_is_set(tmp_path, s
         probe.close()
         expect(client.multi(large), 200)
         client.close()
+    finally:
+        proxy.stop()
+
+
+@pytest.mark.parametrize('trusted, status', [('prod', 200), ('other', 502)])
+def test_nginx_accepts_only_a_node_with_its_cluster_key(tmp_path, start, trusted, status):
+    host, keys = loopback_address(), {name: Key(tmp_path, name) for name in {'prod', trusted}}
+    node = start('--cluster-key', keys['prod'].file, '--access', 'open', listen=f'{host}:2181', host=host)
+    proxy = proxies.nginx(tmp_path, [node] * 3, scheme='https', authority=keys[trusted].authority)
+    try:
+        with contextlib.closing(Client(proxy.port, host=proxy.host, check=False)) as api:
+            assert [api.request('GET', prefix + '/v1/znodes/').status for prefix in ('', '/curlew')] == [status] * 2
     finally:
         proxy.stop()
 
