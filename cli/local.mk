@@ -47,6 +47,7 @@ curlew_SOURCES = \
 	cli/jobs/overdue.c cli/jobs/overdue.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \
+	cli/subcommands/browser_pem.c cli/subcommands/browser_pem.h \
 	cli/subcommands/changes.c cli/subcommands/changes.h \
 	cli/subcommands/complete.c cli/subcommands/complete.h \
 	cli/subcommands/diff.c \

@@ -5,6 +5,7 @@
 #include "admin/tools/setup.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include "base/log.h"
 #include "server/directory/new_cluster.h"
 #include "server/directory/ownership.h"
+#include "server/config/certificate_names.h"
 #include "server/config/debris.h"
 #include "admin/service/key_store.h"
 #include "admin/service/systemctl.h"
@@ -195,12 +197,28 @@ static int refuse(const struct setup *setup)
     return EXIT_FAILURE;
 }
 
+// A second name makes browsers refuse the node even under its first one.
+static void mention_names(const struct options *node)
+{
+    struct host_port self = {0};
+    struct buffer names = {0};
+
+    host_port_parse(node->peer_address, strlen(node->peer_address), PEER_PORT_DEFAULT, &self);
+    if (certificate_names_own(node, &self, &names) > 1)
+        fprintf(stderr,
+                "curlewd: browsers accept this node only with a file from `curlew browser-pem` "
+                "that has all these names: %s\n",
+                (const char *)names.data);
+    buffer_deinit(&names);
+}
+
 static int run(struct setup *setup, bool is_new)
 {
     struct failure status;
 
     if (setup_plan(setup, is_new) != ERROR_OK)
         return refuse(setup);
+    mention_names(&setup->node);
     if (!setup->is_service)
         return prepare_directory(setup) == ERROR_OK ? EXIT_SUCCESS : refuse(setup);
     bool was_active = unit_is_active();

@@ -4,6 +4,7 @@
 #include "base/credentials/cluster_key.h"
 
 #include <arpa/inet.h>
+#include <gnutls/x509-ext.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/credentials/name_limits.h"
 #include "base/credentials/secret_text.h"
 #include "base/random.h"
 
@@ -24,7 +26,10 @@ enum {
     SERIAL_BYTES = 16,
 };
 
-#define COPY_AGAIN "copy the file from `curlew new-cluster` again, or that of a node"
+#define CANNOT_SIGN "the cluster key cannot sign a certificate: %s"
+#define COPY_AGAIN  "copy the file from `curlew new-cluster` again, or that of a node"
+
+const char *const cluster_key_local_names[] = {"localhost", "127.0.0.1", "::1", NULL};
 
 // ---- Making certificates -----------------------------------------------------------------------
 
@@ -33,22 +38,29 @@ struct draft {
     gnutls_x509_crt_t certificate;
 };
 
-static struct draft draft_new(const char *subject, uint64_t now_s, unsigned days)
+static void set_serial(gnutls_x509_crt_t certificate)
 {
-    const time_t begin = (time_t)now_s - DAY_S;
-    uint8_t serial[SERIAL_BYTES], id[KEY_ID_MAX];
-    size_t id_length = sizeof id;
-    struct draft draft;
+    uint8_t serial[SERIAL_BYTES];
 
     random_bytes(serial, sizeof serial);
     serial[0] = (serial[0] & 0x3f) | 0x40; // positive, and without a leading zero
+    ASSERT(gnutls_x509_crt_set_serial(certificate, serial, sizeof serial) == 0);
+}
+
+static struct draft draft_new(const char *subject, uint64_t now_s, unsigned days)
+{
+    const time_t begin = (time_t)now_s - DAY_S;
+    uint8_t id[KEY_ID_MAX];
+    size_t id_length = sizeof id;
+    struct draft draft;
+
     ASSERT(gnutls_x509_privkey_init(&draft.key) == 0);
     ASSERT(gnutls_x509_privkey_generate(draft.key, GNUTLS_PK_ECDSA,
                                         GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) == 0);
     ASSERT(gnutls_x509_crt_init(&draft.certificate) == 0);
     gnutls_x509_crt_t made = draft.certificate;
     ASSERT(gnutls_x509_crt_set_version(made, 3) == 0);
-    ASSERT(gnutls_x509_crt_set_serial(made, serial, sizeof serial) == 0);
+    set_serial(made);
     ASSERT(gnutls_x509_crt_set_dn_by_oid(made, GNUTLS_OID_X520_COMMON_NAME, 0, subject,
                                          (unsigned)strlen(subject)) == 0);
     ASSERT(gnutls_x509_crt_set_activation_time(made, begin > 0 ? begin : 0) == 0);
@@ -131,8 +143,73 @@ enum error cluster_key_sign(const struct cluster_key *key, const char *const *na
     draft_deinit(&draft);
     if (wrong >= 0)
         return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "the cluster key cannot sign a certificate: %s",
-                       gnutls_strerror(wrong));
+    return failure_set(failure, ERROR_IO, CANNOT_SIGN, gnutls_strerror(wrong));
+}
+
+// That of a company's authority may have its serial number. The usual setter replaces none.
+static void replace_authority_key_id(gnutls_x509_crt_t authority)
+{
+    uint8_t id[KEY_ID_MAX];
+    size_t length = sizeof id;
+    gnutls_x509_aki_t identifier;
+    gnutls_datum_t encoded;
+
+    if (gnutls_x509_crt_get_subject_key_id(authority, id, &length, NULL) != 0 || length == 0) {
+        length = sizeof id;
+        ASSERT(gnutls_x509_crt_get_key_id(authority, 0, id, &length) == 0);
+    }
+    ASSERT(gnutls_x509_aki_init(&identifier) == 0);
+    ASSERT(gnutls_x509_aki_set_id(identifier, &(gnutls_datum_t){id, (unsigned)length}) == 0);
+    ASSERT(gnutls_x509_ext_export_authority_key_id(identifier, &encoded) == 0);
+    ASSERT(gnutls_x509_crt_set_extension_by_oid(authority, GNUTLS_X509EXT_OID_AUTHORITY_KEY_ID,
+                                                encoded.data, encoded.size, 0) == 0);
+    gnutls_free(encoded.data);
+    gnutls_x509_aki_deinit(identifier);
+}
+
+// The copy keeps the subject byte for byte. It gets a serial number of its own, because Firefox
+// refuses a second certificate with the same one.
+static int sign_limited(const struct cluster_key *key, const char *const *hosts,
+                        gnutls_x509_crt_t made)
+{
+    static const uint8_t only_servers[] = {0x30, 10, 6, 8, 0x2b, 6, 1, 5, 5, 7, 3, 1}; // in DER
+    gnutls_datum_t original;
+
+    ASSERT(gnutls_x509_crt_export2(key->signer, GNUTLS_X509_FMT_DER, &original) == 0);
+    ASSERT(gnutls_x509_crt_import(made, &original, GNUTLS_X509_FMT_DER) == 0);
+    gnutls_free(original.data);
+    set_serial(made);
+    replace_authority_key_id(made);
+    int wrong = gnutls_x509_crt_set_extension_by_oid(made, GNUTLS_X509EXT_OID_EXTENDED_KEY_USAGE,
+                                                     only_servers, sizeof only_servers, 0);
+    if (wrong >= 0)
+        wrong = name_limits_set(made, hosts);
+    if (wrong >= 0)
+        wrong = gnutls_x509_crt_sign2(made, key->signer, key->secret, GNUTLS_DIG_UNKNOWN, 0);
+    return wrong;
+}
+
+enum error cluster_key_limit(const struct cluster_key *key, const char *const *hosts,
+                             struct buffer *pem, struct failure *failure)
+{
+    int kind = gnutls_x509_crt_get_pk_algorithm(key->signer, NULL);
+    gnutls_x509_crt_t made;
+    gnutls_datum_t text;
+
+    if (kind != GNUTLS_PK_RSA && kind != GNUTLS_PK_ECDSA)
+        return failure_set(failure, ERROR_IO,
+                           "browsers accept only authorities with a key of RSA or ECDSA; replace "
+                           "this cluster key by one from `curlew new-cluster`");
+    ASSERT(gnutls_x509_crt_init(&made) == 0);
+    int wrong = sign_limited(key, hosts, made);
+    if (wrong >= 0)
+        wrong = gnutls_x509_crt_export2(made, GNUTLS_X509_FMT_PEM, &text);
+    gnutls_x509_crt_deinit(made);
+    if (wrong < 0)
+        return failure_set(failure, ERROR_IO, CANNOT_SIGN, gnutls_strerror(wrong));
+    buffer_append(pem, text.data, text.size);
+    gnutls_free(text.data);
+    return ERROR_OK;
 }
 
 // Half of the day before the signature is left for machines whose clocks are further behind.

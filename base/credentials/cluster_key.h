@@ -11,6 +11,9 @@
 
 #define CLUSTER_KEY_PEERS "peers" // the line with the value for --peers
 
+// The names that the certificate of every node has. Ends with NULL.
+extern const char *const cluster_key_local_names[];
+
 struct cluster_key {
     uint64_t begin_s, end_s; // the dates of the authority that signs, since 1970
     // Private:
@@ -34,6 +37,11 @@ void cluster_key_close(struct cluster_key *key);
 // certificate is valid from a day before `now_s`, for 90 days. Errors: IO, with a message.
 enum error cluster_key_sign(const struct cluster_key *key, const char *const *names, uint64_t now_s,
                             gnutls_certificate_credentials_t into, struct failure *failure);
+// Appends, as PEM, a second certificate for the authority that signs. It is valid only for servers
+// whose names are all in `hosts`, which must include cluster_key_local_names; see name_limits.h.
+// Errors: IO, with a message.
+enum error cluster_key_limit(const struct cluster_key *key, const char *const *hosts,
+                             struct buffer *pem, struct failure *failure);
 // Returns whether to replace a certificate that was signed at `signed_s`: after 30 days, or if the
 // clock has gone back so far that other machines may not accept it.
 bool cluster_key_is_due(uint64_t signed_s, uint64_t now_s);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew new-cluster: makes a cluster key, and the settings with which this user reaches that
 // cluster. The section of the settings is written last; a failure before it removes the new files.
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,6 +13,7 @@
 #include "base/host_port.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "cli/subcommands/browser_pem.h"
 #include "cli/subcommands/subcommands.h"
 #include "paxos/types.h"
 
@@ -21,7 +21,7 @@
 
 enum { NAME_BYTES_MAX = 40, CLIENT_PORT = 2181 };
 
-enum part { KEY, AUTHORITY, OWN_AUTHORITY, OWN_TOKEN, PARTS };
+enum part { KEY, AUTHORITY, FOR_BROWSERS, OWN_AUTHORITY, OWN_TOKEN, PARTS };
 
 struct plan {
     const char *name;
@@ -33,21 +33,6 @@ struct plan {
 };
 
 // ---- The arguments -----------------------------------------------------------------------------
-
-static bool parse_host(const char *text, struct host_port *host)
-{
-    char *bracketed = memory_format(text[0] == '[' ? "%s" : "[%s]", text);
-    bool is_plain = host_port_parse(bracketed, strlen(bracketed), CLIENT_PORT, host) &&
-                    bracketed[strlen(bracketed) - 1] == ']';
-
-    free(bracketed);
-    if (!is_plain)
-        return false;
-    const char *name = host->host;
-    return inet_pton(AF_INET6, name, &(struct in6_addr){0}) == 1 ||
-           (name[strspn(name, WORD ".")] == '\0' && name[0] != '.' && strstr(name, "..") == NULL &&
-            name[strlen(name) - 1] != '.');
-}
 
 // A name has no dots, so that a forgotten one does not cost the cluster its first host.
 static enum status take_operands(const struct operands *operands, struct plan *plan)
@@ -64,11 +49,8 @@ static enum status take_operands(const struct operands *operands, struct plan *p
                         PAXOS_VOTERS_MAX);
     for (char **text = operands->at + 1; *text != NULL; text++) {
         struct host_port *host = &plan->hosts[plan->host_count++];
-        if (!parse_host(*text, host))
-            return complain(STATUS_USAGE,
-                            "\"%s\" is not a host; give each name or address as an argument of its "
-                            "own, without user, port or final dot",
-                            brief(*text).text);
+        if (browser_pem_take_host(*text, host) != STATUS_DONE)
+            return STATUS_USAGE;
         for (const struct host_port *other = plan->hosts; other < host; other++) {
             if (strcmp(other->host, host->host) == 0)
                 return complain(STATUS_USAGE, "%s is named twice", host->host);
@@ -79,7 +61,7 @@ static enum status take_operands(const struct operands *operands, struct plan *p
 
 // ---- The files ---------------------------------------------------------------------------------
 
-// The settings get their own copies, so that the two files here can be moved.
+// The settings get their own copies, so that the files here can be moved.
 static enum status choose_paths(struct plan *plan)
 {
     const char *problem = settings_file_problem();
@@ -89,6 +71,7 @@ static enum status choose_paths(struct plan *plan)
     int directory = (int)(strrchr(plan->settings, '/') - plan->settings);
     plan->paths[KEY] = memory_format("%s.key", plan->name);
     plan->paths[AUTHORITY] = memory_format("%s.pem", plan->name);
+    plan->paths[FOR_BROWSERS] = memory_format("%s-browser.pem", plan->name);
     plan->paths[OWN_AUTHORITY] =
         memory_format("%.*s/%s-authority.pem", directory, plan->settings, plan->name);
     plan->paths[OWN_TOKEN] =
@@ -99,9 +82,9 @@ static enum status choose_paths(struct plan *plan)
         if (lstat(plan->paths[part], &status) == 0)
             return complain(STATUS_CONFLICT,
                             "%s exists; choose another name. If no cluster uses this one, you can "
-                            "instead delete %s, %s, [%s] in %s, and the two files named there",
-                            plan->paths[part], plan->paths[KEY], plan->paths[AUTHORITY], plan->name,
-                            plan->settings);
+                            "instead delete %s, %s, %s, [%s] in %s, and the two files named there",
+                            plan->paths[part], plan->paths[KEY], plan->paths[AUTHORITY],
+                            plan->paths[FOR_BROWSERS], plan->name, plan->settings);
     }
     if (settings_has(plan->name))
         return complain(STATUS_CONFLICT, "%s has [%s] already; choose another name, or remove it",
@@ -109,7 +92,7 @@ static enum status choose_paths(struct plan *plan)
     return STATUS_DONE;
 }
 
-static void compose(struct plan *plan, struct buffer *section)
+static enum status compose(struct plan *plan, struct buffer *section)
 {
     struct buffer peers = {0};
     char address[HOST_PORT_MAX], token[40];
@@ -131,6 +114,11 @@ static void compose(struct plan *plan, struct buffer *section)
                   plan->texts[AUTHORITY].length);
     buffer_printf(&plan->texts[OWN_TOKEN], "%s\n", token);
     buffer_deinit(&peers);
+    *buffer_reserve(&plan->texts[KEY], 1) = '\0';
+    const struct small_file key = {.path = plan->paths[KEY],
+                                   .bytes = (char *)plan->texts[KEY].data,
+                                   .length = plan->texts[KEY].length};
+    return browser_pem_make(&key, (char *[]){NULL}, &plan->texts[FOR_BROWSERS]);
 }
 
 // `flag` is O_EXCL or O_APPEND. A failure leaves the file as it was, and sets errno.
@@ -162,23 +150,20 @@ static void make_directories(const char *file)
     free(path);
 }
 
-static enum status write_all(struct plan *plan)
+static enum status write_all(const struct plan *plan, const struct buffer *section)
 {
-    static const mode_t modes[PARTS] = {
-        [KEY] = 0600, [AUTHORITY] = 0644, [OWN_AUTHORITY] = 0644, [OWN_TOKEN] = 0600};
-    struct buffer section = {0};
     enum status status = STATUS_DONE;
     size_t done = 0;
 
-    compose(plan, &section);
     make_directories(plan->settings);
-    while (done < PARTS && store(plan->paths[done], O_EXCL, modes[done], &plan->texts[done]))
+    while (done < PARTS &&
+           store(plan->paths[done], O_EXCL, done == KEY || done == OWN_TOKEN ? 0600 : 0644,
+                 &plan->texts[done]))
         done++;
-    if (done < PARTS || !store(plan->settings, O_APPEND, 0600, &section))
+    if (done < PARTS || !store(plan->settings, O_APPEND, 0600, section))
         status = complain_of_file(done < PARTS ? plan->paths[done] : plan->settings);
     while (status != STATUS_DONE && done > 0)
         unlink(plan->paths[--done]);
-    buffer_deinit(&section);
     return status;
 }
 
@@ -191,11 +176,14 @@ static void print_next_steps(const struct plan *plan)
         printf("    ssh root@%s curlewd setup %s<%s\n", plan->hosts[i].host, i == 0 ? "--new " : "",
                plan->paths[KEY]);
     printf("    curlew @%s status\n", plan->name);
+    if (isatty(STDOUT_FILENO)) // scripts may run the last lines
+        printf("\nFor the web console, import %s into your browser.\n", plan->paths[FOR_BROWSERS]);
 }
 
 enum status subcommand_new_cluster(struct call *call)
 {
     struct plan plan = {0};
+    struct buffer section = {0};
     enum status status;
 
     if (!call_parse(call, NULL, 2, -1, &status))
@@ -207,9 +195,11 @@ enum status subcommand_new_cluster(struct call *call)
         notify("%d hosts survive no more failures than %d, and only %d of them will vote",
                plan.host_count, plan.host_count - 1, plan.host_count - 1);
     if (status == STATUS_DONE &&
-        call_permits(call, false, "write %s, %s and [%s] in %s", plan.paths[KEY],
-                     plan.paths[AUTHORITY], plan.name, plan.settings)) {
-        status = write_all(&plan);
+        call_permits(call, false, "write %s, %s, %s and [%s] in %s", plan.paths[KEY],
+                     plan.paths[AUTHORITY], plan.paths[FOR_BROWSERS], plan.name, plan.settings)) {
+        status = compose(&plan, &section);
+        if (status == STATUS_DONE)
+            status = write_all(&plan, &section);
         if (status == STATUS_DONE)
             print_next_steps(&plan);
     }
@@ -217,5 +207,6 @@ enum status subcommand_new_cluster(struct call *call)
         free(plan.paths[part]);
         buffer_deinit(&plan.texts[part]);
     }
+    buffer_deinit(&section);
     return status;
 }

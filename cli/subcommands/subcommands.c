@@ -121,8 +121,16 @@ const struct subcommand subcommands[] = {
     {"new-cluster", "NAME HOST...", "Make the key and the settings for a new cluster with TLS",
      "Works offline, and overwrites nothing. Writes NAME.key, the secret for\n"
      "`curlewd setup` on each HOST, and NAME.pem, the authority for applications.\n"
+     "Browsers get NAME-browser.pem instead; see `curlew help browser-pem`.\n"
      "Also adds NAME to your settings, so that `curlew @NAME` acts as root there.\n",
      subcommand_new_cluster},
+    {"browser-pem", "KEY [HOST...]", "Print an authority for browsers that fits only this cluster",
+     "Works offline. KEY is the file of the cluster key. The authority is valid for\n"
+     "the hosts in that file, each HOST, localhost, 127.0.0.1 and ::1. A browser\n"
+     "refuses a node that has any other name, even if you do not use that name. So\n"
+     "give all added nodes, and all names of --allowed-host:\n"
+     "    curlew browser-pem prod.key d.example lb.example >prod-browser.pem\n",
+     subcommand_browser_pem},
     {"members", "[add HOST[:PORT] | remove NODE | wish NODE ROLE]",
      "List or change the members of the cluster",
      "`add` invites a new node, and `remove` removes a member permanently. `wish` sets\n"

@@ -14,6 +14,7 @@ const struct subcommand *subcommands_find(const char *name);
 
 enum status subcommand_api(struct call *call);
 enum status subcommand_backup(struct call *call);
+enum status subcommand_browser_pem(struct call *call);
 enum status subcommand_diff(struct call *call);
 enum status subcommand_edit(struct call *call);
 enum status subcommand_elect(struct call *call);

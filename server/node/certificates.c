@@ -4,22 +4,16 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/exposition.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "edge/door/listen_address.h"
 #include "paxos/net/peers.h"
-#include "server/config/client_url.h"
-#include "server/config/own_number.h"
-
-// Those of --allowed-host, six more from the options, three for loopback, and the final NULL.
-enum { NAMES_MAX = OPTION_VALUES_MAX + 10 };
+#include "server/config/certificate_names.h"
 
 struct certificates {
-    char *names[NAMES_MAX];                         // for a certificate from the cluster key
+    char *names[CERTIFICATE_NAMES_MAX];             // for a certificate from the cluster key
     struct tls_context *contexts[CERTIFICATE_USES]; // NULL: the node has no such certificate
     struct expiry_reminder reminders[CERTIFICATE_USES];
 };
@@ -29,50 +23,15 @@ static const char *given(const char *file)
     return file[0] != '\0' ? file : NULL;
 }
 
-// ---- The names of this node --------------------------------------------------------------------
-
-static void add_name(struct certificates *certificates, const char *host)
+static void log_names(const struct options *options, const struct host_port *self)
 {
-    char **name = certificates->names;
+    char quoted[LOG_QUOTED_MAX];
+    struct buffer text = {0};
 
-    if (host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
-        return;
-    while (*name != NULL && strcasecmp(*name, host) != 0)
-        name++;
-    if (*name == NULL)
-        *name = memory_string(host);
-}
-
-static void add_listen_name(struct certificates *certificates, const char *text)
-{
-    struct listen_address address;
-
-    if (listen_address_parse(text, &address))
-        add_name(certificates, address.host);
-}
-
-// Other nodes dial an initial member by its entry in --peers, even if it announces another address.
-static void collect_names(struct certificates *certificates, const struct options *options,
-                          const struct host_port *self)
-{
-    struct peer_list list = {0};
-    struct host_port url;
-
-    add_name(certificates, self->host);
-    peer_list_parse(options->peers, &list, &(struct failure){0}); // options_parse has checked it
-    const struct peer_entry *entry = peer_list_find(&list, own_number(options, &list));
-    if (entry != NULL)
-        add_name(certificates, entry->host);
-    add_listen_name(certificates, options->published);
-    add_listen_name(certificates, options->listen);
-    add_listen_name(certificates, options->tls_listen);
-    if (client_url_parse(options->client_url, &url))
-        add_name(certificates, url.host);
-    for (const char *const *host = options->allowed_hosts.values; *host != NULL; host++)
-        add_name(certificates, *host);
-    add_name(certificates, "localhost");
-    add_name(certificates, "127.0.0.1");
-    add_name(certificates, "::1");
+    if (certificate_names_own(options, self, &text) > 0)
+        log_write(LOG_INFO, "the file for browsers needs these names", "names=%s",
+                  log_quote(quoted, (const char *)text.data));
+    buffer_deinit(&text);
 }
 
 // ---- Renewal and warnings ----------------------------------------------------------------------
@@ -139,7 +98,7 @@ enum error certificates_open(const struct options *options, const struct host_po
                                      .protocol = names[0],
                                      .fallbacks = {names[1], names[2]}}};
 
-    collect_names(made, options, self);
+    certificate_names_collect(made->names, options, self);
     for (size_t use = 0; use < CERTIFICATE_USES; use++) {
         if (settings[use].certificate == NULL) {
             settings[use].certificate = given(options->cluster_key);
@@ -151,6 +110,7 @@ enum error certificates_open(const struct options *options, const struct host_po
         if (error != ERROR_OK)
             return error;
     }
+    log_names(options, self);
     remind_of_all(made);
     loader_set_tick(loader, on_tick, made);
     return ERROR_OK;

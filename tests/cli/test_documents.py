@@ -25,7 +25,7 @@ def printed(*words):
 
 
 def words():
-    return re.findall(r'^  (\w+) ', printed('help'), re.M)
+    return re.findall(r'^  ([\w-]+) ', printed('help'), re.M)
 
 
 def roff(text):
@@ -55,7 +55,7 @@ def entry(word):
     usage, about = head.split('\n')
     operands = usage.split('[OPTION]... ')[1].strip()
     own = ''.join(text for name, text in options(word) if (name, text) not in common())
-    return f'.SS {word} {roff(operands)}\n'.replace(' \n', '\n') + f'{roff(about)}\n' + ''.join(map(paragraph, details)) + own
+    return f'.SS {roff(word)} {roff(operands)}\n'.replace(' \n', '\n') + f'{roff(about)}\n' + ''.join(map(paragraph, details)) + own
 
 
 def parts():

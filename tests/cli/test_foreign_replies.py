@@ -208,7 +208,7 @@ def test_status_and_files_agree_with_the_cluster(daemon, root, tmp_path, row):
 
 
 def test_the_table_has_every_subcommand(curlew):
-    listed = set(curlew('__complete', '').split()) - {'help', 'new-cluster'}  # these send no request
+    listed = set(curlew('__complete', '').split()) - {'help', 'new-cluster', 'browser-pem'}  # these send no request
     assert listed == {row.line.split()[0] for row in ROWS}
 
 

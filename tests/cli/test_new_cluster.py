@@ -55,7 +55,8 @@ def test_wrong_arguments_write_nothing(tmp_path, words, message):
 
 
 @pytest.mark.parametrize('name, text, status', [
-    ('prod.key', 'mine', 2), ('prod.pem', 'mine', 2), ('.config/curlew/prod-root.token', 'mine', 2), ('.config/curlew/config', '[prod]\n', 2),
+    ('prod.key', 'mine', 2), ('prod.pem', 'mine', 2), ('prod-browser.pem', 'mine', 2), ('.config/curlew/prod-root.token', 'mine', 2),
+    ('.config/curlew/config', '[prod]\n', 2),
     ('.config/curlew/config', '[\0a\0]\0\n\0', 74), ('.config', 'not a directory', 74)])
 def test_what_exists_stays_and_nothing_is_added(tmp_path, name, text, status):
     (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)

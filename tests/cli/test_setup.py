@@ -281,7 +281,8 @@ def test_clients_use_the_name_in_the_key_if_the_node_has_run_with_an_address(tmp
     (a.root / 'etc/hosts').write_text(f'{a.host} a.example\n')
     (a.root / 'etc/default/curlewd').write_text(f'CURLEW_PEERS={a.host}\n')
     key = Key(tmp_path, 'prod', 'a.example')
-    assert a.run(binary(), 'setup', '--new', text=key.text) == 'ready\n'
+    said = a.run(binary(), 'setup', '--new', text=key.text)
+    assert said.startswith('ready\n') and said.endswith(f'has all these names: {a.host} a.example\n')
     described(key.authority, a.host, name='a.example')
     assert [each['client'] for each in Client(2181, host=a.host, token=key.token).request('GET', '/v1/cluster').json['members']] == ['https://a.example:2181']
 
@@ -298,3 +299,9 @@ def test_a_directory_is_prepared_for_another_supervisor(tmp_path, machines, key)
         assert b'Node 1 serves alone' in key.curlew.run('@prod', 'status').stdout
     assert 'CURLEW_CLUSTER_KEY=/etc/curlew/cluster.key\n' in a.setup(key.text, '--new', '--data-dir', tmp_path / 'node')
     assert (a.root / 'etc/curlew/cluster.key').stat().st_mode & 0o777 == 0o600
+
+
+def test_a_second_name_is_mentioned_because_browsers_need_it(machines, key):
+    a = machines[0]
+    assert 'browser' not in a.setup(key.text, '--new')
+    assert f'`curlew browser-pem` that has all these names: {a.host} lb.example\n' in a.setup(key.text, '--allowed-host', 'lb.example')

@@ -11,6 +11,7 @@ import struct
 import subprocess
 import threading
 
+from harness.certificates import certtool
 from harness.command import Curlew
 from harness.needs import find
 from harness.pace import patience
@@ -53,8 +54,19 @@ class Key:
         said = process.communicate(timeout=patience(40))
         assert process.returncode == 0, said
         self.file, self.authority = directory / f'{name}.key', directory / f'{name}.pem'
+        self.for_browsers = directory / f'{name}-browser.pem'
         self.text = self.file.read_text()
         self.token = re.search('^root-token = (.*)', self.text, re.M)[1]
+
+
+def company_key(directory, peers, kind='rsa'):
+    """Returns the file of a cluster key that is made of another authority, as in docs/tls.md."""
+    (directory / 'company.cfg').write_text('dn = "CN=Root,O=Bücher,C=DE"\nca\ncert_signing_key\nexpiration_days = 400\n', encoding='utf-8')
+    certtool(directory, '--generate-privkey', '--key-type', kind, '--sec-param', 'medium', '--outfile', 'company.key')
+    certtool(directory, '--generate-self-signed', '--load-privkey', 'company.key', '--template', 'company.cfg', '--outfile', 'company.pem')
+    file = directory / 'company.key'
+    replace(file, f'peers = {peers}\n{file.read_text()}{(directory / "company.pem").read_text()}')
+    return file
 
 
 def replace(path, text):

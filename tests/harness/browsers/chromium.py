@@ -26,6 +26,11 @@ KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp
         'End': (35, ''), 'ArrowRight': (39, '')}
 
 
+def only_loopback(names):
+    """Returns ONLY_LOOPBACK, but with names that lead to 127.0.0.1."""
+    return ONLY_LOOPBACK.replace('=', '=' + ''.join(f'MAP {name} 127.0.0.1, ' for name in names))
+
+
 def trust(directory, authority):
     """Creates a browser's database of certificates, with the authority in this file."""
     need('certutil')
@@ -124,6 +129,14 @@ class Browser:
         tab.resize(width, height)
         tab.call('Page.navigate', url=url)
         return tab
+
+    def certificate_problem(self, url):
+        """Returns why the browser refuses the certificate of a page, or None if it shows the page."""
+        tab = self.open('about:blank')
+        problem = tab.call('Page.navigate', url=url).get('errorText')
+        tab.close()
+        assert problem is None or problem.startswith('net::ERR_CERT_'), problem
+        return problem
 
 
 class Tab:

@@ -48,12 +48,13 @@ VARIABLES = {'MOZ_DISABLE_NONLOCAL_CONNECTIONS': '1', 'MOZ_CRASHREPORTER_DISABLE
 
 
 @contextlib.contextmanager
-def driven(profile, authority=None):
+def driven(profile, authority=None, names=()):
     """Runs a browser that trusts the certificate in the file `authority`, and yields a Browser object that controls
-    it. On exit, kills it and all its child processes."""
+    it. `names` lead to 127.0.0.1. On exit, kills it and all its child processes."""
     need('firefox')
     profile.mkdir()
-    (profile / 'user.js').write_text(''.join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in PREFERENCES.items()))
+    preferences = {**PREFERENCES, 'network.dns.localDomains': ','.join(names)}
+    (profile / 'user.js').write_text(''.join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in preferences.items()))
     if authority:
         trust(profile, authority)
     with open(profile / 'log', 'wb') as log:
@@ -113,6 +114,19 @@ class Browser:
         tab.show()
         tab.call('WebDriver:Navigate', url=url)
         return tab
+
+    def certificate_problem(self, url):
+        """Returns why the browser refuses the certificate of a page, or None if it shows the page."""
+        tab = self.open('about:blank')
+        try:
+            tab.call('WebDriver:Navigate', url=url)
+        except AssertionError as error:
+            if 'insecure certificate' not in str(error) and 'nssFailure' not in str(error):
+                raise
+            return str(error)
+        finally:
+            tab.close()
+        return None
 
 
 class Tab:
