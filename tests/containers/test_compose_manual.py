@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from harness.cluster_keys import described
 from harness.wait import wait_until
 from .lib import engine
 from .lib.project import DEADLINE_S, NODES, Project, current_compose
@@ -172,6 +173,8 @@ def test_one_key_gives_tls_and_the_other_lines_keep_working(site):
     assert site.project.client(1).get('/').json['type'].endswith('tls-required')
     assert [each for each in site.checkout.rglob('*') if each.is_file() and b'PRIVATE KEY' in each.read_bytes()] == []
     site.project.wait_ready()
+    for node in NODES:
+        described(site.home / 'curlew-prod/prod-browser.pem', site.project.address, 2180 + node)
     site.follow('Upgrade the containers', 'Five containers', 'Make a backup')
     site.type('docker compose down -v')
     site.follow('Restore a backup')

@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 
 from harness.client import Client
+from harness.cluster_keys import described
 from harness.node import binary
 from harness.wait import wait_until
 from .lib.kubectl import Kubectl, remove_patience
@@ -169,6 +170,8 @@ def test_one_secret_gives_tls_and_backups_keep_working(site):
             f'https://{site.pods.host(0)}:2181/readyz', timeout=DEADLINE_S) as reply:
         assert reply.status == 200
     site.follow('Make a backup', 'Add nodes')
+    for ordinal in site.pods.running:
+        described(site.home / 'prod-browser.pem', site.pods.host(ordinal), name='localhost')
     site.back_up_on_monday()
     site.curlew('put /colour red')
     site.type(*site.blocks('Restore a backup')[1])

@@ -83,6 +83,12 @@ def install(reader, *names):
     reader.type(f'for host in {" ".join(f"{name}.example" for name in names)}{loop}')
 
 
+def open_console(reader, names):
+    """curl checks the limits of the authority as a browser does."""
+    for name in names:
+        reader.type(f'curl -fsSL -o /dev/null --cacert prod-browser.pem https://{name}.example:2181/console/')
+
+
 def follow_members(reader):
     reader.machines.boot('d', 'e')
     install(reader, 'd', 'e')
@@ -90,6 +96,8 @@ def follow_members(reader):
     reader.type(*add)
     reader.await_voters(5)
     reader.type(*listing)
+    reader.follow(TLS, 'Browsers')
+    open_console(reader, 'abcde')
     reader.follow(OPERATIONS, 'Remove nodes')
     reader.await_voters(3)
 
@@ -107,6 +115,7 @@ def follow_failures(reader):
 def test_examples_for_operating_a_cluster_work(reader):
     reader.machines.boot('a', 'b', 'c')
     reader.follow(FIRST)
+    open_console(reader, 'abc')
     reader.follow(OPERATIONS, 'Move the leadership')
     reader.follow(BACKUPS, 'Upgrade a cluster')
     follow_new_key(reader)
