@@ -41,6 +41,7 @@ static void lose_client(struct tunnel *tunnel)
     if (errno == EKEYREVOKED && tunnel->cut != NULL)
         atomic_store(tunnel->cut, true);
     tunnel->broken = true;
+    tls_abandon_writes(tunnel->tls);
     release_held(&tunnel->down);
     end_up(tunnel);
     shutdown(tunnel->fd[TUNNEL_WIRE], SHUT_RDWR);

@@ -512,6 +512,12 @@ ssize_t tls_write(struct tls *tls, const void *data, size_t length)
     return -1;
 }
 
+void tls_abandon_writes(struct tls *tls)
+{
+    tls->owed = 0;
+    tls->write_error = EPIPE;
+}
+
 bool tls_bye(struct tls *tls)
 {
     if (tls->established && !tls->said_bye && tls->write_error == 0)

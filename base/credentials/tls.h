@@ -110,6 +110,8 @@ bool tls_is_modern(const struct tls *tls);
 enum { TLS_RECORD_MAX = 16 << 10, TLS_READ_LEAST = 2 * TLS_RECORD_MAX };
 ssize_t tls_read(struct tls *tls, void *into, size_t size);
 ssize_t tls_write(struct tls *tls, const void *data, size_t length);
+// Lets all further writes fail, so that the caller may drop the rest of the last one.
+void tls_abandon_writes(struct tls *tls);
 // Sends close_notify. If it returns false, call it again when the descriptor is writable.
 bool tls_bye(struct tls *tls);
 // Describes the error after EPROTO, in a sentence without a full stop.

@@ -2,17 +2,20 @@
 """A stream of HTTP/1.1 leaves the HTTP library (api/http/outlet.h), and its connection behaves as any other."""
 import contextlib
 import email.utils
+import fcntl
 import http.client
 import json
 import os
 import socket
 import ssl
+import termios
 import time
 
 import pytest
 
 from harness.certificates import make_authority, make_certificate
 from harness.client import Client, Wire, expect
+from harness.exposition import gauge
 from harness.node import Daemon, count_descriptors
 from harness.pace import leisure
 from harness.streams import Stream
@@ -78,6 +81,10 @@ def is_whole(export):
     return [json.loads(line)['data'] for line in export.body.splitlines()[1:]] == [VALUE] * VALUES
 
 
+def unread_bytes(wire):
+    return fcntl.ioctl(wire.socket, termios.FIONREAD, bytes(4))
+
+
 def sockets(node):
     return count_descriptors(node, 'socket:')
 
@@ -127,6 +134,16 @@ def test_earlier_replies_precede_a_stream(daemon, tls):
         for _ in range(VALUES):
             assert wire.response().body == VALUE.encode()
         assert is_whole(wire.response())
+
+
+def test_a_client_may_leave_while_its_stream_waits_behind_unread_replies(start, files, tls):
+    node = fill(start(*certificate(files)))
+    wait_until(lambda: gauge(node.port, 'curlew_connections') == 1, what='only this request')
+    with connect(node, tls, get('/v1/znodes/large/0?raw') * VALUES + get('/v1/watch/a')) as wire:
+        assert wire._more()
+        sent = [None, unread_bytes(wire)]
+        wait_until(lambda: sent.append(unread_bytes(wire)) or sent[-1] == sent[-2], what='full buffers', every_s=0.2)
+    wait_until(lambda: gauge(node.port, 'curlew_connections') == 1, what='the end of the connection')
 
 
 def test_closing_the_connection_of_http_client_frees_a_lock(daemon, tls, api, top):
