@@ -4,7 +4,7 @@
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawSilence, drawTide} from './around.js';
-import {ask, authorised, button, copy, count, facts, find, identity, input, login, make, onLogin, pathTitle, read} from './base.js';
+import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, onLogin, pathTitle, read, released} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
 
@@ -81,7 +81,8 @@ let port = null;
 async function startWorker() {
 	const reply = await fetch(import.meta.url, {method: 'HEAD'}).catch(() => null);
 	port = self.SharedWorker ? new SharedWorker(workerAddress(), reply?.headers.get('ETag') ?? '').port : new Worker(workerAddress());
-	port.onmessage = ({data}) => {
+	port.onmessage = async ({data}) => {
+		await released();
 		// The user has logged out: reload to clear the page, unless it has unsaved text.
 		if (data.left && self.dispatchEvent(new Event('beforeunload', {cancelable: true}))) return location.reload();
 		if (data.again) showUser(true).then(() => screen?.again?.());
@@ -119,7 +120,7 @@ document.addEventListener('visibilitychange', () => {
 });
 self.addEventListener('pagehide', () => port?.postMessage(null));
 self.addEventListener('pageshow', shell.watch);
-setInterval(drawState, 1000);
+every(1000, drawState);
 
 // ---- Routing ---------
 

@@ -72,12 +72,11 @@ function water(state) {
 	const mark = state.marks.at(-1);
 	const shape = line(rates, scaleOf(rates, 10), 30);
 	const first = rates[0] ? WIDTH * placeOf(rates[0][0]) : WIDTH;
-	// Not a click: the figure may be replaced between press and release.
-	const onpointerdown = ({clientX, currentTarget}) => {
+	const onclick = ({clientX, currentTarget}) => {
 		const {right, width} = currentTarget.getBoundingClientRect();
 		location.hash = linkToTime(now() - spanOf() * (right - clientX) / width);
 	};
-	return make('figure', {title: 'Click to see what changed before that moment', onpointerdown}, drawing(30, 'Changes per second', shape && `${shape}H1210V40H${first.toFixed(1)}Z`), mark && at('figcaption', mark.time, mark.text));
+	return make('figure', {title: 'Click to see what changed before that moment', onclick}, drawing(30, 'Changes per second', shape && `${shape}H1210V40H${first.toFixed(1)}Z`), mark && at('figcaption', mark.time, mark.text));
 }
 
 export function drawTide(tide, state) {
@@ -95,10 +94,7 @@ export function drawSilence(tide, state) {
 	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a.go-on', {href: `${member.client}/console/${location.hash}`,
 		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
 	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has had no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
-	// Keep the links: one that is replaced between press and release gets no click.
-	if (tide.querySelector('.mid a')?.href === links[1]?.href && tide.querySelector('.mid')) return tide.querySelector('.mid span').replaceWith(waited);
-	tide.replaceChildren(
-		make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
+	redraw(tide, make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
 		make('p.mid', waited, links.length > 0 && make('span', 'Continue at ', links)));
 }
 
@@ -193,7 +189,7 @@ export function openAround() {
 	function onFeed(news, refused) {
 		recent = news;
 		why = refused;
-		if (!paused) feed.replaceChildren(...recent.length ? recent.slice(0, 12).map(eventLine) : [make('li.soft', why || 'Nothing lately.')]);
+		if (!paused) redraw(feed, recent.length ? recent.slice(0, 12).map(eventLine) : make('li.soft', why || 'Nothing lately.'));
 	}
 
 	function pause() {

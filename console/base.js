@@ -48,7 +48,7 @@ export function withHeads(heads, row) {
 export function redraw(element, ...parts) {
 	const drawn = element.cloneNode();
 	drawn.append(...parts.flat(Infinity).filter(Boolean));
-	if (element.isEqualNode(drawn)) return; // an element replaced during a click loses the click
+	if (element.isEqualNode(drawn)) return; // keeps selected text and tooltips
 	const wordsOf = (control) => control.href ?? control.getAttribute('aria-label') ?? (control.closest('tr') ?? control.closest('button'))?.textContent;
 	const words = wordsOf(document.activeElement);
 	const alike = () => [...element.querySelectorAll('a, button, [tabindex]')].filter((control) => wordsOf(control) === words);
@@ -93,6 +93,33 @@ export function copy(text, what) {
 	confirmBriefly(document.execCommand('copy') ? `Copied ${what}` : 'The browser refused to copy');
 	document.removeEventListener('copy', put);
 }
+
+// ---- Presses ----
+
+// A line that is replaced or moved between press and release loses the click, or gives it to another line. So all that
+// redraws the page by itself awaits released(): replies, the worker's messages and timers.
+//
+// This is how many ms they wait after each event. The click of a touch comes some time after its pointerup, and the
+// page may never learn of a release.
+const WAIT_AFTER = {pointerdown: 5000, pointerup: 500, pointercancel: 0, click: 0};
+let press = null; // a promise, while a button or finger is down
+let endPress = null;
+let pressTimer = 0;
+
+function onPointer({type}) {
+	if (type === 'pointerdown') press ??= new Promise((done) => { endPress = done; });
+	clearTimeout(pressTimer);
+	pressTimer = setTimeout(() => {
+		press = null;
+		endPress?.();
+	}, WAIT_AFTER[type]);
+}
+for (const type of Object.keys(WAIT_AFTER)) self.addEventListener(type, onPointer, true);
+
+export const released = async () => press;
+// setTimeout and setInterval for code that draws.
+export const after = (ms, act) => setTimeout(() => released().then(act), ms);
+export const every = (ms, act) => setInterval(() => released().then(act), ms);
 
 // ---- Paths ----
 
@@ -193,7 +220,7 @@ export async function ask(method, target, {headers, body} = {}) {
 	const late = new AbortController(), before = logins;
 	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
 	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}, route`}, body, signal: late.signal};
-	const reply = await send(target, options, () => clearTimeout(timer)).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
+	const reply = await send(target, options, () => clearTimeout(timer)).finally(released).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
 	if (!reply) return loginUnlessSince(before).then(() => ask(method, target, {headers, body}));
 	return {data: reply.data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The editor: changes a value or creates a znode.
-import {ask, below, button, change, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
+import {after, ask, below, button, change, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
 import {check, kindByLook, kindByName} from './check.js';
 import {editor, keepDraft} from './draft.js';
 import {clashOf, clashView, deletedView} from './edit-conflict.js';
@@ -54,7 +54,7 @@ export function openEdit(article, shell, what, done) {
 	function onInput(event) {
 		question.replaceChildren();
 		clearTimeout(timer);
-		if (event && before.length + whole().length > LONG) timer = setTimeout(refresh, 500);
+		if (event && before.length + whole().length > LONG) timer = after(500, refresh);
 		else refresh();
 	}
 
@@ -107,7 +107,7 @@ export function openEdit(article, shell, what, done) {
 		if (/\/\.\.?(\/|$)/.test(path())) return note.replaceChildren('Not saved: "." and ".." are not names.');
 		hold(true);
 		note.textContent = 'Saving…';
-		const late = setTimeout(drawWaiting, 2000);
+		const late = after(2000, drawWaiting);
 		try {
 			if (match) await change('PUT', znode(path()), {body, headers: {'If-Match': match}}, waits);
 			else await change('POST', `${znode(path())}?parents`, {body}, waits);

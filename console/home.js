@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The home page: the cluster's health, locks with waiters, and a day's changes with undo.
 import {healthOf, holdersOf, locksOf, signs, turnsOf} from './around.js';
-import {authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, leftOut, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
+import {after, authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, leftOut, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
 import {describe, undo} from './history.js';
 
 const DAY_MS = 86400000;
@@ -153,10 +153,10 @@ export function openHome(shell) {
 
 	// A summary costs the node a scan of its history, so wait longer after a slow one.
 	function loadSoon() {
-		timer ||= setTimeout(() => {
+		timer ||= after(Math.min(30000, Math.max(500, 30 * took)), () => {
 			timer = 0;
 			if (article.isConnected && !document.hidden) load();
-		}, Math.min(30000, Math.max(500, 30 * took)));
+		});
 	}
 
 	return {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The search field. It finds paths, values, screens, locks and sessions as the user types.
-import {encodePath, find, identity, isWithin, leftOut, linkTo, make, nameOf, now, pathText, plural, read, rootsOf, znode} from './base.js';
+import {after, encodePath, find, identity, isWithin, leftOut, linkTo, make, nameOf, now, pathText, plural, read, rootsOf, znode} from './base.js';
 
 const PAUSE_MS = 60; // between a key and the request
 const HITS_MAX = 300;
@@ -146,7 +146,7 @@ export function openSearch(actions, locks) {
 		const wish = parse(text);
 		if (!wish.phrase) return 'Type part of a name or value. More words, below:/config and since:1d narrow the search.';
 		if (addressIn(text)) return 'Press Enter to open it.';
-		await new Promise((done) => setTimeout(done, PAUSE_MS));
+		await new Promise((done) => after(PAUSE_MS, done));
 		if (search !== own || (text[0] === '/' && !add([await openPath(text)]))) return;
 		if (!add(others(text, {actions, locks: [], sessions: await sessions}))) return;
 		let pages = 0;

@@ -127,8 +127,7 @@ function drawRow(row, index) {
 	}, drawName(row), remark && [' ', remark]);
 }
 
-// Unchanged rows are kept: a row that is replaced during a click loses the click, and a busy tree is redrawn ten times
-// a second.
+// Unchanged rows are kept, with their tooltips, because a busy tree is redrawn ten times a second.
 function draw() {
 	if (!list) return;
 	const first = Math.max(0, Math.floor(list.scrollTop / ROW) - 5);

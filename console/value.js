@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The views of a znode: its value in lines, its bytes, and its stat.
-import {count, facts, make, plural, since, timeOf} from './base.js';
+import {count, every, facts, make, plural, since, timeOf} from './base.js';
 import {colour, indexIn, linesOf} from './text.js';
 
 const LINES_MAX = 3000;
@@ -12,7 +12,7 @@ const DUMPED_MAX = 16384; // bytes
 
 const told = (time) => `${since(time)} ago`;
 export const ago = (time) => Object.assign(timeOf(time, told(time)), {dateTime: time});
-setInterval(() => document.querySelectorAll('time[datetime]').forEach((each) => each.replaceChildren(told(each.dateTime))), 10000);
+every(10000, () => document.querySelectorAll('time[datetime]').forEach((each) => each.replaceChildren(told(each.dateTime))));
 
 // ---- The value ----
 

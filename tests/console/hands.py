@@ -83,13 +83,24 @@ def strike(tab, text):
     tab.run('self.setTimeout = realTimeout; self.clearTimeout = realClear; self.timers.forEach((what) => setTimeout(...what))')
 
 
+def middle(tab, element):
+    """Scrolls to an element, and returns the x and y of its middle."""
+    tab.wait(element)
+    return tab.run(f'(() => {{ const it = {element}; it.scrollIntoView({{block: "nearest"}}); const box = it.getBoundingClientRect(); '
+                   'return {x: box.left + box.width / 2, y: box.top + box.height / 2}; })()')
+
+
 def click(tab, element):
     """Moves the mouse to the middle of an element, and clicks there."""
-    tab.wait(element)
-    x, y = tab.run(f'(() => {{ const it = {element}; it.scrollIntoView({{block: "nearest"}}); const box = it.getBoundingClientRect(); '
-                   'return [box.left + box.width / 2, box.top + box.height / 2]; })()')
+    place = middle(tab, element)
     for kind in ('mousePressed', 'mouseReleased'):
-        tab.call('Input.dispatchMouseEvent', type=kind, x=x, y=y, button='left', clickCount=1)
+        tab.call('Input.dispatchMouseEvent', type=kind, button='left', clickCount=1, **place)
+
+
+def tap(tab, element):
+    """Touches the middle of an element, and lifts the finger."""
+    tab.call('Input.dispatchTouchEvent', type='touchStart', touchPoints=[middle(tab, element)])
+    tab.call('Input.dispatchTouchEvent', type='touchEnd', touchPoints=[])
 
 
 def copied(tab, act):

@@ -26,12 +26,6 @@ def take(api, path, label='', more=''):
     return expect(api.request('POST', f'/v1/locks{path}?ttl=10m{more}', label.encode(), {'Accept': 'application/json'}), 200).json['token']
 
 
-def stop_clock(tab):
-    """Stops the page's clock, and waits until the page is drawn with that time."""
-    tab.run(f'self.stopped = Date.now(); Date.now = () => stopped; self.figure = {has(".tide figure")}; true')
-    tab.wait('!figure.isConnected')
-
-
 @pytest.mark.parametrize('state_format', [18, 20])
 @pytest.mark.parametrize('by', ['keys', 'mouse'])
 def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, state_format):
@@ -66,7 +60,6 @@ def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, 
         tab.wait(shows('backoff_ms 250 200'))
         assert api.data('/config/report/limits').decode() == limits()
         if by == 'mouse':
-            stop_clock(tab)  # the line counts seconds, and a link that is redrawn during a click loses the click
             click(tab, has('.home li a'))
         else:
             reach(tab, '/jobs/nightly-report')

@@ -28,7 +28,7 @@ def test_the_tree_shows_a_value_and_follows_changes_by_other_clients(api, top, l
     tab.wait(shows('There is no such znode'))
 
 
-def test_a_row_stays_clickable_during_frequent_changes(api, top, look):
+def test_an_unchanged_row_is_not_redrawn(api, top, look):
     """The row stays the same DOM element after a change that does not affect it."""
     tab = look(top)
     tab.wait(has('.cursor[aria-selected=true]') + ' && ' + has(f'.feed a[title="{top}"]'))
