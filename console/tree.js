@@ -139,7 +139,9 @@ function draw() {
 		else if (!before[i].isEqualNode(row)) before[i].replaceWith(row);
 	});
 	before.slice(drawn.length).forEach((row) => row.remove());
-	list.setAttribute('aria-activedescendant', `row-${at()}`);
+	const active = `row-${at()}`;
+	if (list.children.namedItem(active)) list.setAttribute('aria-activedescendant', active);
+	else list.removeAttribute('aria-activedescendant'); // there is no cursor, or it is scrolled out of the DOM
 }
 
 const indexOf = (path) => rows.findIndex((row) => row.path === path);

@@ -32,6 +32,8 @@ FAULTS = r'''(() => {
         ...all('a').filter((link) => isInSentence(link) && !standsOut(link)).map((link) => `not underlined: ${link.textContent}`),
         ...controls.filter((each) => !words(each.ariaLabel).includes(words(labelOf(each)))).map((each) => `"${each.ariaLabel}" lacks "${labelOf(each)}"`),
         ...all('th').filter((head) => !words(head.textContent)).map((head) => `empty head in: ${head.parentElement.textContent}`),
+        ...all('[aria-activedescendant]').map((each) => each.getAttribute('aria-activedescendant'))
+            .filter((id) => id && !document.getElementById(id)).map((id) => `no element: ${id}`),
     ];
 })()'''
 
@@ -107,3 +109,10 @@ def test_events_show_whole_paths(node):
     tab.run(f'{link}.closest("tr").click()')
     tab.wait(shows('Zxid'))
     assert tab.run(cut) == []
+
+
+def test_an_empty_tree_has_no_active_row(alone):
+    tab = alone('--access', 'closed').look('/')
+    tab.wait(has('.login') + ' && ' + has('[role=tree]'))
+    tab.run(f'{has("[role=tree]")}.dispatchEvent(new Event("scroll"))')  # draws it
+    assert tab.run(f'{has("[role=tree]")}.getAttribute("aria-activedescendant")') is None
