@@ -3,7 +3,7 @@
 //
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
-import {drawSilence, drawTide} from './around.js';
+import {drawSilence, drawStall, drawTide} from './around.js';
 import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, onLogin, pathTitle, read, released} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
@@ -100,14 +100,16 @@ async function startWorker() {
 function drawState() {
 	if (!state || document.hidden) return;
 	const silent = state.failed > 1 || Date.now() - Math.max(state.heard, state.asked || Date.now()) > SILENT_MS;
+	const stalled = state.stalled && Boolean(screen?.feed); // the other screens need no stream
 	const {classList} = document.documentElement;
-	if (!silent && classList.contains('silent')) screen?.again?.();
-	classList.toggle('silent', silent);
+	if (!silent && !stalled && classList.contains('silent')) screen?.again?.();
+	classList.toggle('silent', silent || stalled);
 	if (silent) return drawSilence(find('#tide'), state);
 	if (!state.cluster) return;
 	({cluster} = state);
 	drawFrame();
-	drawTide(find('#tide'), state);
+	if (stalled) drawStall(find('#tide'));
+	else drawTide(find('#tide'), state);
 	find('#session-count').textContent = state.sessions && count(Number(state.sessions));
 	find('#lock-count').textContent = new Set(state.locks.map((place) => place.path)).size || '';
 	screen?.onState?.(state);

@@ -98,6 +98,10 @@ export function drawSilence(tide, state) {
 		make('p.mid', waited, links.length > 0 && make('span', 'Continue at ', links)));
 }
 
+// Replaces the status line when the node answers, but a stream is silent.
+export const drawStall = (tide) => redraw(tide, make('p', make('span.ill', make('b', 'Not live'))),
+	make('p.mid', make('span', 'The stream of changes is silent. '), make('span', 'The page is read again every 12 s.')));
+
 // ---- Sessions and locks ----
 
 // `ends` says what happens at the timeout.

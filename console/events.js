@@ -30,7 +30,7 @@ export async function open(place, shell) {
 	const load = () => (held ?? recent).filter(({event, path}) => (!path || feed.some((top) => isWithin(path, top))) && boxes.every((box) => box.checked || box.value !== event));
 
 	function sentence({length}) {
-		if (!held) return length ? 'Live, up to 20 events per second. Further events are only counted.' : why || 'Live. Nothing has happened lately.';
+		if (!held) return length ? 'Up to 20 events per second are listed. Further events are only counted.' : why || 'Nothing has happened lately.';
 		const missed = held[0] ? recent.findIndex((event) => idOf(event) === idOf(held[0])) : recent.length;
 		return `Paused. ${missed < 0 ? `More than ${recent.length}` : count(missed)} have happened since.`;
 	}

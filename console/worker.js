@@ -5,6 +5,7 @@
 
 const root = new URL('..', self.location.href);
 const POLL_MS = 2000;
+const SILENT_POLLS = 6; // without an event; a stream has a bookmark at least every 5 s
 const METRICS_EVERY = 5; // polls
 const KEPT_MS = 600000; // of curves
 const URL_MAX = 7000; // for a stream; the node accepts 8 KiB
@@ -18,21 +19,30 @@ const tabs = new Map(); // port -> {paths: {path: zxid}, feed: paths or null, vi
 const visible = () => [...tabs.values()].filter((wish) => wish.visible);
 const tell = (message) => tabs.forEach((wish, port) => wish.visible && port.postMessage(message));
 
-// Returns a function that keeps one stream open. It reopens the stream if the query differs, if `again` is set, or if
-// the node has refused it, and returns true in the last case.
-function listener(onEvent) {
+// Returns one stream. `silence` counts the polls since its last event, even if it was reopened in between.
+function newStream(onEvent) {
 	let source = null;
 	let query = '';
-	return (wanted, since, again) => {
+	const stream = {silence: 0, listen};
+
+	function receive({type, data}) {
+		stream.silence = 0;
+		if (type !== 'snapshot') onEvent(JSON.parse(data)); // after a reset, the tabs read for themselves
+	}
+
+	// Reopens the stream if the query differs, if `again` is set, or if the node has refused it. Returns true in the
+	// last case.
+	function listen(wanted, since, again) {
 		const closed = source?.readyState === EventSource.CLOSED;
 		if (wanted === query && !again && !closed) return false;
 		source?.close();
 		query = wanted;
 		source = wanted ? new EventSource(new URL(`v1/watch?${wanted}since=${since}`, root)) : null;
-		for (const kind of ['created', 'changed', 'deleted', 'children', 'reset', 'bookmark', 'skipped', 'problem'])
-			source?.addEventListener(kind, (event) => onEvent(JSON.parse(event.data)));
+		for (const kind of ['created', 'changed', 'deleted', 'children', 'reset', 'snapshot', 'bookmark', 'skipped', 'problem']) source?.addEventListener(kind, receive);
 		return closed;
-	};
+	}
+
+	return stream;
 }
 
 function queryOf(paths) {
@@ -46,7 +56,7 @@ function queryOf(paths) {
 
 // ---- The paths on screen ----
 
-const listen = listener(onChange);
+const pathStream = newStream(onChange);
 let watched = new Map(); // path -> zxid at which it was read
 let position = Infinity; // all events up to this zxid were delivered
 let newest = 0; // zxid of the newest event
@@ -59,7 +69,7 @@ function follow() {
 	position = query ? Math.min(position, ...fresh) : Infinity;
 	watched = paths;
 	// A tab that read before the newest event may have missed it, so the stream starts again.
-	const closed = listen(query, position, fresh.some((zxid) => zxid < newest));
+	const closed = pathStream.listen(query, position, fresh.some((zxid) => zxid < newest));
 	followFeed();
 	return closed;
 }
@@ -74,7 +84,7 @@ function onChange(event) {
 
 // ---- The feed: changes below the paths that the tabs name ---------
 
-const listenAll = listener(onFeed);
+const feedStream = newStream(onFeed);
 let feedQuery = '';
 let feedBegan = null; // a zxid; null: not known yet
 let reading = null; // identifies the current read of the history
@@ -111,7 +121,7 @@ function followFeed() {
 	const paths = [...new Set(visible().flatMap((wish) => wish.feed ?? []))].sort();
 	const query = queryOf(paths);
 	if (query !== feedQuery) beginFeed(paths, query);
-	listenAll(query && feedBegan !== null ? `${query}recursive&sample=${FEED_A_SECOND}&` : '', Math.max(feedBegan, recent[0]?.zxid ?? 0));
+	feedStream.listen(query && feedBegan !== null ? `${query}recursive&sample=${FEED_A_SECOND}&` : '', Math.max(feedBegan, recent[0]?.zxid ?? 0));
 }
 
 function onFeed(event) {
@@ -136,9 +146,27 @@ function later() {
 	}, 100);
 }
 
+// ---- Silent streams ----
+
+// A stream can be silent while polls work: it has stalled, or a proxy passes a reply on only when it has ended. Such a
+// stream is reopened every SILENT_POLLS, and the changes that it should have brought are read instead.
+//
+// The unit is a poll that finds a leader, not time. So a suspended machine, a throttled timer, a changed clock or an
+// election does not make a healthy stream look silent.
+function checkStreams() {
+	const streams = [watched.size > 0 && pathStream, feedQuery && (!refused || recent.length > 0) && feedStream].filter(Boolean); // the tabs show a refusal
+	const due = streams.filter((stream) => ++stream.silence % SILENT_POLLS === 0);
+	state.stalled = streams.some((stream) => stream.silence >= SILENT_POLLS);
+	if (due.includes(feedStream)) feedQuery = ''; // it begins again, with the history
+	if (due.includes(pathStream)) {
+		pathStream.listen('');
+		tell({again: true});
+	}
+}
+
 // ---- The cluster's status ----
 
-const state = {stranger: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
+const state = {stranger: false, stalled: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
 let polls = 0;
 let before = null; // the previous histograms
 
@@ -155,6 +183,7 @@ async function poll() {
 	state.stranger = reply?.status === 401;
 	if (state.stranger) state.asked = Date.now(); // the page asks for a token
 	if (reply?.ok) note(reply.data);
+	if (reply?.ok && reply.data.leader !== null) checkStreams();
 	if (follow() && !state.stranger) tell({again: true}); // the user may have lost access to a path
 	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
 	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
@@ -251,7 +280,7 @@ function onWish(port, wish) {
 
 // After a logout, forgets the user's data and makes all tabs read again.
 function forget() {
-	for (const each of [listen, listenAll]) each('');
+	for (const stream of [pathStream, feedStream]) stream.listen('');
 	feedQuery = '';
 	reading = null;
 	recent = [];

@@ -107,7 +107,7 @@ def test_only_one_read_of_a_long_folder_is_in_flight(api, top, look):
 
 
 @pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in the queue'),
-                                          ('events', 'Live'), ('cluster', 'Can tolerate the failure of')])
+                                          ('events', 'Kinds'), ('cluster', 'Can tolerate the failure of')])
 def test_a_screen_reader_has_a_name_for_each_control(api, look, place, words):
     expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201)
     tab = look(place)

@@ -257,7 +257,7 @@ def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
         tab.wait(has('.login'))
         tab.type(user.token)
         tab.press('Enter')
-        tab.wait(shows('Live, up to 20 events per second'))
+        tab.wait(shows('Up to 20 events per second'))
         tab.run('(() => { const field = document.querySelector(".filters [type=text]"); field.value = "/db"; field.dispatchEvent(new Event("change")); })()')
         tab.wait(shows('web may not read /db') + ' && !' + shows('Nothing has happened lately'))
     finally:
@@ -322,7 +322,7 @@ def test_the_feed_begins_with_the_newest_change(api, top, look):
     tab = look('/')
     tab.wait(has(f'.feed li a[title="{top}/newest"]'))  # another test's lock may end and be listed above it
     tab.run('location.hash = "#events"')  # this screen must not wait for the next change
-    tab.wait(shows('Live, up to 20 events per second') + ' && ' + shows(f'{top}/newest'))
+    tab.wait(shows('Up to 20 events per second') + ' && ' + shows(f'{top}/newest'))
 
 
 def test_events_begin_with_the_newest_even_if_the_page_knew_an_older_zxid(api, top, look):

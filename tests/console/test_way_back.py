@@ -76,7 +76,7 @@ def test_an_event_shows_what_has_changed(api, kept, look):
     """It shows the change line by line."""
     api.put(f'{kept}/limits', '{"daily": 100, "notify": "oncall", "weekly": 500}')
     tab = look('events')
-    tab.wait(shows('Live'))
+    tab.wait(shows('Kinds'))
     api.put(f'{kept}/limits', '{"daily": 200, "notify": "mail", "weekly": 500}')
     row = f'[...document.querySelectorAll("tbody tr")].find((row) => /{kept[1:]}.limits.*version 1$/.test(row.textContent))'
     tab.wait(row)
