@@ -25,6 +25,7 @@ enum {
     REPLY_MAX = 64 << 20, // limit for a body in memory; a page of a list is much smaller
     KEEPALIVE_S = 5,      // detects a dead host while a reply is idle
     HEADER_MAX = 2048,
+    NOT_ACCEPTABLE = 406,
     LOOKUP_MS = 200,     // an attempt waits for a lookup until that has run this long
     TRUSTED_MS = 1000,   // a connection that is idle for longer may be dead
     IDLE_MAX_MS = 60000, // limit for such a connection, if the attempt has `reused_ms`
@@ -103,6 +104,17 @@ static bool is_own(const struct transfer *transfer)
     return reply_check_is_own(&transfer->check, request->method, request->target);
 }
 
+// Returns whether the node has not got the request's wish for JSON lines. It then sends a page of a
+// list, Server-Sent Events or the bare token of a lock.
+static bool has_other_form(const struct transfer *transfer)
+{
+    const struct reply_check *check = &transfer->check;
+    const char *first = transfer->request->headers[0];
+
+    return first != NULL && strcmp(first, ACCEPT_LINES) == 0 && check->head_ended && check->typed &&
+           !check->lines && is_own(transfer) && is_good(transfer->exchange->curl);
+}
+
 static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
     struct transfer *transfer = context;
@@ -148,7 +160,7 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     take_value(line, size * count, "curlew-denied:", reply->denied, sizeof reply->denied);
     take_value(line, size * count, "curlew-wider-rights:", reply->wider_rights,
                sizeof reply->wider_rights);
-    return size * count;
+    return has_other_form(transfer) ? 0 : size * count;
 }
 
 // Enforces the idle timeout and `stop`. libcurl calls this at least once a second, and
@@ -329,6 +341,10 @@ static void check_reply(const struct transfer *transfer, long status)
         else
             snprintf(reply->trouble, TROUBLE_MAX,
                      "the reply has HTTP status %ld and is not from Curlew", status);
+    } else if (has_other_form(transfer)) {
+        reply->foreign = reply->status = NOT_ACCEPTABLE; // as if the proxy had refused it
+        snprintf(reply->trouble, TROUBLE_MAX,
+                 "the reply is not JSON lines; a proxy must pass on the header Accept");
     } else if (reply->whole && !reply_check_is_whole(&transfer->check, has_body)) {
         reply->status = reply->delivered ? status : 0;
         reply->whole = false;

@@ -13,6 +13,7 @@
 
 enum { REQUEST_HEADERS_MAX = 5, ETAG_MAX = 64, ZXID_MAX = 24, TROUBLE_MAX = 512 };
 #define SILENCE_FOREVER UINT_MAX
+#define ACCEPT_LINES    "Accept: application/x-ndjson" // must be the first of `headers`
 
 struct request {
     const char *method;

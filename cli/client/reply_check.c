@@ -29,6 +29,7 @@ void reply_check_header(struct reply_check *check, const char *line, size_t leng
     check->own |= begins(text, "x-zxid:") || begins(text, "x-node:");
     check->proxied |= begins(text, "server:") || begins(text, "via:");
     if (begins(text, "content-type:")) {
+        check->typed = true;
         check->json = strstr(text, "/json") != NULL || strstr(text, "+json") != NULL;
         check->lines = strstr(text, "ndjson") != NULL;
     }

@@ -16,6 +16,7 @@ struct reply_check {
     bool own;                    // the reply has a header that every node sends
     bool proxied;                // it has a header that only a proxy adds
     bool json, lines;            // its body is one JSON value, or JSON lines
+    bool typed;                  // it has a Content-Type
     uint64_t announced;          // the size of a raw value according to Curlew-Stat
     char route[REPLY_ROUTE_MAX]; // Curlew-Route; "": none, as from nodes up to 0.3.0
     uint64_t received;

@@ -84,7 +84,7 @@ enum status stream_follow(struct call *call, const struct stream *stream)
     struct progress progress = {.stream = stream};
     struct request request = {.method = "GET",
                               .target = stream->target,
-                              .headers = {"Accept: application/x-ndjson"},
+                              .headers = {ACCEPT_LINES},
                               .sink = take_bytes,
                               .context = &progress,
                               .silence_ms = SILENCE_MS,

@@ -273,7 +273,7 @@ static enum status load(struct call *call, const char *top, bool may_be_denied, 
     buffer_text(&target, "?view=tree&detail=data");
     const struct request request = {.method = "GET",
                                     .target = target_text(&target),
-                                    .headers = {"Accept: application/x-ndjson"},
+                                    .headers = {ACCEPT_LINES},
                                     .sink = take_bytes,
                                     .context = &text,
                                     .silence_ms = SILENCE_MS,

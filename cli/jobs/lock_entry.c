@@ -293,7 +293,7 @@ static enum holder_event_kind follow_stream(struct sender *sender,
 
     sender->lost = false;
     buffer_clear(&sender->line);
-    send_entry(sender, &(struct request){.headers = {"Accept: application/x-ndjson"},
+    send_entry(sender, &(struct request){.headers = {ACCEPT_LINES},
                                          .sink = take_bytes,
                                          .before_attempt = before_attempt,
                                          .context = sender,

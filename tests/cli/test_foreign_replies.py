@@ -305,3 +305,23 @@ def test_a_full_cluster_behind_a_proxy_is_asked_once(daemon, top, tmp_path):
 
 def test_a_fragment_is_not_part_of_the_route(curlew):
     assert 'cluster_id' in json.loads(curlew('api', 'GET', '/v1/cluster#x'))
+
+
+def without_accept(request):
+    del request.headers['Accept']
+    request.forward()
+
+
+@pytest.mark.parametrize('line', ['export {0} -', 'diff {0} {0}/a', 'watch {0}', 'lock -t 2s {0}/l -- echo ran',
+                                  'elect -t 2s {0}/l -- echo ran', 'join {0}/l a:1'])
+def test_a_proxy_that_drops_accept_is_named(daemon, curlew, api, top, tmp_path, line):
+    curlew('put', f'{top}/a', 'x')
+    with meddler(daemon, without_accept) as url:
+        done = Curlew(url, home=tmp_path).run(*line.format(top).split())
+    assert done.returncode in (64, NO_LOCK) and not done.stdout and 'must pass on the header Accept' in done.stderr
+    wait_until(lambda: not api.get(f'{top}/l', view='children').json.get('children'), what='the end of the entry')
+
+
+def test_a_proxy_that_drops_accept_is_passed_over(daemon, curlew, top, tmp_path):
+    with meddler(daemon, without_accept) as url:
+        assert Curlew(url, curlew.environ['CURLEW_URL'], home=tmp_path)('lock', top, '--', 'echo', 'ran') == 'ran\n'
