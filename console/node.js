@@ -187,7 +187,8 @@ export function openNode(shell) {
 
 	return {
 		article, show, follow, onEvent, busy: () => Boolean(editing),
-		onFeed: (recent) => !editing && recent.some((event) => event.path && event.zxid > reply?.zxid && isWithin(event.path, path)) && followSoon(), // for the history
+		// For the history. A refused path has no stream, but the feed reports a changed access list as skipped events.
+		onFeed: (recent) => !editing && (reply?.status === 403 || recent.some((event) => event.path && event.zxid > reply?.zxid && isWithin(event.path, path))) && followSoon(),
 		mayLeave: () => editing?.mayLeave() ?? true,
 		paths: () => node || reply?.status === 404 ? {[path]: reply.zxid} : {}, // a refused path would end the watch stream that all tabs share
 		keys: {c: copyRequest, y: () => copy(path, 'the path'), e: edit, n: create},

@@ -221,6 +221,24 @@ def test_the_tree_shows_new_children_of_a_leaf_and_those_added_while_it_was_hidd
     tab.wait(has('[role=treeitem][title=unseen]'))
 
 
+def test_a_refusal_ends_when_the_access_list_reveals_the_znode(alone):
+    node = alone()
+    api = Client(node.port)
+
+    def set_list(entry):
+        expect(api.multi({'op': 'set_acl', 'path': '/a/b', 'acl': [entry]}), 200)
+
+    expect(api.put('/a/b', 'maroon', parents=True), 201)
+    tab = node.look('/a/b')
+    tab.wait(shows('History'))
+    set_list('world:anyone:cdwa')
+    tab.wait(shows('an access list'))
+    expect(api.put('/c'), 201)
+    tab.wait(has('.feed a[title="/c"]') + ' && ' + has('[role=treeitem][title=c]'))  # the streams have begun again
+    set_list('world:anyone:cdrwa')
+    tab.wait(shows('maroon') + ' && !' + shows('an access list'))
+
+
 def test_the_buttons_of_a_znode_do_not_act_on_the_next_one(api, top, look):
     expect(api.put(f'{top}/next'), 201)
     tab = look(top)
