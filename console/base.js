@@ -183,9 +183,12 @@ async function send(target, options, onHead = () => {}) {
 
 // Shows one login form for all requests that got 401. They continue after the login.
 let asked = null, logins = 0;
+// Whether no reply has shown the user since the last login. A node with TLS marks its cookie as Secure, and a browser
+// drops such a cookie if a proxy serves the page without TLS.
+let unproven = false;
 export const login = () => asked ??= new Promise((done) => {
 	const token = input('Token', {type: 'password', placeholder: 'clw_…; on the machine of the node `curlewd token` prints one'});
-	const note = make('span', 'This node requires a token.');
+	const note = make('span', unproven ? 'The browser has not kept the login. Allow cookies, or open this page with https://.' : 'This node requires a token.');
 	find('#tide').after(make('form.login', {async onsubmit(event) {
 		event.preventDefault();
 		const reply = await send('v1/login', {method: 'POST', headers: {Authorization: `Bearer ${token.value.trim()}`}}).catch((problem) => problem);
@@ -193,6 +196,7 @@ export const login = () => asked ??= new Promise((done) => {
 		this.remove();
 		asked = null;
 		logins++;
+		unproven = true;
 		done();
 		loggedIn();
 	}}, make('b', 'Log in'), note, token, button('Continue')));
@@ -236,8 +240,12 @@ export const onLogin = (act) => { loggedIn = act; };
 
 // Returns {user, grants, access}, cached unless `again` is set. Retries until the node answers.
 export function identity(again = false) {
+	const take = (reply) => {
+		unproven = false;
+		return user = reply;
+	};
 	const look = (before = logins) => read('v1/whoami').then(
-		(reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? loginUnlessSince(before).then(() => look()) : user = reply,
+		(reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? loginUnlessSince(before).then(() => look()) : take(reply),
 		() => new Promise((done) => setTimeout(done, 2000)).then(() => look()));
 	if (again && user) user = known = null;
 	return known ??= look();

@@ -62,3 +62,14 @@ def test_a_refusal_from_before_the_login_does_not_ask_again(top, look):
         document.querySelector('.login').requestSubmit();
         await write;
         return document.querySelectorAll('.login').length + ' forms';''') == '0 forms'
+
+
+def test_a_login_whose_cookie_is_dropped_says_so(top, look):
+    tab = look(top)
+    tab.wait(shows('Version 0'))
+    with_replies(tab, [], f'''
+        self.fetch = async (url) => new Response('{{}}', {{status: String(url).endsWith('v1/login') ? 200 : 401, headers: {json.dumps(JSON)}}});
+        base.login();
+        document.querySelector('.login').requestSubmit();
+        return true;''')
+    tab.wait(shows('The browser has not kept the login'))
