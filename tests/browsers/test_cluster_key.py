@@ -15,7 +15,7 @@ from harness.wait import wait_until
 
 NAMES = ['a.example', 'b.example', 'd.example', 'n1', 'bank.example', 'www.a.example', 'bank.n1']  # all lead to 127.0.0.1
 TOKEN_FIELD = 'document.querySelector("form.login input")'
-pytestmark = pytest.mark.parametrize('kind', ['chromium', pytest.param('firefox', marks=pytest.mark.long)])
+pytestmark = pytest.mark.parametrize('kind', ['chromium', 'firefox'])
 
 
 def trusting(kind, directory, authority):
