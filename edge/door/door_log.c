@@ -13,8 +13,8 @@ void door_log_refusal(struct door_log *log, const struct client_address *client,
     if (error == ERROR_OVERLOADED)
         refusal_log_write(&log->overloaded, client, refused,
                           "the node has reached its connection limit",
-                          "raise --max-connections and the limit on file descriptors, or find the "
-                          "client that keeps so many open");
+                          "raise --max-connections, check the limit on file descriptors, or find "
+                          "the client that keeps so many open");
     else if (error == ERROR_TOO_MANY_REQUESTS)
         refusal_log_write(&log->crowded_address, client, refused,
                           "this address has reached its connection limit",
