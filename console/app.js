@@ -4,7 +4,7 @@
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawSilence, drawStall, drawTide} from './around.js';
-import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, onLogin, pathTitle, read, released} from './base.js';
+import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, noticePresses, onLogin, pathTitle, read, released} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
 
@@ -122,6 +122,7 @@ document.addEventListener('visibilitychange', () => {
 });
 self.addEventListener('pagehide', () => port?.postMessage(null));
 self.addEventListener('pageshow', shell.watch);
+noticePresses();
 every(1000, drawState);
 
 // ---- Routing ---------

@@ -114,7 +114,7 @@ function onPointer({type}) {
 		endPress?.();
 	}, WAIT_AFTER[type]);
 }
-for (const type of Object.keys(WAIT_AFTER)) self.addEventListener(type, onPointer, true);
+export const noticePresses = () => Object.keys(WAIT_AFTER).forEach((type) => self.addEventListener(type, onPointer, true));
 
 export const released = async () => press;
 // setTimeout and setInterval for code that draws.
