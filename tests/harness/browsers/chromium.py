@@ -24,6 +24,18 @@ ONLY_LOOPBACK = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*'
 DEADLINE_S = 10
 KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp': (38, ''), 'Tab': (9, ''),
         'End': (35, ''), 'ArrowRight': (39, '')}
+# When an address of the machine changes, as in the tests with Docker, Chromium fails all its requests with
+# ERR_NETWORK_CHANGED, even those to loopback. It learns of the change from a netlink socket, which this library refuses.
+NO_NETLINK = """
+#include <errno.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int socket(int domain, int type, int protocol)
+{
+    return domain == AF_NETLINK ? (errno = EAFNOSUPPORT, -1) : syscall(SYS_socket, domain, type, protocol);
+}
+"""
 
 
 def only_loopback(names):
@@ -43,8 +55,11 @@ def trust(directory, authority):
 def process(profile, *arguments, authority=None, **more):
     """Runs a browser without the CURLEW environment variables. It trusts the certificate in the file `authority`. On
     exit, kills it and all its child processes."""
-    need('chromium')
+    need('chromium', 'cc')
     environ = {name: value for name, value in os.environ.items() if not name.startswith('CURLEW')}
+    os.makedirs(profile, exist_ok=True)
+    environ['LD_PRELOAD'] = library = f'{profile}/no_netlink.so'
+    subprocess.run([find('cc'), '-x', 'c', '-shared', '-fPIC', '-o', library, '-'], input=NO_NETLINK.encode(), check=True)
     if authority:
         trust(profile / '.pki' / 'nssdb', authority)
         environ['HOME'] = str(profile)
