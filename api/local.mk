@@ -99,6 +99,7 @@ api_libapi_a_SOURCES = \
 	api/resources/znodes/znode_export.c api/resources/znodes/znode_export.h \
 	api/resources/znodes/znode_get.c \
 	api/resources/znodes/znode_list.c api/resources/znodes/znode_list.h \
+	api/resources/znodes/znode_object.c api/resources/znodes/znode_object.h \
 	api/resources/znodes/znode_patch.c \
 	api/resources/znodes/znode_search.c api/resources/znodes/znode_search.h \
 	api/resources/znodes/znode_write.c api/resources/znodes/znode_write.h \

@@ -108,9 +108,9 @@ enum outcome {
     X(43, MISDIRECTED, 0, "MISDIRECTED", "misdirected", 421, NOT_APPLIED, false,                   \
       "The Host header does not name this server")                                                 \
     X(44, TOO_MANY_NODES, 0, "TOO-MANY-NODES", "too-many-nodes", 422, NOT_APPLIED, false,          \
-      "The transaction changes too many znodes or too much data")                                  \
+      "The request involves too many znodes or too much data")                                     \
     X(45, WRONG_VALUE, 0, "WRONG-VALUE", "wrong-value", 422, NOT_APPLIED, false,                   \
-      "The value of the znode has the wrong form for this change")                                 \
+      "The value of the znode has the wrong form for this request")                                \
     X(46, KEY_REUSED, 0, "KEY-REUSED", "key-reused", 422, NOT_APPLIED, false,                      \
       "The Idempotency-Key was used for another request")                                          \
     X(47, KEYS_FULL, 0, "KEYS-FULL", "keys-full", 429, NOT_APPLIED, true,                          \

@@ -9,11 +9,13 @@
 
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/visible.h"
 #include "api/watching/entry_values.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "storage/command/path.h"
 #include "storage/view/changes.h"
+#include "storage/view/lists.h"
 
 enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
 enum { DEADLINE_SLACK_NS = 100 * 1000000 };
@@ -41,45 +43,94 @@ struct poll {
 
 struct search {
     const struct request *request;
+    struct view *view;
     uint64_t zxid; // of the last row visited
     uint32_t rows;
     bool found;
     bool stopped; // stopped at the row limit
 };
 
+// Returns whether `path` is in the subtree, and the user may see its value, or else its name.
+static bool is_seen_in_tree(const struct search *search, const char *path, size_t length,
+                            bool of_value)
+{
+    const struct request *request = search->request;
+    size_t top_length = request->path_length;
+
+    if (!path_is_within(path, length, request_path(request), top_length))
+        return false;
+    if (length == top_length && !of_value)
+        return true;
+    return visible_hiding_length(&request->auth.principal, search->view, top_length, path,
+                                 of_value ? length : path_parent_length(path, length)) == 0;
+}
+
 static bool compare(void *context, const struct change *change)
 {
     struct search *search = context;
+    const struct request *request = search->request;
 
     search->stopped = search->rows++ >= ROWS_PER_CHECK && change->zxid != search->zxid;
     if (search->stopped)
         return false;
     search->zxid = change->zxid;
-    search->found = !change->hidden && change->path_length == search->request->path_length &&
-                    memcmp(change->path, request_path(search->request), change->path_length) == 0;
+    if (request->poll->subject == POLL_TREE)
+        search->found = is_seen_in_tree(search, change->path, change->path_length,
+                                        change->kind == CHANGE_CHANGED);
+    else
+        search->found = !change->hidden && change->path_length == request->path_length &&
+                        memcmp(change->path, request_path(request), change->path_length) == 0;
     return !search->found;
 }
 
+// Searches the changes after `looked`. If the history does not reach back that far, the subject
+// counts as changed.
+static enum error history_differs(struct poll *poll, struct view *view, bool *differs)
+{
+    struct search search = {.request = poll->request, .view = view};
+
+    *differs = view_history_start(view) > poll->looked;
+    if (*differs)
+        return ERROR_OK;
+    enum error error = view_changes(view, poll->looked, compare, &search);
+    *differs = search.found;
+    poll->looked = search.zxid;
+    poll->behind = search.stopped;
+    return error;
+}
+
 // Checks whether a znode that is absent existed at some time after `looked`. It did not if the
-// children of its deepest existing ancestor are unchanged. Otherwise the history decides. If that
-// does not reach back far enough, the znode counts as changed.
+// children of its deepest existing ancestor are unchanged. Otherwise the history decides.
 static enum error absent_differs(struct poll *poll, struct view *view, bool *differs)
 {
     const struct request *request = poll->request;
-    struct search search = {.request = request};
     uint64_t pzxid;
 
     enum error error = view_nearest(view, request_path(request), request->path_length, &pzxid);
     if (error != ERROR_OK || pzxid <= poll->looked)
         return error;
-    *differs = view_history_start(view) > poll->looked;
-    if (*differs)
-        return ERROR_OK;
-    error = view_changes(view, poll->looked, compare, &search);
-    *differs = search.found;
-    poll->looked = search.zxid;
-    poll->behind = search.stopped;
-    return error;
+    return history_differs(poll, view, differs);
+}
+
+static bool compare_list(void *context, const struct list_change *change)
+{
+    struct search *search = context;
+
+    search->found =
+        change->flips && is_seen_in_tree(search, change->path, change->path_length, false);
+    return !search->found;
+}
+
+// New grants or access lists can hide or reveal a znode of the subtree. The hub does not know of
+// grants, so a poll that waits finds them at its end.
+static enum error tree_differs(struct poll *poll, struct view *view, bool *differs)
+{
+    struct search search = {.request = poll->request, .view = view};
+
+    enum error error = view_list_changes(view, poll->looked, compare_list, &search);
+    *differs = search.found || view_lists_from(view) > poll->looked ||
+               visible_grants_since(&poll->request->auth.principal, view) > poll->since;
+    return error != ERROR_OK || *differs ? error : history_differs(poll, view, differs);
 }
 
 static uint64_t newest(const struct poll *poll, const struct stat_fields *stat)
@@ -103,16 +154,11 @@ static enum error values_differ(struct poll *poll, struct view *view, uint64_t c
     return entry_values_differ(&poll->values, poll->request, view, poll->since, differs);
 }
 
-static enum error check_for_change(struct poll *poll, struct view *view, bool *differs)
+static enum error znode_differs(struct poll *poll, struct view *view, bool *differs)
 {
     const struct request *request = poll->request;
     struct znode node;
 
-    poll->behind = false;
-    // A zxid from before this cluster's creation describes the state of another cluster.
-    *differs = poll->since < view_position(view)->bootstrapped;
-    if (*differs)
-        return ERROR_OK;
     enum error error = view_get(view, request_path(request), request->path_length, false, &node);
     if (error == ERROR_NO_NODE)
         error = absent_differs(poll, view, differs);
@@ -120,6 +166,18 @@ static enum error check_for_change(struct poll *poll, struct view *view, bool *d
         *differs = true;
     else if (error == ERROR_OK && poll->subject == POLL_ENTRIES)
         error = values_differ(poll, view, node.stat.num_children, differs);
+    return error;
+}
+
+static enum error check_for_change(struct poll *poll, struct view *view, bool *differs)
+{
+    poll->behind = false;
+    // A zxid from before this cluster's creation describes the state of another cluster.
+    *differs = poll->since < view_position(view)->bootstrapped;
+    if (*differs)
+        return ERROR_OK;
+    enum error error = poll->subject == POLL_TREE ? tree_differs(poll, view, differs)
+                                                  : znode_differs(poll, view, differs);
     if (!poll->behind)
         poll->looked = view_position(view)->zxid;
     return error;
@@ -200,9 +258,12 @@ static void add_key(struct poll *poll, enum hub_kind kind)
 static void choose_wakes(struct poll *poll)
 {
     poll->wait.key_count = 0;
-    add_key(poll, poll->subject == POLL_NODE ? HUB_NODE : HUB_PRESENCE);
-    if (poll->subject != POLL_NODE)
+    if (poll->subject == POLL_NODE || poll->subject == POLL_TREE) {
+        add_key(poll, poll->subject == POLL_NODE ? HUB_NODE : HUB_TREE);
+    } else {
+        add_key(poll, HUB_PRESENCE);
         add_key(poll, HUB_CHILDREN);
+    }
     if (poll->subject == POLL_ENTRIES && !poll->postponed)
         add_key(poll, HUB_CHILD_VALUES);
     poll->wait.deadline_ns = poll->deadline_ns;
@@ -268,12 +329,13 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     check_after_barrier(request);
 }
 
-// Replies 304 if the ordinary GET would, otherwise 204.
+// Replies 304 if the ordinary GET would, otherwise 204. A subtree is not read just for that.
 static void answer_unchanged(struct poll *poll, struct view *view)
 {
     struct reply *reply = &poll->request->reply;
 
-    poll->answer(poll->request, view);
+    if (poll->subject != POLL_TREE)
+        poll->answer(poll->request, view);
     if (reply->status == 304)
         return;
     reply->status = 204;

@@ -10,6 +10,7 @@ enum poll_subject {
     POLL_NODE,     // creation, value, deletion
     POLL_CHILDREN, // the list of children (pzxid), creation, deletion
     POLL_ENTRIES,  // as POLL_CHILDREN, and the values of the entries of a lock or group
+    POLL_TREE,     // every change at or below the znode, and of what the user may see there
 };
 
 // Returns whether the request is a long poll.

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/wire/decimal.h"
+#include "base/hash.h"
 
 static void end_tag(char *at)
 {
@@ -38,6 +39,13 @@ void etag_children(char into[ETAG_MAX], const struct stat_fields *stat)
 static const char *skip_blanks(const char *at)
 {
     return at + strspn(at, " \t");
+}
+
+void etag_body(char into[ETAG_MAX], const void *body, size_t length)
+{
+    struct hash128 hash = hash128(body, length, 0);
+
+    end_tag(decimal_put(decimal_put(stpcpy(into, "\"c"), hash.high), hash.low));
 }
 
 bool etag_next(const char **at, struct etag_member *member)

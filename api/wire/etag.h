@@ -15,6 +15,8 @@ enum { ETAG_MAX = 72 };
 void etag_raw(char into[ETAG_MAX], uint64_t mzxid);
 void etag_node(char into[ETAG_MAX], const struct stat_fields *stat);
 void etag_children(char into[ETAG_MAX], const struct stat_fields *stat);
+// Writes "c<hash of the body>". The contract's pattern for tags allows no other letter.
+void etag_body(char into[ETAG_MAX], const void *body, size_t length);
 
 // etag_next reads the next member of a comma-separated list of entity tags. `opaque` is the text
 // between the quotes. It returns false at the end of the list, or if the list is malformed. In the

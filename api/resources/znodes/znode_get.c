@@ -11,6 +11,7 @@
 #include "api/resources/history/history.h"
 #include "api/resources/znodes/znode_export.h"
 #include "api/resources/znodes/znode_list.h"
+#include "api/resources/znodes/znode_object.h"
 #include "base/utf8.h"
 #include "storage/view/timeline.h"
 
@@ -37,9 +38,10 @@ static enum error check_fits(const struct request *request, enum view_kind view,
     if (query_has(query, QUERY_ENCODING) && (!data || query->value[QUERY_RAW]))
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"encoding\" needs a reply with data, and not raw");
-    if (query_has(query, QUERY_AT) && (list || poll_wanted(request)))
+    if (query_has(query, QUERY_AT) && (list || view == VIEW_OBJECT || poll_wanted(request)))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"at\" works only for a single znode, not with a list or \"wait\"");
+                           "\"at\" works only for a single znode, not with a list, an object or "
+                           "\"wait\"");
     if (list && znode_export_wanted(request) &&
         (query_has(query, QUERY_LIMIT) || query_has(query, QUERY_CURSOR) ||
          query_has(query, QUERY_MATCH) || query_has(query, QUERY_CONTAINS)))
@@ -51,8 +53,8 @@ static enum error check_fits(const struct request *request, enum view_kind view,
     return ERROR_OK;
 }
 
-// A long poll waits for one znode or one list of children, so it cannot be combined with a tree,
-// details, a filter or a cursor.
+// A long poll waits for one znode, one list of children or one object, so it cannot be combined
+// with a tree, details, a filter or a cursor.
 static enum error check_poll(const struct request *request, enum view_kind view,
                              struct problem *problem)
 {
@@ -71,7 +73,7 @@ static enum error check_poll(const struct request *request, enum view_kind view,
         return problem_set(
             problem, ERROR_BAD_QUERY,
             "\"wait\" takes neither view=tree nor \"detail\", \"match\" or \"cursor\"; "
-            "GET /v1/watch watches subtrees");
+            "view=object and GET /v1/watch watch subtrees");
     return poll_check_cluster(request, problem);
 }
 
@@ -172,6 +174,8 @@ void znode_get(struct request *request)
         reply_problem(request, &problem);
     else if (query_has(&request->query, QUERY_AT))
         read_then(request, answer_at);
+    else if (kind == VIEW_OBJECT)
+        znode_object(request);
     else if (kind != VIEW_CHILDREN && kind != VIEW_TREE)
         poll_get(request, POLL_NODE, answer);
     else if (znode_export_wanted(request))
