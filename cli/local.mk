@@ -20,6 +20,7 @@ curlew_SOURCES = \
 	cli/client/settings.c cli/client/settings.h \
 	cli/client/slips.c cli/client/slips.h \
 	cli/client/stream.c cli/client/stream.h \
+	cli/client/subtree.c cli/client/subtree.h \
 	cli/client/target.c cli/client/target.h \
 	cli/client/token_source.c cli/client/token_source.h \
 	cli/copy/acl.c cli/copy/acl.h \
@@ -45,6 +46,7 @@ curlew_SOURCES = \
 	cli/jobs/kept_file.c cli/jobs/kept_file.h \
 	cli/jobs/lock_entry.c cli/jobs/lock_entry.h \
 	cli/jobs/overdue.c cli/jobs/overdue.h \
+	cli/jobs/variables.c cli/jobs/variables.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \
 	cli/subcommands/browser_pem.c cli/subcommands/browser_pem.h \
@@ -66,6 +68,7 @@ curlew_SOURCES = \
 	cli/subcommands/new_cluster.c \
 	cli/subcommands/put.c \
 	cli/subcommands/rm.c \
+	cli/subcommands/run.c \
 	cli/subcommands/sessions.c \
 	cli/subcommands/status.c \
 	cli/subcommands/subcommands.c cli/subcommands/subcommands.h \

@@ -33,8 +33,8 @@ static bool is_agent(const struct call *call)
 {
     const char *name = call->subcommand->name;
 
-    return !call->common.dry_run &&
-           (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 || strcmp(name, "join") == 0);
+    return !call->common.dry_run && (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 ||
+                                     strcmp(name, "join") == 0 || strcmp(name, "run") == 0);
 }
 
 // Rereads a token file every second, or reruns a token command with doubling pauses. Returns false

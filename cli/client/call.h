@@ -36,8 +36,8 @@ bool call_parse(struct call *call, const struct argument *rows, int least, int m
                 enum status *status);
 bool call_prepare(struct call *call);
 void call_end(struct call *call);
-// Returns how much longer an agent (watch, elect, join) may wait for its token and its first reply.
-// --wait and start_most_ms limit that time. Without --wait, an agent does not wait at all if
+// Returns how much longer an agent (watch, elect, join, run) may wait for its token and its first
+// reply. --wait and start_most_ms limit that time. Without --wait, an agent does not wait at all if
 // standard error is a terminal.
 int64_t call_start_left_ms(const struct call *call);
 

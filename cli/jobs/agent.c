@@ -17,6 +17,7 @@
 #include "cli/jobs/kept_file.h"
 #include "cli/client/outage.h"
 #include "cli/text/process.h"
+#include "cli/client/subtree.h"
 #include "cli/client/target.h"
 
 enum {
@@ -37,7 +38,14 @@ struct memo {
 };
 
 // Why the agent has no value to pass on, although the cluster replies.
-enum lack { LACKS_NOTHING, LACKS_ZNODE, LACKS_OWN_VALUE, LACKS_LINES, LACKS_FIRST_MEMBER };
+enum lack {
+    LACKS_NOTHING,
+    LACKS_ZNODE,
+    LACKS_OWN_VALUE,
+    LACKS_LINES,
+    LACKS_FIRST_MEMBER,
+    LACKS_OBJECT
+};
 
 struct agent {
     struct call *call;
@@ -46,7 +54,8 @@ struct agent {
     struct outage outage;
     char zxid[ZXID_MAX]; // of the last reply; "": the next request reads the value
     struct buffer value;
-    enum lack lack; // the last one reported
+    enum lack lack;          // the last one reported
+    char unfit[TROUBLE_MAX]; // LACKS_OBJECT: the reason that was reported
     bool had_value;
     bool had_text;       // the last usable value was not empty
     bool is_parent;      // the znode of the last reply was created only to hold children
@@ -322,6 +331,7 @@ static void report_lack(struct agent *agent, enum lack lack)
                agent->lack == LACKS_ZNODE       ? "exists"
                : agent->lack == LACKS_OWN_VALUE ? "has a value"
                : agent->lack == LACKS_LINES     ? "has enough lines"
+               : agent->lack == LACKS_OBJECT    ? "can be read as an object"
                                                 : "has members");
     agent->lack = lack;
 }
@@ -359,6 +369,22 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
     schedule_change(agent, now);
 }
 
+// Keeps the last text, and reports each reason once.
+static void take_unfit(struct agent *agent, const struct reply *reply, int64_t now)
+{
+    struct json_object *problem = json_read(reply->body.data, reply->body.length);
+    const char *reason = json_text(problem, "detail");
+
+    if (agent->lack != LACKS_OBJECT || strcmp(reason, agent->unfit) != 0)
+        notify("%s; waiting for a change", reason);
+    snprintf(agent->unfit, sizeof agent->unfit, "%s", reason);
+    json_object_put(problem);
+    agent->lack = LACKS_OBJECT;
+    agent->usable = false;
+    agent->pause_next = true; // each change makes the node read up to its limit in vain
+    schedule_change(agent, now);
+}
+
 static void take_answer(struct agent *agent, const struct reply *reply)
 {
     bool first = !agent->outage.answered;
@@ -375,15 +401,18 @@ static void take_answer(struct agent *agent, const struct reply *reply)
     agent->pause_next = agent->troubled; // avoids a busy loop if a proxy refuses every long poll
     agent->troubled = false;
     memcpy(agent->zxid, reply->zxid, ZXID_MAX);
-    if (reply->status != 204)
+    if (reply->status == 403 || reply->status == 422)
+        take_unfit(agent, reply, now);
+    else if (reply->status != 204)
         take_value(agent, reply, first, now);
 }
 
 // ---- Polling ------------------------------------------------------------------------------------
 
-static bool is_answer(const struct reply *reply)
+static bool is_answer(const struct agent *agent, const struct reply *reply)
 {
-    return reply->status == 200 || reply->status == 204 || reply->status == 404;
+    return reply->status == 200 || reply->status == 204 || reply->status == 404 ||
+           (agent->options.object && subtree_is_unfit(reply));
 }
 
 // Makes the next request read the value again, because the cluster may have been replaced by then.
@@ -400,8 +429,13 @@ static bool ask(struct agent *agent, bool once, struct reply *reply)
     struct request request = {.method = "GET"};
     struct buffer target = {0};
 
-    target_path(&target, agent->options.group ? "/v1/groups" : "/v1/znodes", agent->options.path);
-    buffer_text(&target, "?raw");
+    if (agent->options.object) {
+        subtree_target(&target, agent->options.path);
+    } else {
+        target_path(&target, agent->options.group ? "/v1/groups" : "/v1/znodes",
+                    agent->options.path);
+        buffer_text(&target, "?raw");
+    }
     if (agent->zxid[0] != '\0') {
         int64_t left_ms = smaller(due_at(agent) - now_ms(), POLL_MS);
         unsigned wait_ms = left_ms > 0 ? (unsigned)left_ms : 0;
@@ -411,12 +445,17 @@ static bool ask(struct agent *agent, bool once, struct reply *reply)
     request.target = target_text(&target);
     if (once)
         client_send_to(client, client->at, &request, reply);
+    else if (agent->options.object)
+        call_send_to_any_release(agent->call, &request, reply);
     else
         client_send(client, &request, reply);
     buffer_deinit(&target);
-    if (!is_answer(reply) && !(once && exchange_awaits_name(client->exchange)))
+    // During an upgrade, the nodes that have served the object may be away. That is an outage.
+    if (agent->options.object && agent->outage.answered && subtree_is_unknown(reply))
+        reply->status = 503;
+    if (!is_answer(agent, reply) && !(once && exchange_awaits_name(client->exchange)))
         note_trouble(agent);
-    return is_answer(reply);
+    return is_answer(agent, reply);
 }
 
 // For a long poll or a group, makes a single attempt first, because client_send hides short
@@ -465,7 +504,7 @@ static bool check_parent(struct agent *agent, struct reply *reply, bool *empty_p
     const struct request request = {.method = "GET", .target = target_text(&target)};
     client_send(&agent->call->client, &request, &other);
     buffer_deinit(&target);
-    if (!is_answer(&other)) {
+    if (!is_answer(agent, &other)) {
         note_trouble(agent);
         reply_deinit(reply);
         *reply = other;
@@ -501,7 +540,7 @@ enum status agent_run(struct call *call, const struct agent_options *options)
         if (empty_parent)
             notify(
                 "%s has children, but its own value is empty; use --group for the members of a "
-                "group, or `curlew export` for a subtree",
+                "group, or --object for a subtree",
                 options->path);
         refused = empty_parent && options->recursive;
         if (refused)
@@ -513,7 +552,9 @@ enum status agent_run(struct call *call, const struct agent_options *options)
     }
     if (refused)
         notify("-r cannot follow the children; nothing was changed");
-    enum status status = refused ? STATUS_USAGE : call_fail(call, &request, &reply);
+    enum status status = refused           ? STATUS_USAGE
+                         : options->object ? subtree_fail(call, &reply)
+                                           : call_fail(call, &request, &reply);
     reply_deinit(&reply);
     buffer_deinit(&agent.value);
     buffer_deinit(&agent.done.text);

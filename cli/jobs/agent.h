@@ -7,6 +7,7 @@
 struct agent_options {
     const char *path;
     bool group;           // the value is the group's members, one per line
+    bool object;          // the value is the subtree as one JSON object
     bool recursive;       // -r was given: refuse a parent whose first value is empty
     const char *filter;   // shell command that turns the value into the text; NULL: none
     const char *into;     // file that stores the text; NULL: none

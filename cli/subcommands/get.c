@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew get: prints the value of a znode, byte for byte, once all of it has arrived.
+// curlew get: prints the value of a znode, byte for byte, or a subtree as a JSON object. It prints
+// nothing until all has arrived.
 #include "cli/client/long_path.h"
+#include "cli/client/subtree.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
 
@@ -24,18 +26,28 @@ static enum status recover(struct call *call, const struct request *request, str
 
 enum status subcommand_get(struct call *call)
 {
+    bool object = false;
+    const struct argument rows[] = {
+        {0, "object", ARGUMENT_FLAG, &object, NULL, "print the whole subtree as one JSON object"},
+        {0},
+    };
     struct buffer target = {0};
     struct reply reply = {0};
     enum status status;
 
-    if (!call_begin(call, NULL, 1, 1, &status))
+    if (!call_begin(call, rows, 1, 1, &status))
         return status;
-    target_path(&target, "/v1/znodes", call->operands.at[0]);
-    if (!call->common.json)
+    if (object)
+        subtree_target(&target, call->operands.at[0]);
+    else
+        target_path(&target, "/v1/znodes", call->operands.at[0]);
+    if (!object && !call->common.json)
         buffer_text(&target, "?raw");
     const struct request request = {.method = "GET", .target = target_text(&target)};
     status = STATUS_DONE;
-    if (!client_send(&call->client, &request, &reply))
+    if (object && !call_send_to_any_release(call, &request, &reply))
+        status = subtree_fail(call, &reply);
+    else if (!object && !client_send(&call->client, &request, &reply))
         status = recover(call, &request, &reply);
     else if (reply.body.length > 0)
         output_write(&call->output, reply.body.data, reply.body.length);

@@ -27,12 +27,21 @@ const struct subcommand subcommands[] = {
     {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
      "CMD gets the value on standard input. It runs at the start, and again whenever\n"
      "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
-     "refused for a znode that has children and an empty value.\n"
+     "refused for a znode that has children and an empty value. Use --object then.\n"
      "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
      "If CMD fails, FILE is restored. If CMD restarts a service, add --apply-old.\n"
      "At its start, watch waits for the cluster without a limit, unless you give\n"
      "--wait or standard error is a terminal.\n",
      subcommand_watch},
+    {"run", "PATH... -- CMD...", "Run a command with the values of subtrees as its environment",
+     "PATH/db/max-size becomes DB_MAX_SIZE. A later PATH overrides an earlier one, and\n"
+     "a variable that is already set stays. curlew replaces itself with CMD, and does\n"
+     "not restart it after a change. If a PATH is missing or empty, or a znode cannot\n"
+     "be a variable, it starts nothing and exits with 125. --dry-run prints the names.\n"
+     "Without --prefix, a user who can write PATH can run code through variables such\n"
+     "as NODE_OPTIONS. run waits for the cluster without a limit, unless you give\n"
+     "--wait or standard error is a terminal.\n",
+     subcommand_run},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
      "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
      "zxid of the change, for `curlew undo --to`.\n"

@@ -72,6 +72,10 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
 {
     const char *into = options->into;
 
+    if (options->object && (options->group || options->recursive || options->least != 0))
+        return "--object excludes --group, -r and --least";
+    if (options->object && into == NULL && options->command[0] == NULL)
+        return "--object needs --into or a command; `-- cat` prints each object";
     if (!is_agent && (options->settle_ms != 0 || options->spread_ms != 0 || options->least != 0))
         return "--settle, --spread and --least need --into or a command";
     if (options->apply_old && (into == NULL || options->command[0] == NULL))
@@ -96,6 +100,8 @@ enum status subcommand_watch(struct call *call)
          "also print changes of all znodes below PATH"},
         {0, "group", ARGUMENT_FLAG, &options.group, NULL,
          "watch a group; its value has one line per member"},
+        {0, "object", ARGUMENT_FLAG, &options.object, NULL,
+         "watch a subtree; its value is one JSON object"},
         {0, "into", ARGUMENT_TEXT, &options.into, "FILE",
          "keep the value in FILE; run CMD after each update"},
         {0, "filter", ARGUMENT_TEXT, &options.filter, "CMD",
@@ -133,7 +139,7 @@ enum status subcommand_watch(struct call *call)
     if (options.recursive)
         notify(
             "-r has no effect with a command, --into or --filter; "
-            "`curlew export` writes a subtree to files");
+            "--object follows a subtree");
     if (options.into != NULL && !output_may_replace(options.into))
         return STATUS_OUTPUT;
     if (call->common.dry_run) {

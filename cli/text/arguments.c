@@ -314,7 +314,8 @@ static bool is_long_option(const struct table *table, const char *argument)
 
 // Returns how many arguments are searched for options. The rest belongs to a command that begins
 // without `--` before it. `watch` also takes its long options after such a command, until the
-// command has an option itself.
+// command has an option itself. --object is the command's there, because scripts that are older
+// than that option rely on it.
 static int count_own(const struct subcommand *subcommand, const struct table *table, int count,
                      char **arguments)
 {
@@ -332,7 +333,7 @@ static int count_own(const struct subcommand *subcommand, const struct table *ta
     }
     opterr = 1;
     int own = operands < 2 ? count : optind;
-    while (watches && own < count &&
+    while (watches && own < count && strcmp(arguments[own], "--object") != 0 &&
            (arguments[own][0] != '-' || is_long_option(table, arguments[own])))
         own++;
     return own;

@@ -36,15 +36,21 @@ static void read_back(int file, struct buffer *into)
         into->length += (size_t)more;
 }
 
+_Noreturn void process_replace(char *const *command, char *const *environment)
+{
+    execvpe(command[0], command, environment);
+    int cause = errno;
+    fprintf(stderr, "curlew: %s cannot be run: %s%s\n", command[0], strerror(cause),
+            cause == E2BIG ? "; the variables and arguments together are too large" : "");
+    _exit(cause == ENOENT ? NO_PROGRAM : NO_PERMISSION);
+}
+
 static _Noreturn void exec_child(char *const *command, int input, int output)
 {
     if ((input >= 0 && dup2(input, STDIN_FILENO) < 0) ||
         (output >= 0 && dup2(output, STDOUT_FILENO) < 0))
         _exit(PROCESS_FAILED);
-    execvp(command[0], command);
-    int cause = errno;
-    fprintf(stderr, "curlew: %s cannot be run: %s\n", command[0], strerror(cause));
-    _exit(cause == ENOENT ? NO_PROGRAM : NO_PERMISSION);
+    process_replace(command, environ);
 }
 
 static int run(char *const *command, int input, int output)

@@ -15,6 +15,8 @@ int process_run(char *const *command, const struct buffer *input, struct buffer 
 // Like process_run, for a shell command line. `first` becomes $1, and may be NULL.
 int process_shell(const char *line, const char *first, const struct buffer *input,
                   struct buffer *output);
+// Replaces this process with the command. If that fails, reports it and exits as a shell would.
+_Noreturn void process_replace(char *const *command, char *const *environment);
 // Reaps all children that have ended: process 1 of a container inherits the orphans. From the first
 // call on, process_run also reaps them while it waits. The caller must have no other children.
 void process_reap_orphans(void);

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header.
+#include "cli/client/subtree.h"
+
+#include "cli/client/target.h"
+
+void subtree_target(struct buffer *target, const char *path)
+{
+    target_path(target, "/v1/znodes", path);
+    buffer_text(target, "?view=object");
+}
+
+bool subtree_is_unknown(const struct reply *reply)
+{
+    return reply->status == 400 && problem_error(reply) == ERROR_BAD_QUERY;
+}
+
+// A refusal of the whole request says which level it `needs`.
+bool subtree_is_unfit(const struct reply *reply)
+{
+    if (reply->status != 403 || problem_error(reply) != ERROR_NO_AUTH)
+        return reply->status == 422;
+    struct json_object *problem = json_read(reply->body.data, reply->body.length);
+    bool is_hidden = json_member(problem, "needs") == NULL;
+    json_object_put(problem);
+    return is_hidden;
+}
+
+enum status subtree_fail(const struct call *call, const struct reply *reply)
+{
+    if (subtree_is_unknown(reply))
+        return complain(STATUS_USAGE,
+                        "%s is too old to read a subtree as an object; upgrade the cluster first",
+                        reply->node);
+    return call_fail(call, &(struct request){.method = "GET"}, reply);
+}
