@@ -58,7 +58,7 @@ INSTALLED = {
     **{name: (name, functools.partial(program, name)) for name in (
         'caddy', 'clickhouse-server', 'curl', 'esbuild', 'fish', 'haproxy', 'jq', 'nginx', 'npm', 'zsh')},
     **{name: (package, functools.partial(program, name)) for name, package in {
-        'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'go': 'golang-go', 'javac': 'default-jdk-headless',
+        'certtool': 'gnutls-bin', 'certutil': 'libnss3-tools', 'dnsmasq': 'dnsmasq-base', 'go': 'golang-go', 'javac': 'default-jdk-headless',
         'java': 'default-jre-headless', 'mkfs.btrfs': 'btrfs-progs', 'node': 'nodejs',
         'mkfs.exfat': 'exfatprogs', 'mount.exfat-fuse': 'exfat-fuse', 'tsc': 'node-typescript', 'uwsgi_python3': 'uwsgi-plugin-python3',
         'kadmin.local': 'krb5-admin-server', 'kdb5_util': 'krb5-kdc', 'krb5kdc': 'krb5-kdc', 'promtool': 'prometheus', 'pybuild': 'dh-python'}.items()},
