@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "admin/backup/check.h"
 #include "server/directory/new_cluster.h"
+#include "server/directory/tls_mark.h"
 #include "admin/backup/source.h"
 #include "admin/backup/survivors.h"
 #include "storage/state/restart.h"
@@ -152,6 +153,15 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
+// A backup does not show whether its cluster had a key, but a data directory does.
+static void inherit_tls_mark(const struct restore *restore)
+{
+    for (size_t i = 0; i < restore->source->count && restore->directories; i++) {
+        if (tls_mark_is_in(restore->source->names[i]))
+            tls_mark_set(restore->cluster.disk, restore->options->data_dir);
+    }
+}
+
 // If a step before new_cluster_write fails, removes what this restore has created. A failure in
 // new_cluster_write is not undone.
 static enum error run(struct restore *restore)
@@ -163,8 +173,10 @@ static enum error run(struct restore *restore)
     if (error == ERROR_OK)
         error = load(restore);
     bool refused = error != ERROR_OK;
-    if (error == ERROR_OK)
+    if (error == ERROR_OK) {
+        inherit_tls_mark(restore);
         error = new_cluster_write(&restore->cluster);
+    }
     new_cluster_close(&restore->cluster, refused);
     backup_source_close(&restore->backup);
     return error;
