@@ -58,7 +58,7 @@ void tls_mark_set(struct disk *disk, const char *directory)
     enum error error = tls_mark_is_in(directory) ? ERROR_OK : create(disk);
 
     if (error != ERROR_OK)
-        log_write(LOG_WARNING, "the file " TLS_MARK_FILE " cannot be created",
+        log_write(LOG_WARNING, "the file needs-tls cannot be created",
                   "error=%s action=\"check the disk, and restart the node with its cluster key\"",
                   error_entry(error)->slug);
 }

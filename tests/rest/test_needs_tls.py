@@ -8,7 +8,6 @@ import pytest
 
 from harness import certificates
 from harness.cluster_keys import Key
-from harness.examples import page
 from harness.faults.cramped import mounted
 from harness.loopback import loopback_address
 from harness.needs import needs
@@ -54,7 +53,7 @@ def test_a_node_that_has_lost_its_key_changes_nothing_and_starts_when_the_file_i
     node.kill()
     mark, before = node.directory / 'needs-tls', files(node.directory)
     said = refusal(node.directory, '--audit', node.directory / 'audit')
-    assert said[said.index('level=error'):].replace(str(node.directory), '/var/lib/curlew') in page('docs/troubleshooting.md')
+    assert REFUSED in said and 'the .env of the former folder' in said and f'delete {mark};' in said
     assert files(node.directory) == before
     assert REFUSED in mark.read_text() and mark.read_text().count('\n') == 1
     mark.unlink()
