@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node that has run with a cluster key does not start without TLS, until the operator deletes its file needs-tls."""
 import os
+import shutil
 import socket
 import subprocess
 
@@ -60,6 +61,16 @@ def test_a_node_that_has_lost_its_key_changes_nothing_and_starts_when_the_file_i
     node.options = []
     node.start()
     assert not mark.exists()
+
+
+def test_a_directory_with_only_the_file_is_empty_and_still_needs_the_key(used, key):
+    for path in used.iterdir():
+        if path.is_dir():
+            shutil.rmtree(path)
+        elif path.name != 'needs-tls':
+            path.unlink()
+    assert REFUSED in refusal(used)
+    Daemon(used, '--cluster-key', key.file).start().stop()
 
 
 @pytest.mark.parametrize('options_before, stays', [(None, False), ('plain', False), ('key', True)])
