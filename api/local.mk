@@ -40,6 +40,7 @@ api_libapi_a_SOURCES = \
 	api/http/http_download.c api/http/http_download.h \
 	api/http/http_heads.c api/http/http_heads.h \
 	api/http/http_reply.c api/http/http_reply.h \
+	api/http/http_stream.c api/http/http_stream.h \
 	api/http/kept_replies.c api/http/kept_replies.h \
 	api/http/outlet.c api/http/outlet.h \
 	api/http/relay.c api/http/relay.h \

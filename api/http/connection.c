@@ -104,6 +104,58 @@ static const struct carrier carrier = {.park = park,
                                        .has_room = has_room,
                                        .inspect = inspect};
 
+// ---- Long replies ------------------------------------------------------------------------------
+
+static void resume_stream(void *request)
+{
+    unpark_later(request);
+}
+
+static void hang_up(void *stream, bool left)
+{
+    stream_hang_up(stream, left);
+}
+
+void connection_begin_stream(struct connection *connection)
+{
+    struct request *request = &connection->request;
+    struct stream *stream = request->reply.stream;
+
+    stream_attach(stream, resume_stream, request);
+    hangups_arm(request->service->frontend->hangups, &connection->hangup, hang_up, stream);
+}
+
+// Parks the request before the stream sleeps, because from then on any thread may resume it.
+bool connection_await_stream(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (!park(request))
+        return false;
+    if (!stream_sleep(request->reply.stream))
+        unpark_later(request);
+    return true;
+}
+
+// A failed write may precede the door's notice that the client has left, so settle that first.
+void connection_end_stream(struct connection *connection)
+{
+    hangups_settle(connection->request.service->frontend->hangups, &connection->hangup);
+    client_host_set_timeout(connection->client.wire, CONNECTION_TIMEOUT_MS);
+    atomic_store(&connection->has_own_timeout, false);
+}
+
+// When a content reader ends a connection, libmicrohttpd 0.9.75 closes it only at the next event on
+// its socket, or after all older idle connections. It reports no event of a resumed connection. But
+// it closes one immediately if a write fails, so it gets a byte that cannot be sent.
+ssize_t connection_cut_reply(struct connection *connection, char *into)
+{
+    atomic_store(&connection->hangup.cut, true);
+    shutdown(connection->fd, SHUT_RDWR);
+    *into = '\0';
+    return 1;
+}
+
 // ---- The list and the phases -------------------------------------------------------------------
 
 void connections_init(struct connections *connections, struct service *service)

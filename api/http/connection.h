@@ -92,6 +92,16 @@ void connections_close(struct connections *connections, struct connection *conne
 // disconnected.
 void connection_leave_park(struct connection *connection);
 
+// Connects the reply's stream: it can then resume the request, and learns when the client is gone.
+void connection_begin_stream(struct connection *connection);
+// Parks the request until its stream has more. Returns false if the api is stopping.
+bool connection_await_stream(struct connection *connection);
+// Call it before a request with a stream ends.
+void connection_end_stream(struct connection *connection);
+// For a content reader of the library, which must return the result. Leaves the reply incomplete,
+// and closes the connection.
+ssize_t connection_cut_reply(struct connection *connection, char *into);
+
 // Changes the phase from `from` to `to`. Returns false if the connection is in another phase, for
 // example because it has expired.
 bool connection_enter(struct connection *connection, enum connection_phase from,

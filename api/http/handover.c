@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The library may have read the beginning of a further request, which is lost with its memory. So
-// the connection outlasts its stream only if the parsed requests account for every received byte.
-// The framing of a chunked body is not counted, which errs on the safe side.
+// The library may have read the beginning of a further request, which would be lost with its
+// memory. So a connection that can be used again leaves only if the parsed requests account for
+// every received byte. The library does not report the framing of chunks, nor empty lines between
+// requests. After those, all streams of the connection stay in the library.
 #include "api/http/handover.h"
 
 #include <fcntl.h>
@@ -36,13 +37,22 @@ static bool asks_to_close(const struct connection *connection)
     return options != NULL && strcasestr(options, "close") != NULL;
 }
 
-void handover_begin(struct connection *connection)
+static bool has_parsed_all(const struct client *client)
+{
+    return client->parsed == (client->relay != NULL ? relay_received(client->relay)
+                                                    : client_host_received(client->wire));
+}
+
+bool handover_begin(struct connection *connection)
 {
     struct request *request = &connection->request;
 
-    connection->header_values = copy_values(&request->headers);
     connection->is_reusable = connection->has_chunks && !asks_to_close(connection) &&
                               !atomic_load(&request->service->frontend->draining);
+    if (connection->is_reusable && !has_parsed_all(&connection->client))
+        return false;
+    connection->header_values = copy_values(&request->headers);
+    return true;
 }
 
 // The hangup is registered under the number of its descriptor. Other threads use that number too.
@@ -60,12 +70,10 @@ bool handover_finish(struct connection *connection, struct transport *transport,
     struct client *client = &connection->client;
 
     if (client->relay != NULL) {
-        connection->is_reusable &= relay_received(client->relay) == client->parsed;
         *transport = relay_dissolve(client->relay, unsent);
         client->relay = NULL;
         client->parsed = 0; // the next relay counts again
     } else {
-        connection->is_reusable &= client_host_received(client->wire) == client->parsed;
         *transport = (struct transport){.fd = fcntl(client->wire, F_DUPFD_CLOEXEC, 0),
                                         .address = client->address};
         if (transport->fd < 0)

@@ -4,7 +4,8 @@
 // sources of the versions 0.9.75 and 1.0.1:
 //
 // - If the request's handler returns MHD_NO without a reply, the library sends nothing. It logs an
-//   error, reports the request as completed and frees its memory (call_connection_handler).
+//   error, reports the request as completed and frees its memory (call_connection_handler). It
+//   reads nothing more.
 // - In the same MHD_run, it reports the connection as closed, and only then closes its descriptor
 //   (MHD_cleanup_connections).
 // - With MHD_USE_TURBO, it does not shut that socket down (MHD_connection_mark_closed_), so a copy
@@ -17,8 +18,9 @@
 
 #include "api/http/connection.h"
 
-// Call it in the handler, which must then return MHD_NO. The request keeps a copy of its headers.
-void handover_begin(struct connection *connection);
+// Call it in the handler. Returns false if the connection must stay in the library (http_stream.h).
+// Otherwise the handler must return MHD_NO, and the request keeps a copy of its headers.
+bool handover_begin(struct connection *connection);
 // Call it when the library reports the connection as closed. Moves the client's connection to
 // *transport, and what the client has not got of earlier replies to *unsent. Returns false if no
 // descriptor is free; the connection must then be closed as usual.

@@ -20,6 +20,7 @@
 #include "api/http/http_download.h"
 #include "api/http/http_heads.h"
 #include "api/http/http_reply.h"
+#include "api/http/http_stream.h"
 #include "api/http/outlet.h"
 #include "api/watching/shared_reading.h"
 #include "base/assert.h"
@@ -97,7 +98,8 @@ static enum MHD_Result queue_reply(struct http1 *http1, struct connection *conne
 
     exchange_prepare_reply(request, 0);
     if (request->reply.stream != NULL && request->method != METHOD_HEAD) {
-        handover_begin(connection);
+        if (!handover_begin(connection))
+            return http_stream_queue(connection);
         http1->hands_over = true;
         return MHD_NO;
     }
@@ -284,6 +286,8 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     heads_end(connection);
     if (connection->parked)
         connection_leave_park(connection);
+    if (connection->request.reply.stream != NULL)
+        connection_end_stream(connection);
     if (connection->used != NULL)
         kept_replies_give(connection->library->kept, connection->used);
     connection->used = NULL;

@@ -20,16 +20,6 @@ static bool is_lost(const struct connection *connection)
     return poll(&wire, 1, 0) > 0;
 }
 
-// When a content reader ends a connection, libmicrohttpd 0.9.75 closes it only at the next event on
-// its socket, or after all older idle connections. It reports no event of a resumed connection. But
-// it closes one immediately if a write fails, so it gets a byte that cannot be sent.
-static ssize_t cut_off(struct connection *connection, char *into)
-{
-    shutdown(connection->fd, SHUT_RDWR);
-    *into = '\0';
-    return 1;
-}
-
 static ssize_t read_piece(void *context, uint64_t position, char *into, size_t room)
 {
     struct connection *connection = context;
@@ -38,7 +28,7 @@ static ssize_t read_piece(void *context, uint64_t position, char *into, size_t r
     connection->library->idle_runs = 0;
     if (!is_lost(connection))
         length = exchange_read_download(&connection->request, position, into, room);
-    return length >= 0 ? length : cut_off(connection, into);
+    return length >= 0 ? length : connection_cut_reply(connection, into);
 }
 
 enum MHD_Result http_download_queue(struct connection *connection)

@@ -60,19 +60,15 @@ static void stop_waiting(struct outlet *outlet)
     outlet->deadline_ns = 0;
 }
 
-// A failed write may precede the door's notice that the client has left, so settle that first.
 static void end_request(struct outlet *outlet)
 {
     struct connection *connection = outlet->connection;
-    struct hangups *hangups = outlet->outlets->service->frontend->hangups;
 
     if (outlet->state == FINISHED)
         return;
     outlet->state = FINISHED;
-    hangups_settle(hangups, &connection->hangup);
-    hangups_forget(hangups, &connection->hangup);
-    client_host_set_timeout(outlet->transport.fd, CONNECTION_TIMEOUT_MS);
-    atomic_store(&connection->has_own_timeout, false);
+    connection_end_stream(connection);
+    hangups_forget(outlet->outlets->service->frontend->hangups, &connection->hangup);
     connection_enter(connection, PHASE_BUSY, PHASE_IDLE);
     exchange_end(&connection->request, true);
 }
@@ -283,29 +279,14 @@ static void finish_reply(struct outlet *outlet)
     }
 }
 
-static void resume(void *context)
-{
-    struct request *request = context;
-
-    request->carrier->unpark_later(request);
-}
-
-// Parks the request before the stream sleeps, because from then on any thread may resume it.
 // Returns false if the api is stopping; the stream has then ended.
 static bool fall_asleep(struct outlet *outlet)
 {
-    struct request *request = &outlet->connection->request;
-
     stop_waiting(outlet);
-    if (!watch(outlet, 0))
+    if (!watch(outlet, 0) || connection_await_stream(outlet->connection))
         return true;
-    if (!request->carrier->park(request)) {
-        end_stream(outlet, stream_is_cut(request->reply.stream));
-        return false;
-    }
-    if (!stream_sleep(request->reply.stream))
-        resume(request);
-    return true;
+    end_stream(outlet, stream_is_cut(outlet->connection->request.reply.stream));
+    return false;
 }
 
 static void pump(struct outlet *outlet)
@@ -349,16 +330,10 @@ static void ready(struct worker_socket *socket, uint32_t events)
         worker_watch(outlet->outlets->worker, socket, 0);
 }
 
-static void hang_up(void *context, bool left)
-{
-    stream_hang_up(context, left);
-}
-
 void outlet_open(struct outlets *outlets, struct connection *connection, struct transport transport,
                  struct buffer unsent)
 {
     struct outlet *outlet = memory_alloc(sizeof *outlet);
-    struct stream *stream = connection->request.reply.stream;
 
     *outlet = (struct outlet){.outlets = outlets,
                               .connection = connection,
@@ -369,8 +344,7 @@ void outlet_open(struct outlets *outlets, struct connection *connection, struct 
     connection->outlet = outlet;
     connection->resume.run = wake;
     append_head(&outlet->unsent, connection);
-    stream_attach(stream, resume, &connection->request);
-    hangups_arm(outlets->service->frontend->hangups, &connection->hangup, hang_up, stream);
+    connection_begin_stream(connection);
     if (!exchange_yield(&connection->request, outlets->worker))
         pump(outlet);
 }

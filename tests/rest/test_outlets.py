@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A stream of HTTP/1.1 leaves the HTTP library (api/http/outlet.h), and its connection behaves as any other."""
+"""A stream of HTTP/1.1 leaves the HTTP library if it can (api/http/handover.c). Either way, its connection behaves as any other."""
 import contextlib
 import email.utils
 import fcntl
@@ -7,13 +7,12 @@ import http.client
 import json
 import os
 import socket
-import ssl
 import termios
 import time
 
 import pytest
 
-from harness.certificates import make_authority, make_certificate
+from harness.certificates import make_node_options, offering
 from harness.client import Client, Wire, expect
 from harness.exposition import gauge
 from harness.node import Daemon, count_descriptors
@@ -26,22 +25,20 @@ HOST = '127.0.0.1'
 VALUE = 'x' * 700000
 VALUES = 12  # more than the buffers of a connection hold
 EXPORT = '/v1/znodes/large?view=tree&detail=data'
+PUT = b'PUT /v1/znodes/small HTTP/1.1\r\nHost: localhost\r\n'
+WRITES = {'length': PUT + b'Content-Length: 3\r\n\r\nabc',  # after the others, a stream stays in the library
+          'chunks': PUT + b'Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n2\r\nbc\r\n0\r\n\r\n',
+          'empty line': PUT + b'Content-Length: 3\r\n\r\nabc\r\n'}
 
 
 @pytest.fixture(scope='module')
-def files(module_path):
-    directory = module_path / 'certificates'
-    make_authority(directory)
-    make_certificate(directory, HOST)
-    return directory
+def certificate(module_path):
+    return make_node_options(module_path / 'certificates')
 
 
-def certificate(files):
-    return '--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key'
-
-
-def trusting(files):
-    return ssl.create_default_context(cafile=files / 'authority.pem')
+@pytest.fixture
+def trusting(module_path, certificate):
+    return offering(module_path / 'certificates')
 
 
 def fill(node):
@@ -53,15 +50,15 @@ def fill(node):
 
 
 @pytest.fixture(scope='module')
-def daemon(module_path, files):
-    node = fill(Daemon(module_path / 'data', *certificate(files), '--log-level', 'debug').start())
+def daemon(module_path, certificate):
+    node = fill(Daemon(module_path / 'data', *certificate, '--log-level', 'debug').start())
     yield node
     node.stop()
 
 
 @pytest.fixture(params=['plain', 'TLS'])
-def tls(request, files):
-    return trusting(files) if request.param == 'TLS' else None
+def tls(request, trusting):
+    return trusting if request.param == 'TLS' else None
 
 
 def get(target, more='', version='1.1'):
@@ -91,14 +88,15 @@ def sockets(node):
 
 # ---- The connection after a stream ---------------------------------------------------------------
 
-def test_further_requests_follow_a_stream_on_its_connection(daemon, tls):
+@pytest.mark.parametrize('write', WRITES)
+def test_further_requests_follow_a_stream_on_its_connection(daemon, tls, write):
     with connect(daemon, tls, get('/metrics')) as wire:
         def accepted():
             return next(line for line in wire.response().body.splitlines() if line.startswith(b'curlew_connections_total'))
 
         before = accepted()
         for _ in range(2):
-            wire.send(b'PUT /v1/znodes/small HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nabc')
+            wire.send(WRITES[write])
             assert wire.response().status in (200, 201)
             wire.send(get(EXPORT))
             export = wire.response()
@@ -109,18 +107,19 @@ def test_further_requests_follow_a_stream_on_its_connection(daemon, tls):
     assert 'internal error' not in daemon.log()
 
 
-def test_a_request_that_arrives_during_a_stream_is_answered_after_it(daemon, tls):
-    with connect(daemon, tls, get(EXPORT)) as wire:
+@pytest.mark.parametrize('early', [0, 8, 1000], ids=['during the stream', 'half pipelined', 'pipelined'])
+def test_a_request_behind_a_stream_is_answered_after_it(daemon, tls, early):
+    following = get('/livez')
+    with connect(daemon, tls, get(EXPORT) + following[:early]) as wire:
         assert wire._more()
-        wire.send(get('/livez'))
+        wire.send(following[early:])
         assert is_whole(wire.response())
         expect(wire.response(), 200)
 
 
-@pytest.mark.parametrize('data', [get(EXPORT) + get('/livez'), get(EXPORT) + b'GET /liv', get(EXPORT, 'Connection: close\r\n'),
-                                  get(EXPORT, version='1.0')], ids=['pipelined', 'half a request', 'asked', 'HTTP/1.0'])
+@pytest.mark.parametrize('data', [get(EXPORT, 'Connection: close\r\n'), get(EXPORT, version='1.0'), b'\r\n' + get(EXPORT, version='1.0')],
+                         ids=['asked', 'HTTP/1.0', 'HTTP/1.0 after an empty line'])
 def test_a_stream_says_if_it_is_the_last_reply(daemon, tls, data):
-    """The library has dropped what it has read ahead, so the client must send that again."""
     with connect(daemon, tls, data) as wire:
         assert wire._more()
         wire.send(b'more than the node reads')
@@ -136,8 +135,8 @@ def test_earlier_replies_precede_a_stream(daemon, tls):
         assert is_whole(wire.response())
 
 
-def test_a_client_may_leave_while_its_stream_waits_behind_unread_replies(start, files, tls):
-    node = fill(start(*certificate(files)))
+def test_a_client_may_leave_while_its_stream_waits_behind_unread_replies(start, certificate, tls):
+    node = fill(start(*certificate))
     wait_until(lambda: gauge(node.port, 'curlew_connections') == 1, what='only this request')
     with connect(node, tls, get('/v1/znodes/large/0?raw') * VALUES + get('/v1/watch/a')) as wire:
         assert wire._more()
@@ -146,10 +145,11 @@ def test_a_client_may_leave_while_its_stream_waits_behind_unread_replies(start, 
     wait_until(lambda: gauge(node.port, 'curlew_connections') == 1, what='the end of the connection')
 
 
-def test_closing_the_connection_of_http_client_frees_a_lock(daemon, tls, api, top):
+@pytest.mark.parametrize('body', [b'holder', [b'hol', b'der']], ids=['length', 'chunks'])
+def test_closing_the_connection_of_http_client_frees_a_lock(daemon, tls, api, top, body):
     """After `Connection: close`, only closing the response would do that."""
     connection = http.client.HTTPSConnection(HOST, daemon.port, context=tls) if tls else http.client.HTTPConnection(HOST, daemon.port)
-    connection.request('POST', f'/v1/locks{top}?timeout=1h', 'holder')
+    connection.request('POST', f'/v1/locks{top}?timeout=1h', body)
     reply = connection.getresponse()
     assert int(reply.readline()) > 0
     assert api.get(top, view='children').json['children']
@@ -157,8 +157,19 @@ def test_closing_the_connection_of_http_client_frees_a_lock(daemon, tls, api, to
     wait_until(lambda: not api.get(top, view='children').json.get('children'), what='the end of the entry')
 
 
-def test_a_client_that_does_nothing_is_closed_after_the_idle_timeout(start, files, tls):
-    node = start(*certificate(files), '--idle-timeout', f'{leisure(2) * 1000:.0f}ms')
+def test_a_stream_in_the_library_gets_changes_and_ends_when_the_node_stops(start, certificate, tls):
+    node = start(*certificate)
+    with connect(node, tls, b'\r\n' + get('/v1/watch/w')) as wire:
+        assert wire._more()
+        zxid = expect(Client(node.port).put('/w'), 201).zxid
+        while b'"created"' not in wire.buffer:
+            assert wire._more()
+        node.stop()
+        assert zxid in [json.loads(line).get('zxid') for line in wire.response().body.splitlines() if line]
+
+
+def test_a_client_that_does_nothing_is_closed_after_the_idle_timeout(start, certificate, tls):
+    node = start(*certificate, '--idle-timeout', f'{leisure(2) * 1000:.0f}ms')
     before = sockets(node)
     fill(node)
     with connect(node, tls, get(EXPORT)) as not_reading, connect(node, tls, get(EXPORT)) as finished:
@@ -182,14 +193,14 @@ def open_until_refused(open_one):
     return opened
 
 
-def test_with_tls_a_stream_takes_one_descriptor_and_another_connection_three(start, files):
-    node = start(*certificate(files), prefix=('prlimit', '--nofile=360'))
+def test_with_tls_a_stream_takes_one_descriptor_and_another_connection_three(start, certificate, trusting):
+    node = start(*certificate, prefix=('prlimit', '--nofile=360'))
     streams = int(node.wait_line(r'too few file descriptors.* connections=(\d+)')[1])
     others = int(node.wait_line(r'that have no stream.* connections=(\d+)')[1])
-    before, tls = sockets(node), trusting(files)
+    before = sockets(node)
 
     def begin(target):
-        wire = connect(node, tls, get(target))
+        wire = connect(node, trusting, get(target))
         assert wire._more() and wire.buffer.startswith(b'HTTP/1.1 200 ')
         return wire
 
@@ -203,12 +214,11 @@ def test_with_tls_a_stream_takes_one_descriptor_and_another_connection_three(sta
     assert streams > others
 
 
-def test_an_admitted_client_gets_503_if_others_have_taken_the_socket_pairs(start, files):
-    node = start(*certificate(files), prefix=('prlimit', '--nofile=200'))
+def test_an_admitted_client_gets_503_if_others_have_taken_the_socket_pairs(start, certificate, trusting):
+    node = start(*certificate, prefix=('prlimit', '--nofile=200'))
     others = int(node.wait_line(r'that have no stream.* connections=(\d+)')[1])
-    tls = trusting(files)
-    wires = [connect(node, tls, b'') for _ in range(others)]
-    wires += [connect(node, tls, get('/readyz'))]
+    wires = [connect(node, trusting, b'') for _ in range(others)]
+    wires += [connect(node, trusting, get('/readyz'))]
     statuses = [wires[-1].response().status]
     for wire in wires[:-1]:
         wire.send(get('/readyz'))
