@@ -41,8 +41,10 @@ def test_daemons_come_and_go_with_the_connections(start):
     before = epolls(daemon)
     for _ in range(2):
         poll = f'GET /v1/znodes/w?wait=5m&since={zxid} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
-        polls = [Wire(daemon.port, poll) for _ in range(STREAMS)]
-        wait_until(lambda: gauge(daemon.port, **POLLS) == STREAMS, what='all polls wait')
+        polls = []
+        while len(polls) < STREAMS:  # libmicrohttpd 1.0.1 announces connections late, so a burst can overfill a daemon
+            polls += [Wire(daemon.port, poll) for _ in range(20)]
+            wait_until(lambda: gauge(daemon.port, **POLLS) == len(polls), what='all polls wait')
         assert epolls(daemon) >= before + STREAMS // 256
         zxid = expect(api.put('/w', 'x'), 200).zxid
         assert {poll.response().zxid for poll in polls} == {zxid}
