@@ -24,10 +24,12 @@ enum {
     AUTHORITIES_MAX = 8,
     KEY_ID_MAX = 64,
     SERIAL_BYTES = 16,
+    SUBJECT_BYTES = 65,
 };
 
-#define CANNOT_SIGN "the cluster key cannot sign a certificate: %s"
-#define COPY_AGAIN  "copy the file from `curlew new-cluster` again, or that of a node"
+#define SUBJECT_PREFIX "Curlew "
+#define CANNOT_SIGN    "the cluster key cannot sign a certificate: %s"
+#define COPY_AGAIN     "copy the file from `curlew new-cluster` again, or that of a node"
 
 const char *const cluster_key_local_names[] = {"localhost", "127.0.0.1", "::1", NULL};
 
@@ -82,9 +84,9 @@ void cluster_key_generate(const char *name, const char *peers, const char *root_
                           struct buffer *key, struct buffer *authority)
 {
     gnutls_datum_t secret, public;
-    char subject[65];
+    char subject[SUBJECT_BYTES];
 
-    snprintf(subject, sizeof subject, "Curlew %.40s %016" PRIx64, name, random_u64());
+    snprintf(subject, sizeof subject, SUBJECT_PREFIX "%.40s %016" PRIx64, name, random_u64());
     struct draft draft = draft_new(subject, clock_wall_ms() / 1000, AUTHORITY_DAYS);
     gnutls_x509_crt_t made = draft.certificate;
     ASSERT(gnutls_x509_crt_set_basic_constraints(made, 1, 0) == 0);
@@ -227,6 +229,22 @@ static size_t count_of(const struct small_file *file, const char *text)
     for (const char *at = file->bytes; (at = strstr(at, text)) != NULL; at++)
         count++;
     return count;
+}
+
+bool cluster_key_is_limited_copy(const struct small_file *file)
+{
+    if (file->problem != NULL || count_of(file, "-----BEGIN ") != 1)
+        return false;
+    struct chain chain = chain_read(file, GNUTLS_X509_FMT_PEM);
+    char subject[SUBJECT_BYTES];
+    size_t room = sizeof subject;
+    bool is_copy = chain.count == 1 && name_limits_exist(chain.certificates[0]) &&
+                   gnutls_x509_crt_get_dn_by_oid(chain.certificates[0], GNUTLS_OID_X520_COMMON_NAME,
+                                                 0, 0, subject, &room) == 0 &&
+                   strncmp(subject, SUBJECT_PREFIX, strlen(SUBJECT_PREFIX)) == 0;
+
+    chain_deinit(&chain);
+    return is_copy;
 }
 
 // A signature that holds also shows that the certificate is not damaged.

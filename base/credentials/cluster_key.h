@@ -42,6 +42,8 @@ enum error cluster_key_sign(const struct cluster_key *key, const char *const *na
 // Errors: IO, with a message.
 enum error cluster_key_limit(const struct cluster_key *key, const char *const *hosts,
                              struct buffer *pem, struct failure *failure);
+// Returns whether `file` has only what cluster_key_limit makes of a key from cluster_key_generate.
+bool cluster_key_is_limited_copy(const struct small_file *file);
 // Returns whether to replace a certificate that was signed at `signed_s`: after 30 days, or if the
 // clock has gone back so far that other machines may not accept it.
 bool cluster_key_is_due(uint64_t signed_s, uint64_t now_s);

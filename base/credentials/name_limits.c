@@ -87,3 +87,11 @@ int name_limits_set(gnutls_x509_crt_t authority, const char *const *hosts)
     gnutls_x509_name_constraints_deinit(limits);
     return wrong;
 }
+
+bool name_limits_exist(gnutls_x509_crt_t authority)
+{
+    size_t room = 0;
+
+    return gnutls_x509_crt_get_extension_by_oid(authority, GNUTLS_X509EXT_OID_NAME_CONSTRAINTS, 0,
+                                                NULL, &room, NULL) == GNUTLS_E_SHORT_MEMORY_BUFFER;
+}

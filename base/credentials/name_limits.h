@@ -13,6 +13,8 @@ bool name_limits_allow(const char *host);
 // least one name and one address, because a kind that is missing stays unlimited. Returns 0 or an
 // error of GnuTLS.
 int name_limits_set(gnutls_x509_crt_t authority, const char *const *hosts);
+// Returns whether `authority` has name constraints.
+bool name_limits_exist(gnutls_x509_crt_t authority);
 
 // Constraints cannot permit a name and only some of the names below it. So if this function finds a
 // host below `name`, the authority is valid for all names below `name`, or for none.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew new-cluster: makes a cluster key, and the settings with which this user reaches that
 // cluster. The section of the settings is written last; a failure before it removes the new files.
+//
+// x-browser.pem can be the file for browsers of the cluster x, or the authority of the cluster
+// x-browser. The authority gets that name, and the other file is then x.browser.pem.
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,7 +20,8 @@
 #include "cli/subcommands/subcommands.h"
 #include "paxos/types.h"
 
-#define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+#define BROWSER_ENDING "-browser.pem"
+#define WORD           "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 enum { NAME_BYTES_MAX = 40, CLIENT_PORT = 2181 };
 
@@ -29,6 +33,7 @@ struct plan {
     int host_count;
     char settings[PATH_MAX];
     char *paths[PARTS];
+    char *aside; // where to move the file that is at paths[AUTHORITY]; usually NULL
     struct buffer texts[PARTS];
 };
 
@@ -61,30 +66,82 @@ static enum status take_operands(const struct operands *operands, struct plan *p
 
 // ---- The files ---------------------------------------------------------------------------------
 
+static bool exists(const char *path)
+{
+    return lstat(path, &(struct stat){0}) == 0;
+}
+
+static bool is_for_browsers(const char *path)
+{
+    struct small_file file = small_file_read(path);
+    bool is_copy = cluster_key_is_limited_copy(&file);
+
+    small_file_deinit(&file);
+    return is_copy;
+}
+
+// An earlier file for browsers may be replaced, because its key can make it again.
+static bool is_free_for_browsers(const char *path)
+{
+    return !exists(path) || is_for_browsers(path);
+}
+
+// Turns x-browser.pem into x.browser.pem, which no cluster's name gives. Returns false if the path
+// has another ending.
+static bool use_second_name(char *path)
+{
+    char *ending = strrchr(path, '-');
+
+    if (ending == NULL || strcmp(ending, BROWSER_ENDING) != 0)
+        return false;
+    *ending = '.';
+    return true;
+}
+
+static void avoid_clashes(struct plan *plan)
+{
+    char *aside = memory_string(plan->paths[AUTHORITY]);
+
+    if (!is_free_for_browsers(plan->paths[FOR_BROWSERS]))
+        use_second_name(plan->paths[FOR_BROWSERS]);
+    if (use_second_name(aside) && is_for_browsers(plan->paths[AUTHORITY]) &&
+        is_free_for_browsers(aside))
+        plan->aside = aside;
+    else
+        free(aside);
+}
+
+static bool is_available(const struct plan *plan, enum part part)
+{
+    if (part == FOR_BROWSERS)
+        return is_free_for_browsers(plan->paths[part]);
+    return !exists(plan->paths[part]) || (part == AUTHORITY && plan->aside != NULL);
+}
+
 // The settings get their own copies, so that the files here can be moved.
 static enum status choose_paths(struct plan *plan)
 {
     const char *problem = settings_file_problem();
-    struct stat status;
 
     settings_file_name(plan->settings);
     int directory = (int)(strrchr(plan->settings, '/') - plan->settings);
     plan->paths[KEY] = memory_format("%s.key", plan->name);
     plan->paths[AUTHORITY] = memory_format("%s.pem", plan->name);
-    plan->paths[FOR_BROWSERS] = memory_format("%s-browser.pem", plan->name);
+    plan->paths[FOR_BROWSERS] = memory_format("%s" BROWSER_ENDING, plan->name);
     plan->paths[OWN_AUTHORITY] =
         memory_format("%.*s/%s-authority.pem", directory, plan->settings, plan->name);
     plan->paths[OWN_TOKEN] =
         memory_format("%.*s/%s-root.token", directory, plan->settings, plan->name);
     if (problem != NULL)
         return complain(STATUS_OUTPUT, "%s cannot be used: %s", plan->settings, problem);
+    avoid_clashes(plan);
     for (enum part part = 0; part < PARTS; part++) {
-        if (lstat(plan->paths[part], &status) == 0)
+        if (!is_available(plan, part))
             return complain(STATUS_CONFLICT,
                             "%s exists; choose another name. If no cluster uses this one, you can "
-                            "instead delete %s, %s, %s, [%s] in %s, and the two files named there",
-                            plan->paths[part], plan->paths[KEY], plan->paths[AUTHORITY],
-                            plan->paths[FOR_BROWSERS], plan->name, plan->settings);
+                            "instead delete %s, %s, [%s] in %s, and the two files named there",
+                            plan->paths[part], plan->paths[KEY], plan->paths[AUTHORITY], plan->name,
+                            plan->settings);
     }
     if (settings_has(plan->name))
         return complain(STATUS_CONFLICT, "%s has [%s] already; choose another name, or remove it",
@@ -150,6 +207,24 @@ static void make_directories(const char *file)
     free(path);
 }
 
+static enum status make_room(const struct plan *plan)
+{
+    const char *for_browsers = plan->paths[FOR_BROWSERS];
+
+    if (unlink(for_browsers) != 0 && errno != ENOENT)
+        return complain_of_file(for_browsers);
+    if (strstr(for_browsers, BROWSER_ENDING) == NULL)
+        notify("the file for browsers is %s, because %s" BROWSER_ENDING " has other contents",
+               for_browsers, plan->name);
+    if (plan->aside == NULL)
+        return STATUS_DONE;
+    if (rename(plan->paths[AUTHORITY], plan->aside) != 0)
+        return complain_of_file(plan->aside);
+    notify("renamed %s, another cluster's file for browsers, to %s", plan->paths[AUTHORITY],
+           plan->aside);
+    return STATUS_DONE;
+}
+
 static enum status write_all(const struct plan *plan, const struct buffer *section)
 {
     enum status status = STATUS_DONE;
@@ -199,6 +274,8 @@ enum status subcommand_new_cluster(struct call *call)
                      plan.paths[AUTHORITY], plan.paths[FOR_BROWSERS], plan.name, plan.settings)) {
         status = compose(&plan, &section);
         if (status == STATUS_DONE)
+            status = make_room(&plan);
+        if (status == STATUS_DONE)
             status = write_all(&plan, &section);
         if (status == STATUS_DONE)
             print_next_steps(&plan);
@@ -207,6 +284,7 @@ enum status subcommand_new_cluster(struct call *call)
         free(plan.paths[part]);
         buffer_deinit(&plan.texts[part]);
     }
+    free(plan.aside);
     buffer_deinit(&section);
     return status;
 }

@@ -128,7 +128,7 @@ const struct subcommand subcommands[] = {
      "from a backup.\n",
      subcommand_backup},
     {"new-cluster", "NAME HOST...", "Make the key and the settings for a new cluster with TLS",
-     "Works offline, and overwrites nothing. Writes NAME.key, the secret for\n"
+     "Works offline, and overwrites no key. Writes NAME.key, the secret for\n"
      "`curlewd setup` on each HOST, and NAME.pem, the authority for applications.\n"
      "Browsers get NAME-browser.pem instead; see `curlew help browser-pem`.\n"
      "Also adds NAME to your settings, so that `curlew @NAME` acts as root there.\n",

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlew new-cluster` writes a key and the settings for it. It overwrites nothing, and a failure leaves nothing."""
+"""`curlew new-cluster` writes a key and the settings for it. It replaces only a file for browsers, and a failure leaves nothing."""
+import shutil
+import ssl
 import subprocess
 
 import pytest
@@ -12,6 +14,11 @@ from harness.pace import patience
 
 def files(directory):
     return {path: path.read_bytes() for path in directory.rglob('*') if path.is_file()}
+
+
+def subject(file):
+    """It is unique to a key."""
+    return ssl.create_default_context(cafile=file).get_ca_certs()[0]['subject']
 
 
 def new_cluster(directory, *words):
@@ -55,7 +62,7 @@ def test_wrong_arguments_write_nothing(tmp_path, words, message):
 
 
 @pytest.mark.parametrize('name, text, status', [
-    ('prod.key', 'mine', 2), ('prod.pem', 'mine', 2), ('prod-browser.pem', 'mine', 2), ('.config/curlew/prod-root.token', 'mine', 2),
+    ('prod.key', 'mine', 2), ('prod.pem', 'mine', 2), ('.config/curlew/prod-root.token', 'mine', 2),
     ('.config/curlew/config', '[prod]\n', 2),
     ('.config/curlew/config', '[\0a\0]\0\n\0', 74), ('.config', 'not a directory', 74)])
 def test_what_exists_stays_and_nothing_is_added(tmp_path, name, text, status):
@@ -64,6 +71,40 @@ def test_what_exists_stays_and_nothing_is_added(tmp_path, name, text, status):
     before = files(tmp_path)
     done = new_cluster(tmp_path, 'prod', 'a')
     assert done.returncode == status and name in done.stderr and files(tmp_path) == before
+
+
+def test_the_file_for_browsers_is_replaced_with_the_key(tmp_path):
+    assert new_cluster(tmp_path, 'prod', 'a').returncode == 0
+    before = files(tmp_path)
+    done = new_cluster(tmp_path, 'prod', 'a')
+    assert done.returncode == 2 and 'delete prod.key, prod.pem, [prod]' in done.stderr and files(tmp_path) == before
+
+    shutil.rmtree(tmp_path / '.config')
+    for name in ('prod.key', 'prod.pem'):
+        (tmp_path / name).unlink()
+    left = files(tmp_path)
+    assert new_cluster(tmp_path, '--dry-run', 'prod', 'a').returncode == 0 and files(tmp_path) == left
+    done = new_cluster(tmp_path, 'prod', 'a')
+    assert (done.returncode, done.stderr) == (0, '') and files(tmp_path).keys() == before.keys()
+    assert subject(tmp_path / 'prod-browser.pem') == subject(tmp_path / 'prod.pem')
+
+
+@pytest.mark.parametrize('names', [('x', 'x-browser'), ('x-browser', 'x')], ids=' before '.join)
+def test_two_clusters_that_need_the_same_name_keep_all_their_files(tmp_path, names):
+    assert new_cluster(tmp_path, names[0], 'a').returncode == 0
+    first = (tmp_path / 'x-browser.pem').read_bytes()
+    (tmp_path / f'{names[0]}.key').unlink()  # it may be kept elsewhere
+    done = new_cluster(tmp_path, names[1], 'a')
+    assert done.returncode == 0 and 'x.browser.pem' in done.stderr
+    assert first in [(tmp_path / name).read_bytes() for name in ('x-browser.pem', 'x.browser.pem')]
+    assert (tmp_path / 'x-browser.pem').read_bytes() == (tmp_path / '.config/curlew/x-browser-authority.pem').read_bytes()
+    assert subject(tmp_path / 'x.browser.pem') == subject(tmp_path / 'x.pem')
+
+
+def test_another_file_with_the_name_for_browsers_stays(tmp_path):
+    (tmp_path / 'prod-browser.pem').write_text('mine')
+    done = new_cluster(tmp_path, 'prod', 'a')
+    assert done.returncode == 0 and 'prod.browser.pem' in done.stderr and (tmp_path / 'prod-browser.pem').read_text() == 'mine'
 
 
 def test_a_dry_run_writes_nothing(tmp_path):
