@@ -299,10 +299,12 @@ static const char *decode(const struct small_file *file, struct cluster_key *key
     return NULL;
 }
 
+// The mode of a file without a key does not matter, because `decode` refuses that file.
 enum error cluster_key_open(const struct small_file *file, struct cluster_key *key,
                             struct failure *failure)
 {
-    const char *problem = small_file_secret_problem(file);
+    bool lacks_key = file->problem == NULL && count_of(file, "PRIVATE KEY-----") == 0;
+    const char *problem = lacks_key ? NULL : small_file_secret_problem(file);
 
     *key = (struct cluster_key){0};
     if (problem != NULL)

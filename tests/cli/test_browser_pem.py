@@ -92,8 +92,12 @@ def test_node_refuses_a_foreign_name(key, start):
 def test_wrong_input_prints_no_certificate(tmp_path, key):
     damaged = tmp_path / 'damaged.key'
     replace(damaged, key.text.replace('peers = a.example', 'peers = a.example,.com'))
+    exposed = tmp_path / 'exposed.key'
+    exposed.write_text(key.text)
+    exposed.chmod(0o644)
     for words, status, message in [
-            ([], 64, 'KEY'), (['a.example'], 74, 'a.example cannot be used'), ([key.for_browsers], 74, 'cannot be used'), ([damaged], 74, '".com"'),
+            ([], 64, 'KEY'), (['a.example'], 74, 'a.example cannot be used'), ([damaged], 74, '".com"'), ([exposed], 74, 'chmod o-rw'),
+            *(([file], 74, 'no private key; use NAME.key') for file in (key.authority, key.for_browsers)),
             ([company_key(tmp_path, 'a', 'ed25519')], 74, 'RSA or ECDSA'), ([key.file, *(f'n{n}' for n in range(200))], 64, 'room for 200'),
             *(([key.file, host], 64, 'is not a host') for host in ('', '.example', '*.example', 'a,b', '10.0.0.0/8', 'a:2181'))]:
         done = key.curlew.run('browser-pem', *words)
