@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Cron jobs on ten machines that must run exactly once: with the recipe for curl, and with `curlew lock --keep`."""
+"""Cron jobs on ten machines that must run exactly once: with curl and an Idempotency-Key, and with `curlew lock --keep`."""
 import os
 import pathlib
 import random
-import re
 import signal
 import subprocess
 import time
@@ -11,13 +10,16 @@ import time
 import pytest
 
 from harness.loopback import CLIENT_PORT
-from harness.node import SOURCE, binary, environment
+from harness.node import binary, environment
 from harness.pace import leisure, patience
 
 MACHINES = 10
 MINUTES = 60 if os.environ.get('CURLEW_LONG') == '1' else 6
-RECIPE = re.search(r"^```sh\nnodes='127.0.0.1:2181' (.*?)\n```$", (SOURCE / 'docs/recipes.md').read_text(encoding='utf-8'),
-                   re.M | re.S)[1]
+# Each machine has its own name, so the key is its own too.
+SCRIPT = '''minute=$(date +%H%M)
+for node in $nodes; do
+  curl -q -fsm 20 -d "$(hostname)" -H "Idempotency-Key: $(hostname)-$minute" "http://$node/v1/locks/jobs/minutes/$minute?ttl=1h" && break
+done | ( read -r token && ./report; exit )'''
 WORDS = {'hostname': 'echo $MACHINE', 'date': 'echo $MINUTE', 'report': 'echo $MINUTE $MACHINE >>runs'}
 
 
@@ -31,8 +33,8 @@ class Machine:
         self.job = None
 
     def run(self, minute, chance):
-        """Starts the recipe, with the nodes in random order."""
-        line = f"nodes='{' '.join(chance.sample(self.nodes, len(self.nodes)))}' {RECIPE}"
+        """Starts the script, with the nodes in random order."""
+        line = f"nodes='{' '.join(chance.sample(self.nodes, len(self.nodes)))}' {SCRIPT}"
         self.job = subprocess.Popen(
             [*self.space.prefix(), 'dash', '-c', line], cwd=self.directory, pass_fds=[self.space.descriptor],
             start_new_session=True, env=environment(MACHINE=self.name, MINUTE=f'{minute:04}',

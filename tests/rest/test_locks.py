@@ -2,7 +2,6 @@
 """/v1/locks and /v1/groups: holders, waiting clients, and the ways in which an entry ends."""
 import http.client
 import os
-import re
 import signal
 import subprocess
 import time
@@ -10,8 +9,9 @@ import time
 import pytest
 
 from harness.client import Client, expect
+from harness.examples import examples, page
 from harness.lock_entries import LockEntry
-from harness.node import SOURCE, environment
+from harness.node import environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
 
@@ -191,8 +191,7 @@ def test_an_entry_survives_a_restart_and_is_resumed_with_its_key(start):
                 api.close()
 
 
-LOCKED = re.findall(r'^```sh\n(curl [^\n]*/locks/jobs/report.*?)\n```$', (SOURCE / 'docs/recipes.md').read_text(encoding='utf-8'), re.M | re.S)
-JOB = LOCKED[0]
+JOB, = [commands for commands, _ in examples(page('docs/recipes.md')) if 'read -r token' in commands]
 
 
 @pytest.fixture(params=['dash', 'bash'])
@@ -210,22 +209,16 @@ def job(directory, text):
 
 
 def test_jobs_do_not_overlap_even_if_they_close_their_input(shell, tmp_path):
-    assert len(LOCKED) == 2
     job(tmp_path, 'exec <&-; mkdir busy || echo overlap >>log; sleep 0.1; rmdir busy; echo done >>log; exit 3\n')
-    jobs = [shell(line) for line in (*LOCKED, LOCKED[1])]
-    for each, line in zip(jobs, (*LOCKED, LOCKED[1])):
-        errors = each.communicate(timeout=patience(60))[1].decode()
+    for each in [shell(JOB) for _ in range(3)]:
+        assert each.communicate(timeout=patience(60))[1] == b''  # cron mails all output
         assert each.returncode == 3
-        # Cron mails all output, so the short recipe must print nothing. The long one shows curl's errors: rarely (once
-        # in thousands of runs), a line arrives just after the job has ended, and curl reports a write error.
-        assert errors == '' if line == JOB else errors.count('curl') == errors.count('curl: (23)'), errors
     assert (tmp_path / 'log').read_text().splitlines() == ['done'] * 3
 
 
-@pytest.mark.parametrize('line', LOCKED, ids=['short', 'long'])
-def test_a_job_that_reads_its_input_ends(shell, tmp_path, line):
+def test_a_job_that_reads_its_input_ends(shell, tmp_path):
     job(tmp_path, 'cat; echo done >>log\n')
-    assert shell(line).wait(patience(60)) == 0
+    assert shell(JOB).wait(patience(60)) == 0
     assert (tmp_path / 'log').read_text() == 'done\n'
 
 
@@ -488,12 +481,3 @@ def test_a_missing_group_is_empty(api):
     assert expect(api.request('GET', '/v1/groups/nobody'), 200).json == {'path': '/nobody', 'members': []}
     assert expect(api.request('GET', '/v1/groups/nobody?view=prometheus'), 200).json == []
     assert expect(api.request('GET', '/v1/groups/nobody?raw'), 200).body == b''
-
-
-def test_the_longer_recipe_reports_why_a_job_did_not_run(tmp_path):
-    job(tmp_path, 'echo run >>log\n')
-    for program in ('dash', 'bash'):
-        ended = subprocess.run([program, '-c', LOCKED[1]], cwd=tmp_path, env=environment(api='http://127.0.0.1:1/v1'),
-                               stderr=subprocess.PIPE, timeout=patience(20), check=False)
-        assert ended.returncode == 1 and b'curl: (7)' in ended.stderr
-    assert not (tmp_path / 'log').exists()

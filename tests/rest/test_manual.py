@@ -20,18 +20,21 @@ ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/securi
              'examples/README.md': 'tests/containers/test_dashboard.py', 'docs/secured-zookeeper.md': 'tests/zookeeper/test_zk_take_over_logins.py',
              'docs/configuration.md': 'tests/cli/test_configuration_guide.py',
              'docs/frameworks.md': 'tests/browsers/test_frameworks.py', 'CONTRIBUTING.md': 'tests/rest/test_readme.py'}
+# These pages show requests that people copy into scripts. The others also show failures, or start servers.
+FOR_SCRIPTS = ['docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md', 'docs/writing-a-client.md']
+RUNS = [(name, shell) for name in HERE for shell in (('bash -eo pipefail', 'dash') if name in FOR_SCRIPTS else ('bash',))]
 README_END = '\n### In containers\n'  # tests/containers tests the rest
 
 
-@pytest.mark.parametrize('name', HERE)
-def test_the_examples_work(tmp_path, name):
+@pytest.mark.parametrize('name, program', RUNS)
+def test_the_examples_work(tmp_path, name, program):
     found = examples(page(name).partition(README_END)[0])
     assert found
     address = loopback_address()
     (tmp_path / 'build').symlink_to(PROGRAMS)
     node = Daemon(tmp_path / 'node', host=address, listen=f'{address}:2181').start()
     environ = environment(CURLEW_URL=f'{address}:2181', HOME=str(tmp_path), EDITOR='sed -i s/dark/light/')
-    shell = Shell(tmp_path, {**environ, 'PATH': f'{PROGRAMS}:{environ["PATH"]}'})
+    shell = Shell(tmp_path, {**environ, 'PATH': f'{PROGRAMS}:{environ["PATH"]}'}, program.split())
     try:
         execute(shell, found, lambda text: text.replace(ADDRESS, address), lambda text: text.replace(address, ADDRESS))
     finally:

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The scripts of docs/recipes.md, while their node restarts. tests/browsers has the recipe for browsers."""
 import contextlib
-import os
-import signal
 
 import pytest
 
@@ -13,8 +11,6 @@ from harness.node import environment
 from harness.wait import wait_until
 
 BLOCKS = [commands for commands, _ in examples(page('docs/recipes.md'))]
-SERVER = '#!/bin/sh\necho $$ $1 >>started\nexec sleep 1000\n'
-both_shells = pytest.mark.parametrize('program', ['dash', 'bash'])
 
 
 @pytest.fixture
@@ -24,13 +20,8 @@ def node(start):
 
 
 @pytest.fixture
-def program():
-    return 'dash'
-
-
-@pytest.fixture
-def shell(node, tmp_path, program):
-    with contextlib.closing(Shell(tmp_path, environment(api=f'http://{node.host}:2181/v1'), [program])) as started:
+def shell(node, tmp_path):
+    with contextlib.closing(Shell(tmp_path, environment(api=f'http://{node.host}:2181/v1'), ['dash'])) as started:
         yield started
 
 
@@ -68,70 +59,27 @@ def test_watch_py_misses_no_change(node, shell, tmp_path, end):
 
 
 def test_output_from_a_curlrc_does_not_pass_for_a_token(node, shell, tmp_path):
-    (tmp_path / '.curlrc').write_text('write-out = "\\n"\n')
+    (tmp_path / '.curlrc').write_text('write-out = "1\\n"\n')
     script(tmp_path / 'report', '#!/bin/sh\necho run >>started\n')
     node.stop()
-    jobs = [block.replace('127.0.0.1', node.host) for block in BLOCKS if 'read -r token' in block]
+    jobs = [block.replace('127.0.0.1', node.host) for block in BLOCKS if '/locks/' in block]
     for job in jobs:
         shell.run(f'export CURL_HOME=.\n{job}')
     assert jobs and not lines(tmp_path / 'started')
 
 
-def elect(shell, tmp_path):
-    """Starts the recipe with a server that notes its starts. Returns a function that waits for a start, and returns
-    its process and term."""
-    def started(index):
-        return [int(word) for word in wait_until(lambda: lines(tmp_path / 'started')[index:], 60)[0].split()]
-
-    script(tmp_path / 'server', SERVER)
-    shell.run(recipe('/locks/web/leader').partition('\n')[2])
-    return started
-
-
-@both_shells
-def test_the_leader_stops_without_its_node_and_is_elected_again(node, shell, tmp_path):
-    started = elect(shell, tmp_path)
-    process, term = started(0)
-    node.kill()
-    wait_until(lambda: not os.path.exists(f'/proc/{process}'), what='the end of the server')
-    node.start()
-    assert ask(node, 'DELETE', f'/v1/locks/web/leader?token={term}').status in (204, 412)  # saves the 10 s of its timeout
-    assert started(1)[1] > term
-
-
-@both_shells
-def test_the_lock_of_a_leader_ends_with_its_server(node, shell, tmp_path):
-    started = elect(shell, tmp_path)
-    process, term = started(0)
-    os.kill(process, signal.SIGKILL)
-    assert started(1)[1] > term
-    expect(ask(node, 'GET', f'/v1/locks/web/leader?token={term}'), 412)
-
-
-def test_a_member_joins_again(node, shell, tmp_path):
-    def tokens():
-        return {member['token'] for member in ask(node, 'GET', '/v1/groups/web').json['members']}
-
-    script(tmp_path / 'server', SERVER)
-    shell.run(recipe('/groups/web'))
-    before = tokens()
-    node.kill()
-    node.start()
-    wait_until(lambda: tokens() - before, what='a new entry')
-
-
-def test_a_job_that_ends_during_a_restart_frees_its_lock_and_a_waiting_one_fails(node, shell, tmp_path):
+def test_a_job_keeps_its_lock_through_a_restart_and_a_waiting_one_fails(node, shell, tmp_path):
     script(tmp_path / 'report', '#!/bin/sh\necho run >>started\nuntil [ -e finish ]; do sleep 0.05; done\n')
-    shell.run(f'{{ {recipe("/locks/jobs/report", "DELETE")}; echo $? >holder; }} &')
+    shell.run(f'{{ {recipe("read -r token")}; echo $? >holder; }} &')
     wait_until(lambda: lines(tmp_path / 'started'))
-    shell.run(f'{{ {recipe("/locks/jobs/report", "token && ./report")}; echo $? >waiter; }} &')
+    shell.run(f'{{ {recipe("read -r token")}; echo $? >waiter; }} &')
     wait_until(lambda: ask(node, 'GET', '/v1/locks/jobs/report').json['waiting'])
     holder, = ask(node, 'GET', '/v1/locks/jobs/report').json['held']
     node.kill()
     assert wait_until(lambda: lines(tmp_path / 'waiter')) == ['1']
-    (tmp_path / 'finish').touch()
-    wait_until(lambda: 'curl: (7)' in shell.stderr(), what='a refused connection')
+    assert shell.stderr() == 'no lock\n'
     node.start()
-    assert wait_until(lambda: lines(tmp_path / 'holder'), 60) == ['0']
-    expect(ask(node, 'GET', f'/v1/locks/jobs/report?token={holder["token"]}'), 412)
+    expect(ask(node, 'GET', f'/v1/locks/jobs/report?token={holder["token"]}'), 200)
+    (tmp_path / 'finish').touch()
+    assert wait_until(lambda: lines(tmp_path / 'holder')) == ['0']
     assert lines(tmp_path / 'started') == ['run']
