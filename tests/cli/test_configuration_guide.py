@@ -22,9 +22,9 @@ PORT = 5380
 
 
 @pytest.fixture
-def shell(daemon, tmp_path):
+def shell(daemon, tmp_path, request):
     made = Shell(tmp_path, environment(PATH=f'{pathlib.Path(command()).parent}:{os.environ["PATH"]}', HOME=str(tmp_path),
-                                       CURLEW_URL=f'127.0.0.1:{daemon.port}'))
+                                       CURLEW_URL=f'127.0.0.1:{daemon.port}'), getattr(request, 'param', 'dash').split())
     yield made
     made.close()
 
@@ -41,7 +41,9 @@ def member(api, group, value):
 
 
 @needs('jq')
-def test_the_way_from_files_to_a_program(shell):
+@pytest.mark.parametrize('shell', ['dash', 'bash -eo pipefail'], indirect=True)
+def test_the_way_from_files_to_a_program(shell, api):
+    api.delete('/shop', recursive=True)
     execute(shell, examples(GUIDE))
 
 

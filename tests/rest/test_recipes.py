@@ -46,7 +46,7 @@ def script(file, text):
 
 @pytest.mark.parametrize('end', ['kill', 'terminate'])
 def test_watch_py_misses_no_change(node, shell, tmp_path, end):
-    shell.run(recipe('watch.py').replace('127.0.0.1', node.host).replace('timeout 5 python3 watch.py', 'python3 watch.py >printed &'))
+    shell.run(recipe('watch.py').replace('127.0.0.1', node.host).replace('timeout 5 python3 watch.py || :', 'python3 watch.py >printed &'))
     wait_until(lambda: 'bookmark None None' in lines(tmp_path / 'printed'))
     getattr(node, end)()
     wait_until(lambda: 'refused' in shell.stderr())
