@@ -84,6 +84,8 @@ void guarded_block(sigset_t *waited, sigset_t *before)
     sigemptyset(&unasked);
     sigaddset(&unasked, SIGTTIN);
     sigaddset(&unasked, SIGTTOU);
+    // Nor must a message end it when the reader is gone, such as the client of `docker exec`.
+    sigaddset(&unasked, SIGPIPE);
     sigprocmask(SIG_BLOCK, &unasked, NULL);
 }
 

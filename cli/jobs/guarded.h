@@ -20,8 +20,8 @@ struct guarded {
 };
 
 // Sets `waited` to the signals that guarded_run waits for, including LOCK_ENTRY_SIGNAL but no
-// ignored ones. Blocks them, and also SIGTTIN and SIGTTOU. Stores the previous mask, which the
-// command will get, in `before`.
+// ignored ones. Blocks them, and also SIGTTIN, SIGTTOU and SIGPIPE. Stores the previous mask, which
+// the command will get, in `before`.
 void guarded_block(sigset_t *waited, sigset_t *before);
 // Ends this program as the signal would, even as process 1.
 _Noreturn void guarded_die(int number);

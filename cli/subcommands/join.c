@@ -219,6 +219,7 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigdelset(&join->waited, SIGTSTP);
     sigset_t blocked;
     sigorset(&blocked, &join->waited, &join->before);
+    sigaddset(&blocked, SIGPIPE);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     // With a check the command starts immediately, because the check needs it.
     bool checked = join->health.command != NULL;
