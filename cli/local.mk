@@ -46,6 +46,7 @@ curlew_SOURCES = \
 	cli/jobs/kept_file.c cli/jobs/kept_file.h \
 	cli/jobs/lock_entry.c cli/jobs/lock_entry.h \
 	cli/jobs/overdue.c cli/jobs/overdue.h \
+	cli/jobs/remote.c cli/jobs/remote.h \
 	cli/jobs/variables.c cli/jobs/variables.h \
 	cli/subcommands/api.c \
 	cli/subcommands/backup.c \

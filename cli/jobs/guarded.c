@@ -53,9 +53,11 @@ struct run {
     int status;          // the command's wait status, once it has ended
     uint64_t ended_ns;   // when the command ended; 0: it is running
     uint64_t warned_ns;  // when SIGTERM was sent because of the lock; 0: never
+    uint64_t killed_ns;  // when SIGKILL was first sent; 0: never
     bool asked_to_end;   // a signal has asked this program to end
     bool rest_signalled; // the processes outside the group were sent SIGTERM
     bool lingers;        // processes that outlive the command were reported
+    bool survives;       // processes that outlive SIGKILL were reported
 };
 
 // nohup(1) ignores signals, and so do shells for their background jobs.
@@ -342,6 +344,23 @@ static void end_rest(struct run *run)
     descendants_signal(&run->descendants, SIGCONT);
 }
 
+// Sends SIGKILL, and reports once if that has no effect. This program then still waits.
+static void kill_command(struct run *run)
+{
+    uint64_t now = clock_monotonic_ns();
+
+    descendants_signal(&run->descendants, SIGKILL);
+    if (run->killed_ns == 0)
+        run->killed_ns = now;
+    if (run->survives || now - run->killed_ns < KILL_DELAY_NS)
+        return;
+    run->survives = true;
+    fputs(
+        "curlew: cannot end the command, which goes on without the lock; if it uses sudo, put "
+        "sudo before curlew\n",
+        stderr);
+}
+
 // Ends the command if the lock is lost or its last proof is too old. For an old proof, sends
 // SIGTERM after three quarters of the timeout, and SIGKILL before the entry can expire.
 static void guard(struct run *run)
@@ -355,7 +374,7 @@ static void guard(struct run *run)
         return;
     bool within_delay = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
     if (age >= HOLDER_LEASE(run->timeout_ns) || (!within_delay && (lost || run->ended_ns != 0)))
-        descendants_signal(&run->descendants, SIGKILL);
+        kill_command(run);
 }
 
 // Resumes the stopped command, because a lock holder must not be suspended.

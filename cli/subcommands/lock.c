@@ -11,6 +11,7 @@
 #include "cli/jobs/foreground.h"
 #include "cli/jobs/guarded.h"
 #include "cli/jobs/overdue.h"
+#include "cli/jobs/remote.h"
 #include "cli/subcommands/who.h"
 #include "cli/subcommands/subcommands.h"
 
@@ -45,6 +46,7 @@ struct lock {
     int ending;           // the signal that has asked this program to end; 0: none
     uint64_t asked_ns;    // when that signal arrived
     int64_t named_zxid;   // the cluster's zxid when `name` was set
+    bool has_started;     // the command has been started before
     char name[LOCK_MAX];
 };
 
@@ -221,6 +223,37 @@ static void explain_skip(struct lock *lock)
     who_report_holder(lock->call, lock->spec.path);
 }
 
+// Warns of a job that cannot be ended. With -o, the job is meant to outlive the command. With
+// --keep, the lock often only chooses the machine that triggers a job, and cron would mail the
+// warning.
+static void warn_if_remote(const struct lock *lock, const struct remote *remote)
+{
+    if (remote->name[0] == '\0' || lock->has_started || lock->guarded.free ||
+        (remote->triggers && lock->spec.keep_ms != 0))
+        return;
+    notify(
+        "the job that `%s` starts can outlive the lock; run curlew beside the job, with the "
+        "same options: `%s%scurlew %s %s -- JOB`",
+        remote->name, remote->is_unit ? "ExecStart" : remote->name, remote->is_unit ? "=" : " ... ",
+        lock->call->subcommand->name, lock->spec.path);
+}
+
+static int run_command(struct lock *lock, struct lock_entry *entry)
+{
+    const struct remote remote = remote_find(lock->guarded.command);
+
+    warn_if_remote(lock, &remote);
+    lock->has_started = true;
+    int status =
+        guarded_run(&lock->guarded, entry, lock->spec.timeout_ms, &lock->waited, &lock->before);
+    bool lost = status == GUARDED_LOST || status == GUARDED_DISMISSED;
+    if (lost && remote.name[0] != '\0')
+        notify("the job that `%s` started may still run, without the lock", remote.name);
+    lock->spec.former = entry->state == HOLDER_HELD ? entry->token : 0;
+    release(lock, entry, !lost);
+    return status;
+}
+
 static int run_once(struct lock *lock)
 {
     struct lock_entry *entry = lock_entry_take(lock->call, &lock->spec);
@@ -232,13 +265,8 @@ static int run_once(struct lock *lock)
         release(lock, entry, true);
         guarded_die(lock->ending);
     }
-    if (state == HOLDER_HELD) {
-        int status =
-            guarded_run(&lock->guarded, entry, lock->spec.timeout_ms, &lock->waited, &lock->before);
-        lock->spec.former = entry->state == HOLDER_HELD ? entry->token : 0;
-        release(lock, entry, status != GUARDED_LOST && status != GUARDED_DISMISSED);
-        return status;
-    }
+    if (state == HOLDER_HELD)
+        return run_command(lock, entry);
     // If the removal of a waiting entry gets no answer, a grant may have got lost too.
     if (leave_in_time(lock, entry, state == HOLDER_TAKEN) != HOLDER_UNANSWERED &&
         state == HOLDER_TAKEN)
