@@ -19,12 +19,19 @@ static const struct program {
     enum kind kind;
     const char *valued; // the short options that take a value
 } programs[] = {
-    {"env", WRAPPER, "Cu"},          {"nice", WRAPPER, "n"},
-    {"sudo", WRAPPER, "CDRTUgprtu"}, {"timeout", WRAPPER, "ks"},
-    {"docker", CONTAINER, "Hcflp"},  {"docker-compose", CONTAINER, "Hcfp"},
-    {"kubectl", CONTAINER, "nsv"},   {"nerdctl", CONTAINER, "Hafnp"},
-    {"podman", CONTAINER, "cfp"},    {"ssh", SSH, "BDEFIJLOPQRSWbceilmopw"},
-    {"systemctl", SYSTEMCTL, "HM"},  {"systemd-run", SYSTEMD_RUN, "EHMpu"},
+    {"env", WRAPPER, "Cu"},
+    {"nohup", WRAPPER, ""},
+    {"nice", WRAPPER, "n"},
+    {"sudo", WRAPPER, "CDRTUgprtu"},
+    {"timeout", WRAPPER, "ks"},
+    {"docker", CONTAINER, "Hcflp"},
+    {"docker-compose", CONTAINER, "Hcfp"},
+    {"kubectl", CONTAINER, "nsv"},
+    {"nerdctl", CONTAINER, "Hafnp"},
+    {"podman", CONTAINER, "cfp"},
+    {"ssh", SSH, "BDEFIJLOPQRSWbceilmopw"},
+    {"systemctl", SYSTEMCTL, "HM"},
+    {"systemd-run", SYSTEMD_RUN, "EHMpu"},
 };
 
 // Returns whether `word` is one of the words in `list`, which are separated by spaces.
@@ -82,20 +89,35 @@ static bool has_own_lock(char *const *at)
     return false;
 }
 
-static bool has_word(char *const *at, const char *word)
+static char *const *find_word(char *const *at, const char *word)
 {
     while (*at != NULL && strcmp(*at, word) != 0)
         at++;
-    return *at != NULL;
+    return *at != NULL ? at : NULL;
+}
+
+// Returns the command that remains after wrappers, `curlew run` and `curlew join`.
+static char *const *unwrap(char *const *at)
+{
+    while (*at != NULL) {
+        const struct program *program = program_of(*at);
+        if (program != NULL && program->kind == WRAPPER)
+            at = next_operand(program, at);
+        else if (strcmp(basename(*at), "curlew") == 0 && is_among(at[1], "run join") &&
+                 find_word(at, "--") != NULL)
+            at = find_word(at, "--") + 1;
+        else
+            break;
+    }
+    return at;
 }
 
 struct remote remote_find(char *const *command)
 {
-    const struct program *program;
     struct remote remote = {0};
 
-    while ((program = program_of(*command)) != NULL && program->kind == WRAPPER)
-        command = next_operand(program, command);
+    command = unwrap(command);
+    const struct program *program = program_of(*command);
     if (program == NULL || has_own_lock(command))
         return remote;
     char *const *first = next_operand(program, command);
@@ -107,7 +129,8 @@ struct remote remote_find(char *const *command)
              (kind == SYSTEMCTL && is_among(*first, "start")))
         snprintf(remote.name, sizeof remote.name, "%s %s", program->name, *first);
     else if ((kind == SSH && *second != NULL) ||
-             (kind == SYSTEMD_RUN && !has_word(command, "--scope"))) // a scope's job is a child
+             (kind == SYSTEMD_RUN &&
+              find_word(command, "--scope") == NULL)) // a scope's job is a child
         snprintf(remote.name, sizeof remote.name, "%s", program->name);
     remote.is_unit = kind == SYSTEMCTL;
     remote.triggers = kind != CONTAINER;

@@ -31,11 +31,12 @@ REMOTE = {
     'ssh -p22 -qi key host ./job': 'ssh',
     'systemd-run --wait ./job': 'systemd-run',
     'sudo -n -u deploy env -u B A=1 nice -n 5 timeout -k 1 5m docker exec app ./job': 'docker exec',
+    'nohup curlew run /app -- curlew join /web x -- docker run image': 'docker run',
 }
 OWN = [
     'docker', 'docker -H', 'docker pull run', 'docker compose up -d', 'docker compose -p exec ps', 'kubectl apply -f run',
     'ssh host', 'ssh -NL 80:web:80 host', 'ssh host -p 22', 'systemctl restart ssh', 'systemd-run --user --scope ./job',
-    'sudo', 'sudo -n rsync -e ssh a b', 'rsync docker exec app',
+    'sudo', 'sudo -n rsync -e ssh a b', 'rsync docker exec app', 'curlew run /app docker', 'curlew',
     'docker compose exec -T app curlew lock /x -- ./job', 'kubectl exec app -- /bin/curlew @prod elect /x ./job',
     'ssh host "cd /srv && curlew lock /x -- ./job"',
 ]
