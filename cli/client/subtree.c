@@ -2,7 +2,21 @@
 // See the header.
 #include "cli/client/subtree.h"
 
+#include <string.h>
+
 #include "cli/client/target.h"
+
+bool subtree_check_path(const char *path)
+{
+    if (path[0] == '\0')
+        return complain(false, "a PATH is empty: is a variable not set?");
+    if (path[1] != '\0' && path[strlen(path) - 1] == '/')
+        return complain(false,
+                        "%s ends with a slash: is a variable not set? If you mean that subtree, "
+                        "leave out the slash",
+                        brief(path).text);
+    return true;
+}
 
 void subtree_target(struct buffer *target, const char *path)
 {

@@ -4,6 +4,9 @@
 
 #include "cli/client/call.h"
 
+// Reports a path that an unset variable may have shortened, and returns false for it. `/apps/$NAME`
+// must not give a program the settings of all others.
+bool subtree_check_path(const char *path);
 // Sets `target` to that of the read. More parameters may follow.
 void subtree_target(struct buffer *target, const char *path);
 // Returns whether the reply refuses the read because the node does not know it.

@@ -243,6 +243,11 @@ static const struct buffer *make_text(const struct agent *agent, struct buffer *
     int status = process_shell(filter, NULL, &agent->value, filtered);
     if (status != 0)
         notify("the filter `%s` exited with status %d", filter, status);
+    else if (filtered->length == 0 && agent->value.length > 0 && agent->options.into != NULL &&
+             !memo_is(&agent->done, filtered))
+        notify(
+            "the filter printed nothing; to keep %s in that case, end the filter with `| grep .`",
+            agent->options.into);
     return status == 0 ? filtered : NULL;
 }
 
@@ -540,7 +545,7 @@ enum status agent_run(struct call *call, const struct agent_options *options)
         if (empty_parent)
             notify(
                 "%s has children, but its own value is empty; use --group for the members of a "
-                "group, or --object for a subtree",
+                "group, and --object or `curlew export` for a subtree",
                 options->path);
         refused = empty_parent && options->recursive;
         if (refused)

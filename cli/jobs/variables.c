@@ -17,6 +17,7 @@ struct gathering {
     struct json_object *origins; // the znode of each name in this subtree
     const char *prefix;
     size_t top_length; // of the top's path, with the slash after it
+    bool has_text;     // a value is not empty, unlike that of a former parent
     bool failed;
 };
 
@@ -89,6 +90,7 @@ static void add_value(struct gathering *gathering, const char *path, struct json
             "%s ends with a line end, and so does the variable %s; if its file has one by mistake, "
             "save it without",
             brief(path).text, brief(name).text);
+    gathering->has_text |= json_object_get_string_len(value) > 0;
     gathering->failed |= mistake != NULL || rival[0] != '\0';
     json_add_text(gathering->origins, name, path);
     if (json_object_object_add(gathering->variables, name, json_object_get(value)) != 0)
@@ -122,13 +124,12 @@ bool variables_add(struct json_object *variables, const char *prefix, const char
 
     if (json_object_is_type(subtree, json_type_object))
         gather(&gathering, top, subtree);
-    bool has_values = json_object_object_length(gathering.origins) > 0;
-    if (!has_values)
+    if (!gathering.has_text)
         notify(
             "%s has no values below it; store each setting in a znode of its own, such as %s/port",
             brief(path).text, brief(top).text);
     json_object_put(gathering.origins);
-    return has_values && !gathering.failed;
+    return gathering.has_text && !gathering.failed;
 }
 
 char **variables_environment(struct json_object *variables)
@@ -142,8 +143,11 @@ char **variables_environment(struct json_object *variables)
     memcpy((void *)environment, (void *)environ, count * sizeof *environment);
     json_object_object_foreach(variables, name, value)
     {
-        if (getenv(name) == NULL)
+        const char *set = getenv(name);
+        if (set == NULL)
             environment[count++] = memory_format("%s=%s", name, json_object_get_string(value));
+        else if (set[0] == '\0' && json_object_get_string_len(value) > 0)
+            notify("%s is already set, and stays empty; unset it to get the znode's value", name);
     }
     return environment;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew run: reads subtrees, and replaces itself with a command that has them as its environment.
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/memory.h"
@@ -98,7 +97,6 @@ static bool read_variables(struct run *run, struct json_object *variables)
 
 // ---- The subcommand -----------------------------------------------------------------------------
 
-// An unset variable must not turn `/apps/$NAME` into the settings of all applications.
 static bool arguments_are_valid(const struct run *run)
 {
     const struct call *call = run->call;
@@ -107,14 +105,8 @@ static bool arguments_are_valid(const struct run *run)
         return complain(false, "%s is missing; usage: curlew run [OPTION]... %s",
                         run->count == 0 ? "PATH" : "`-- CMD`", call->subcommand->operands);
     for (int i = 0; i < run->count; i++) {
-        const char *path = call->operands.at[i];
-        if (path[0] == '\0')
-            return complain(false, "a PATH is empty: is a variable not set?");
-        if (path[1] != '\0' && path[strlen(path) - 1] == '/')
-            return complain(false,
-                            "%s ends with a slash: is a variable not set? If you mean that "
-                            "subtree, leave out the slash",
-                            brief(path).text);
+        if (!subtree_check_path(call->operands.at[i]))
+            return false;
     }
     return true;
 }

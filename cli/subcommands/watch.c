@@ -7,6 +7,7 @@
 #include "cli/jobs/agent.h"
 #include "cli/client/pages.h"
 #include "cli/client/stream.h"
+#include "cli/client/subtree.h"
 #include "cli/client/target.h"
 #include "cli/subcommands/changes.h"
 #include "cli/subcommands/subcommands.h"
@@ -126,7 +127,7 @@ enum status subcommand_watch(struct call *call)
     const char *mistake = find_mistake(&options, is_agent);
     if (mistake != NULL)
         return complain(STATUS_USAGE, "%s", mistake);
-    if (!call_prepare(call))
+    if ((options.object && !subtree_check_path(options.path)) || !call_prepare(call))
         return STATUS_USAGE;
     // Only at a terminal, because a script may read standard error together with the changes.
     if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
@@ -139,7 +140,7 @@ enum status subcommand_watch(struct call *call)
     if (options.recursive)
         notify(
             "-r has no effect with a command, --into or --filter; "
-            "--object follows a subtree");
+            "--object follows a subtree, and `curlew export` writes one to files");
     if (options.into != NULL && !output_may_replace(options.into))
         return STATUS_OUTPUT;
     if (call->common.dry_run) {

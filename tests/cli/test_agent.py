@@ -192,7 +192,7 @@ def test_recursive_with_a_file_prints_a_warning(curlew, top, service):
     curlew('put', top, 'text')
     service.agent('-r', top)
     service.await_running('text')
-    assert '-r has no effect' in service.errors() and '`curlew export`' in service.errors()
+    assert '-r has no effect' in service.errors() and '--object' in service.errors()
 
 
 # ---- Mistakes and missing values
@@ -204,7 +204,7 @@ def test_an_empty_parent_causes_one_warning(curlew, top, service):
     for value in ('text', ''):
         curlew('put', top, value)
         service.await_running(value)
-    assert service.errors().count('--group') == service.errors().count('`curlew export`') == 1
+    assert service.errors().count('--group') == service.errors().count('--object') == 1
 
 
 def test_an_empty_leaf_causes_no_warning(curlew, top, service):

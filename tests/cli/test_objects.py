@@ -108,6 +108,18 @@ def test_options_that_do_not_fit_are_refused(curlew, words):
     assert ended.returncode == 64 and '--object' in ended.stderr
 
 
+@pytest.mark.parametrize('words', ['get', 'watch --into f'])
+def test_a_path_that_an_unset_variable_has_shortened_is_refused(curlew, words):
+    ended = curlew.run(*words.split(), '--object', '/apps/')
+    assert ended.returncode == 64 and 'is a variable not set' in ended.stderr
+
+
+def test_a_filter_that_prints_nothing_is_reported(service, curlew, top):
+    curlew('put', f'{top}/a', '1')
+    service.watch('--object', top, '--into', service.file, '--filter', 'no-such-program | cat')
+    service.await_error('the filter printed nothing')
+
+
 def test_a_command_without_dashes_keeps_its_option_object(service, curlew, top):
     curlew('put', top, 'x')
     service.watch(top, 'sh', '/dev/stdin', '--object')

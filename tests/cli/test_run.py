@@ -46,6 +46,8 @@ def test_a_later_path_wins_and_a_set_variable_stays(curlew, api, top):
     plant(api, top, {'common/a': '1', 'common/b': '1', 'common/c': '1', 'app/b': '2', 'app/c': '2', 'app/d': '2'})
     curlew.environ.update(C='mine', D='')
     assert added(curlew, f'{top}/common', f'{top}/app') == {'A': '1', 'B': '2'}
+    warning, = curlew.run('run', f'{top}/app', '--', 'true').stderr.splitlines()
+    assert 'D is already set, and stays empty' in warning
     ended = curlew.run('run', '--dry-run', f'{top}/common', f'{top}/app', '--', 'echo', 'started')
     assert (ended.returncode, ended.stdout) == (0, b'A\nB\nC\nD\n') and 'C is already set' in ended.stderr
     assert curlew('run', '--dry-run', f'{top}/common') == 'A\nB\nC\n'
@@ -85,9 +87,9 @@ def test_the_rules_for_names_include_the_prefix(curlew, api, top):
     assert curlew.run('run', top, '--prefix', 'L', '--', 'true').returncode == FAILED
 
 
-@pytest.mark.parametrize('path', ['missing', 'leaf', 'empty'])
+@pytest.mark.parametrize('path', ['missing', 'leaf', 'empty', 'emptied'])
 def test_every_path_needs_values(curlew, api, top, path):
-    plant(api, top, {'good/a': '1', 'leaf': 'x', 'empty': ''})
+    plant(api, top, {'good/a': '1', 'leaf': 'x', 'empty': '', 'emptied/db': ''})
     ended = curlew.run('run', f'{top}/good', f'{top}/{path}', '--', 'echo', 'started')
     assert (ended.returncode, ended.stdout) == (FAILED, b'') and f'{top}/{path} ' in ended.stderr
 
