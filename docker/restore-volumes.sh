@@ -87,6 +87,8 @@ mkdir -p $scratch
 TMPDIR=$scratch curlewd restore "$@" --data-dir $scratch/data | sed "s,$scratch/data,/data," || refuse 'the restore was refused'
 lock_all || refuse 'stop all nodes first'
 rm -rf $scratch/data/live $scratch/data/lock
+# A backup lacks this file, without which the restored node would start even if the settings for TLS are lost.
+for directory in /data "${others[@]}"; do [ ! -e "$directory/needs-tls" ] || cp "$directory/needs-tls" $scratch/data; done
 mv $scratch/data $restored
 rm -rf $scratch
 replace_data
