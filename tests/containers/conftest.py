@@ -9,7 +9,8 @@ from harness.loopback import loopback_address
 from harness.needs import need
 from harness.wait import wait_until
 from .lib import engine
-from .lib.project import Project
+from .lib.compose_site import Site
+from .lib.project import Project, current_compose
 
 built = []
 
@@ -63,6 +64,18 @@ def cluster(running):
     running.wait_ready()
     yield running
     running.check_logs()
+
+
+@pytest.fixture
+def site(image, tmp_path, request):
+    """A reader of docs/compose.md who has started the cluster. The parameter `current` chooses a current Compose."""
+    made = Site(image, tmp_path, current_compose() if getattr(request, 'param', '') == 'current' else engine.compose_command())
+    try:
+        made.run(*made.blocks('Start a cluster')[0])
+        made.type('cd docker')
+        yield made
+    finally:
+        made.close()
 
 
 class Single:

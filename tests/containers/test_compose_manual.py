@@ -1,83 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Types docs/compose.md, with Debian 12's docker-compose and with a current Compose."""
-import json
-import re
-import shutil
-
 import pytest
 
 from harness.cluster_keys import described
 from harness.wait import wait_until
-from .lib import engine
-from .lib.project import DEADLINE_S, NODES, Project, current_compose
-from .lib.typist import Typist, damage
+from .lib.project import DEADLINE_S, NODES
+from .lib.typist import damage
 
-# A short Dockerfile stands in for the real one, whose base image needs a registry.
-DOCKERFILE = 'FROM %s\nLABEL built=again\n'
-DOCKER = '#!/bin/sh\n[ "$1" = compose ] || exec %s "$@"\nshift\nexec %s "$@"\n'
 BOTH = pytest.mark.parametrize('site', ['installed', 'current'], indirect=True)
-
-
-class Site(Typist):
-    def __init__(self, image, directory, compose):
-        self.project = Project(image)
-        self.old = compose == ['docker-compose']
-        (directory / 'bin').mkdir()
-        (directory / 'bin/docker').write_text(DOCKER % (shutil.which('docker'), ' '.join([shutil.which(compose[0]), *compose[1:]])))
-        (directory / 'bin/docker').chmod(0o755)
-        super().__init__('docs/compose.md', 'sh', directory, self.on_project, DOCKER_BUILDKIT='0', CURLEW_IMAGE=self.project.name,
-                         CURLEW_ADDRESS=self.project.address)
-        (self.checkout / 'docker/Dockerfile').write_text(DOCKERFILE % image)
-        (self.checkout / 'docker/.env').write_text(f'COMPOSE_PROJECT_NAME={self.project.name}\n')
-
-    def on_project(self, commands):
-        """Replaces the names of the image and the volumes, and the address."""
-        commands = re.sub(r'(?<=tag )curlew|curlew(?=:before|_\$n|-key| new-cluster| -m 400)', self.project.name, commands)
-        commands = commands.replace('127.0.0.1', self.project.address)
-        return commands.replace(' --wait', '') if self.old else commands
-
-    def curlew(self, arguments, node=1):
-        return self.output(f'docker compose exec -T n{node} curlew {arguments}')
-
-    def serves(self, colour):
-        """Waits until the three nodes vote in one cluster, and checks their value."""
-        self.project.wait_ready()
-        wait_until(lambda: [line.split('\t')[4] for line in self.curlew('members').splitlines()] == ['voting'] * 3, DEADLINE_S, 'all vote')
-        assert [self.curlew('get /colour', node) for node in NODES] == [colour] * 3
-        assert len({json.loads(self.curlew('api /v1/cluster', node))['cluster_id'] for node in NODES}) == 1
-        self.project.check_logs()
-
-    def on_volumes(self, script):
-        return self.output(f"docker compose run --rm -T --entrypoint sh restore -c '{script}'")
-
-    def files(self):
-        return self.on_volumes('find . ! -path "*/live/*" -type f -exec md5sum {} + | sort; find . -maxdepth 2 | sort')
-
-    def lose(self, *nodes):
-        for node in nodes:
-            self.type(f'docker compose rm -fs n{node} && docker volume rm {self.project.volume(node)}')
-
-    def close(self):
-        super().close()
-        self.project.close()
-        engine.docker('volume', 'rm', f'{self.project.name}-key', *map(self.project.volume, range(1, 6)), check=False)
-        engine.docker('image', 'rm', self.project.name, f'{self.project.name}:before', check=False)
-
-
-@pytest.fixture
-def site(image, tmp_path, request):
-    made = Site(image, tmp_path, current_compose() if getattr(request, 'param', '') == 'current' else engine.compose_command())
-    try:
-        made.type(*made.blocks('Start a cluster')[0])
-        yield made
-    finally:
-        made.close()
 
 
 def test_the_cluster_is_upgraded_and_restored_after_down_v(site):
     site.type(*site.blocks('Start a cluster')[1])
     site.project.wait_ready()
-    site.follow('Upgrade the containers', 'Make a backup')
+    site.upgrade()
+    site.follow('Make a backup')
     assert (site.home / 'monday').stat().st_mode & 0o077 == 0
     site.type('docker compose down -v')
     site.follow('Restore a backup')
@@ -96,7 +33,7 @@ def test_nothing_is_restarted_while_a_node_is_down(site):
     site.type('docker compose stop n3')
     wait_until(lambda: 'is not well' in site.curlew('status || true'), DEADLINE_S, 'the loss is noticed')
     before = site.project.container(1)
-    assert 'is not well' in site.output(site.blocks('Upgrade the containers')[0][0])
+    assert 'is not well' in site.refused(site.blocks('Upgrade the containers')[-1][0])
     assert site.project.container(1) == before
 
 
@@ -175,7 +112,8 @@ def test_one_key_gives_tls_and_the_other_lines_keep_working(site):
     site.project.wait_ready()
     for node in NODES:
         described(site.home / 'curlew-prod/prod-browser.pem', site.project.address, 2180 + node)
-    site.follow('Upgrade the containers', 'Five containers', 'Make a backup')
+    site.upgrade()
+    site.follow('Five containers', 'Make a backup')
     site.type('docker compose down -v')
     site.follow('Restore a backup')
     site.serves('blue')
@@ -183,6 +121,11 @@ def test_one_key_gives_tls_and_the_other_lines_keep_working(site):
 
     site.type('docker compose stop')
     assert '/key/cluster.key' in site.refused('docker compose -f compose.yaml run --rm -T n1')
+    site.type('docker compose run --rm -T restore - <~/monday')
+    assert 'has run with a cluster key' in site.refused('docker compose -f compose.yaml run --rm -T -e CURLEW_CLUSTER_KEY= n1')
+    site.follow('Turn TLS off')
+    site.serves('blue')
+    assert site.project.client(1).data('/colour') == b'blue'
 
 
 @pytest.mark.long

@@ -105,7 +105,7 @@ def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
     commands = commands.replace(' curlew\n', f' {project.image}\n').replace('docker compose', ' '.join([*engine.compose_command(), '-p', project.name]))
     shell = Shell(tmp_path, environment(CURLEW_IMAGE=project.image, CURLEW_ADDRESS=project.address))
     try:
-        execute(shell, [(commands, None)])
+        execute(shell, [(commands.replace('curlew_n1', project.volume(1)), None)])
         project.wait_healthy()
         assert project.client(1).put('/colour', 'blue').status == 201 and project.client(3).data('/colour') == b'blue'
         assert engine.inspect(project.container(1))['Image'] == engine.inspect(versioned)['Id']

@@ -16,7 +16,8 @@ class Typist:
         self.home.mkdir()
         shutil.copytree(engine.SOURCE / 'docker', self.checkout / 'docker')
         environ = environment(HOME=str(self.home), XDG_CONFIG_HOME=str(self.home / '.config'), **variables)
-        self.shell = Shell(self.checkout, {**environ, 'PATH': f'{directory}/bin:{environ["PATH"]}'}, deadline_s=patience(180))
+        self.environ = {**environ, 'PATH': f'{directory}/bin:{environ["PATH"]}'}
+        self.shell = Shell(self.checkout, self.environ, deadline_s=patience(180))
         self.shell.run("trap 'failed=\"$failed$BASH_COMMAND; \"' ERR")
 
     def blocks(self, title):
