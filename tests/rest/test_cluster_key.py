@@ -156,7 +156,7 @@ def test_renewal_fails_no_request_and_a_node_returns_after_a_year(tmp_path, make
             advance()
         cluster.start(3)
     assert cluster[3].ask('GET', f'/v1/znodes/{hosts[0]}').status == 200
-    assert 'certificate' not in json.dumps(cluster[1].status().get('warnings'))
+    wait_until(lambda: 'certificate' not in json.dumps(cluster[1].status().get('warnings')), what='node 1 has a new report of node 3')
     cluster.check_logs()
 
 
