@@ -62,8 +62,10 @@ struct maintenance {
     atomic_uint_fast64_t left_by_exports; // as of the last check
     uint64_t unreleased_bytes;            // free pages that the last release_free_pages has left
     struct growth growth;                 // of the database while a checkpoint is written
-    bool is_reading;                      // that checkpoint's view is open
-    uint64_t spares_ns;                   // until then, it makes no spare segments
+    atomic_bool is_reading;               // that checkpoint's view is open
+    atomic_uint_fast64_t least_bytes;     // of `growth`, for the writer
+    uint64_t awaited_bytes;  // the database's size at the writer's last check; only for the writer
+    uint64_t spares_ns;      // until then, it makes no spare segments
     bool cancelled;          // the last one was cancelled because the database grew too much
     struct download *served; // the file open for downloads; NULL: none
     uint64_t served_until_ns;
@@ -272,6 +274,7 @@ static void begin_growth(struct maintenance *maintenance)
     };
 
     maintenance->growth = growth_begin(&start);
+    atomic_store(&maintenance->least_bytes, maintenance->growth.least_bytes);
     maintenance->meter.known.view_yields = !start.is_last_resort;
     maintenance->spares_ns = clock_monotonic_ns() + SPARES_PAUSE_MS * 1000000ull;
     maintenance->cancelled = false;
@@ -285,6 +288,24 @@ static bool check_growth(struct maintenance *maintenance)
 
     maintenance->cancelled = !growth_is_bearable(&maintenance->growth, &room);
     return !maintenance->cancelled;
+}
+
+// Counting free pages is slow, so it needs a step of growth.
+void maintenance_await_pages(struct maintenance *maintenance)
+{
+    while (maintenance->is_reading) {
+        struct state_room room;
+        if (live_room(maintenance->ports.live, 0, &room) != ERROR_OK ||
+            room.allocated_bytes / ROOM_RELIEF_BYTES ==
+                maintenance->awaited_bytes / ROOM_RELIEF_BYTES)
+            return;
+        const struct growth growth = {.least_bytes = atomic_load(&maintenance->least_bytes)};
+        room = room_measure_database(&maintenance->meter, growth.least_bytes);
+        if (growth_is_blocked_by_view(&growth, &room))
+            nanosleep(&(struct timespec){.tv_nsec = CHECK_NEAR_MS * 1000000L}, NULL);
+        else
+            maintenance->awaited_bytes = room.allocated_bytes;
+    }
 }
 
 // A checkpoint can take minutes while writes continue, so the space checks must continue too.
@@ -345,8 +366,9 @@ static enum error copy_state(struct maintenance *maintenance, struct checkpoint_
     if (view_position(live.view)->applied > 0)
         error = checkpoint_draft(maintenance->ports.disk, &maintenance->ports.identity, live.view,
                                  pace_checkpoint, maintenance, draft);
-    maintenance->is_reading = maintenance->meter.known.view_yields = false;
     live_release(maintenance->ports.live, &live);
+    maintenance->is_reading = false;
+    maintenance->meter.known.view_yields = false;
     return error;
 }
 

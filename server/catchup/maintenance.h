@@ -59,6 +59,10 @@ void maintenance_end_install(struct maintenance *maintenance, bool accepted);
 // Reports that a received checkpoint has replaced the state, so older checkpoints and the journal
 // before it can be removed. Thread: any.
 void maintenance_installed(struct maintenance *maintenance, const struct checkpoint_info *info);
+// Waits while a checkpoint's view holds the pages that writes need, until the thread has cancelled
+// it. That thread may be busy with the disk, and a transaction that has taken the last page waits
+// for ever. Call it before each transaction. Thread: the database's writer.
+void maintenance_await_pages(struct maintenance *maintenance);
 // Sets whether another member is catching up from this node. While it is, the number of changes
 // (`checkpoint_changes`) makes no checkpoint due. Thread: any.
 void maintenance_note_lagging(struct maintenance *maintenance, bool has_lagging);

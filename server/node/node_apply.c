@@ -216,6 +216,7 @@ static struct job *job_of(struct fifo_link *link)
 // zxid in the node's status.
 static void execute_run(struct node *node, struct fifo *jobs)
 {
+    maintenance_await_pages(node->maintenance);
     struct state *state = live_state(node->live);
     uint64_t began_ns = clock_monotonic_ns();
     uint64_t until_ns = began_ns + RUN_NS;

@@ -24,8 +24,7 @@ struct growth growth_begin(const struct growth_start *start)
     return growth;
 }
 
-// Returns whether the database is short of space, but would have enough if the view were closed.
-static bool is_blocked_by_view(const struct growth *growth, const struct state_room *room)
+bool growth_is_blocked_by_view(const struct growth *growth, const struct state_room *room)
 {
     return room->free_bytes < growth->least_bytes &&
            room->free_bytes + room->held_bytes >= growth->least_bytes + growth->least_bytes / 16;
@@ -37,5 +36,5 @@ bool growth_is_bearable(const struct growth *growth, const struct state_room *ro
     uint64_t grown =
         room->used_bytes > growth->used_bytes ? room->used_bytes - growth->used_bytes : 0;
 
-    return grown <= growth->disk_bytes && !is_blocked_by_view(growth, room);
+    return grown <= growth->disk_bytes && !growth_is_blocked_by_view(growth, room);
 }

@@ -30,5 +30,7 @@ struct growth {
 // Returns whether the node is full, or may be before its journal has grown by `journal_bytes`.
 bool growth_is_tight(const struct room *room, uint64_t journal_bytes);
 struct growth growth_begin(const struct growth_start *start);
+// Returns whether the database is short of space, but would have enough if the view were closed.
+bool growth_is_blocked_by_view(const struct growth *growth, const struct state_room *room);
 // Returns whether the view can stay open.
 bool growth_is_bearable(const struct growth *growth, const struct state_room *room);

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A full disk: the node refuses writes before anything breaks, still serves reads and deletes, and notices free
 space without a restart."""
+import contextlib
 import http.client
 import itertools
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -13,13 +15,15 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from kazoo.client import KazooClient
 
-from harness.client import Client, expect
+from harness.client import Client, Wire, expect
 from harness.faults.cramped import IN_FILE, MIB, fill, free_bytes, tmpfs
 from harness.needs import find, need
 from harness.node import binary, environment
 from harness.sessions import Session
 from harness.processes import database_of
 from harness.wait import wait_until
+
+WRITES = 'pwrite64,pwritev'
 
 
 @pytest.fixture
@@ -186,8 +190,28 @@ def test_a_node_that_fills_the_disk_by_itself_stays_alive(node, disk):
     node.stop()
 
 
-def test_a_live_directory_that_fills_up_refuses_writes(make, disk, tmp_path):
-    """The database is on its own small disk. Without a check of that disk, every restart would fail again."""
+@contextlib.contextmanager
+def hanging_checkpoint(node):
+    """A backup begins a checkpoint, and the next write of that thread takes two seconds."""
+    need('strace')
+    threads = pathlib.Path(f'/proc/{node.process.pid}/task')
+    thread, = (each for each in threads.iterdir() if (each / 'comm').read_text() == 'maintenance\n')
+    delay = f'inject={WRITES}:delay_exit=2000000:when=1'
+    with subprocess.Popen([find('strace'), '-qq', '-p', thread.name, '-e', f'trace={WRITES}', '-e', delay], stderr=subprocess.PIPE) as strace:
+        try:
+            wait_until(lambda: f'TracerPid:\t{strace.pid}\n' in (thread / 'status').read_text(), what='strace')
+            expect(Client(node.port).delete('/n0'), 204)  # so the backup needs a new checkpoint
+            with Wire(node.port, b'GET /v1/snapshot HTTP/1.1\r\nHost: localhost\r\n\r\n'):
+                assert b'DELAYED' in strace.stderr.readline()
+                yield
+        finally:
+            strace.kill()
+
+
+@pytest.mark.parametrize('checkpoint_hangs', [False, True])
+def test_a_live_directory_that_fills_up_refuses_writes(make, disk, tmp_path, checkpoint_hangs):
+    """The database is on its own small disk. Without a check of that disk, every restart would fail again. While the view of
+    a checkpoint is open, deletes make the database grow. They must not take its last page."""
     node = make('--live-dir', disk / 'live', '--disk-reserve-bytes', 16 * MIB,
                 directory=tmp_path / 'data')
     node.expected_errors = True
@@ -203,8 +227,9 @@ def test_a_live_directory_that_fills_up_refuses_writes(make, disk, tmp_path):
     node.kill()
     api = Client(node.start().port)
     assert api.data('/n0') == value and api.data(f'/n{stored - 1}') == value
-    for number in range(stored):
-        expect(api.delete(f'/n{number}'), 204)
+    with hanging_checkpoint(node) if checkpoint_hangs else contextlib.nullcontext():
+        for number in range(1, stored):
+            expect(api.delete(f'/n{number}'), 204)
     wait_until(lambda: is_writable(api), what='room')
     node.stop()
 
