@@ -154,15 +154,22 @@ static void report_settings(const struct settings *settings, const struct reply 
     }
 }
 
+// Returns the end of the message about a failure that is retried.
+static const char *retry_notice(const struct reply *reply)
+{
+    if (!problem_is_denial(reply))
+        return "; trying again until the cluster answers";
+    if (problem_error(reply) == ERROR_TLS_REQUIRED)
+        return "; trying again until the cluster answers differently";
+    return "; this is a refusal, not an outage: check the token and its grants; trying again "
+           "until the cluster answers differently";
+}
+
 void problem_report_retry(const struct settings *settings, const struct reply *reply)
 {
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
 
-    report_cause(settings, reply, problem,
-                 problem_is_denial(reply)
-                     ? "; this is a refusal, not an outage: check the token and its grants; trying "
-                       "again until the cluster answers differently"
-                     : "; trying again until the cluster answers");
+    report_cause(settings, reply, problem, retry_notice(reply));
     report_settings(settings, reply, problem);
     json_object_put(problem);
 }

@@ -7,9 +7,12 @@ import subprocess
 
 import pytest
 
+from harness.certificates import make_authority, make_certificate
+from harness.loopback import own_address
 from harness.needs import need_prefix
 from harness.pace import patience
 from harness.wait import wait_until
+from .closed_site import Site
 from .terminal import at_terminal
 from .trouble import closed_fixture, site_fixture  # noqa: F401
 
@@ -134,12 +137,30 @@ def test_watch_survives_a_403(site, watch, top):
     agent.follows()
     site.root('user', 'web', '/other=read')
     site.relay.cut()
-    agent.says(AGAIN)
+    agent.says(f'check the token and its grants; {AGAIN}')
     site.root('user', 'web', '/=read')
     agent.says(OVER)
     agent.says('changes are missing here: your grants have changed')
     site.root('put', f'{top}/after', '')
     agent.shows('after')
+
+
+def test_a_refusal_for_lack_of_tls_does_not_blame_the_token(start, tmp_path, top):
+    make_authority(tmp_path / 'tls')
+    make_certificate(tmp_path / 'tls', '127.0.0.1')
+    node = start('--tls-certificate', tmp_path / 'tls/node.pem', '--tls-key', tmp_path / 'tls/node.key', listen='0.0.0.0:0')
+    site = Site(node, tmp_path)
+    agent = Watch(site, top)
+    try:
+        agent.follows()
+        site.relay.host = own_address()  # only loopback needs no TLS
+        site.relay.cut()
+        agent.says(AGAIN)
+    finally:
+        agent.process.kill()
+        agent.process.wait()
+        site.relay.close()
+    assert 'https://' in agent.err.read_text() and 'grants' not in agent.err.read_text()
 
 
 @pytest.mark.parametrize('status', [404, 429, 503])
