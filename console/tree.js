@@ -78,6 +78,7 @@ const reloadSoon = (path) => folders.has(path) && reloadIn(Math.max(50, 10 * fol
 const miscounted = new Set(); // paths, in the order in which they are read
 const statOf = (path) => folders.get(parentOf(path))?.stats.get(path.replace(/.*\//, ''));
 let recounting = false;
+let lastSkip; // when the feed last skipped changes
 
 async function recount() {
 	if (recounting) return;
@@ -98,6 +99,11 @@ function noteChildren(events) {
 		const parent = path && event !== 'changed' && parentOf(path);
 		if (parent && !unfolded.has(parent) && zxid > statOf(parent)?.pzxid) miscounted.add(parent);
 	}
+	const skip = events.find(({event}) => event === 'skipped')?.until;
+	if (skip && skip !== lastSkip && list) { // any folder may have changed
+		for (const {path} of rows.slice(...inView())) if (!unfolded.has(path) && statOf(path)) miscounted.add(path);
+	}
+	lastSkip = skip;
 	recount();
 }
 
@@ -156,11 +162,16 @@ function drawRow(row, index) {
 	}, drawName(row), remark && [' ', remark]);
 }
 
+// Returns the start and the end of the rows that are drawn.
+function inView() {
+	const first = Math.max(0, Math.floor(list.scrollTop / ROW) - 5);
+	return [first, first + Math.ceil(list.clientHeight / ROW) + 10];
+}
+
 // Unchanged rows are kept, with their tooltips, because a busy tree is redrawn ten times a second.
 function draw() {
 	if (!list) return;
-	const first = Math.max(0, Math.floor(list.scrollTop / ROW) - 5);
-	const last = first + Math.ceil(list.clientHeight / ROW) + 10;
+	const [first, last] = inView();
 	const before = [...list.children].slice(1); // skip the spacer
 	const drawn = rows.slice(first, last).map((row, i) => drawRow(row, first + i));
 	drawn.forEach((row, i) => {

@@ -209,6 +209,19 @@ def test_a_folded_folder_shows_its_number_of_children_without_a_new_listing(alon
     tab.wait(f'{label} === "folder 1"')
 
 
+def test_a_folded_folder_is_counted_again_if_the_feed_skips_its_changes(alone):
+    node = alone()
+    api = Client(node.port)
+    for path in '/busy/a', '/folder/a':
+        expect(api.put(path, parents=True), 201)
+    tab = node.look('/')
+    label = has('[role=treeitem][title=folder]') + '?.ariaLabel'
+    tab.wait(f'{label} === "folder 1" && ' + has('.feed a'))
+    paths = [f'/busy/{i}' for i in range(100)] + ['/folder/b']
+    expect(api.multi(*({'op': 'create', 'path': path} for path in paths)), 200)
+    tab.wait(f'{label} === "folder 2"')
+
+
 def test_a_value_shows_with_only_the_modules_that_the_page_names(api, top, look):
     """Each further module would cost a round trip."""
     expect(api.put(top, 'the first value'), 200)
