@@ -297,6 +297,7 @@ BUDGETS = {
     'refused_command_leaves_its_counts': (300, 'safety'),
     'list_outlives_its_last_znode': (300, 'safety'),
     'counter_has_a_line_end_too_early': (250, 'safety'),
+    'counter_never_has_a_line_end': (400, 'safety'),
     'partial_delete_ignores_access_lists': (500, 'safety'),
     'watcher_keeps_revoked_permissions': (300, 'safety'),
     'hidden_changes_are_sent': (1200, 'safety'),
