@@ -42,15 +42,18 @@ void in_flight_update(struct in_flight *in_flight, uint64_t oldest, paxos_slot d
     }
 }
 
-bool in_flight_is_lost(const struct in_flight *in_flight, uint64_t heartbeat_ns, uint64_t now_ns)
+// The extra wait is added last. It can be a second, which the factors would turn into minutes.
+bool in_flight_is_lost(const struct in_flight *in_flight, uint64_t heartbeat_ns, uint64_t wait_ns,
+                       uint64_t now_ns)
 {
+    uint64_t extra_ns = SILENT_HEARTBEATS * wait_ns;
     uint64_t timeout_ns =
         (SILENT_HEARTBEATS * heartbeat_ns + in_flight->bytes / PAXOS_BYTES_PER_US * 1000)
         << in_flight->repeats;
 
-    return in_flight->count > 0 && now_ns - in_flight->ours_ns > timeout_ns &&
-           (now_ns - in_flight->decided_ns > timeout_ns ||
-            now_ns - in_flight->ours_ns > LOG_ADVANCING_FACTOR * timeout_ns);
+    return in_flight->count > 0 && now_ns - in_flight->ours_ns > timeout_ns + extra_ns &&
+           (now_ns - in_flight->decided_ns > timeout_ns + extra_ns ||
+            now_ns - in_flight->ours_ns > LOG_ADVANCING_FACTOR * timeout_ns + extra_ns);
 }
 
 void in_flight_repeat(struct in_flight *in_flight)

@@ -38,7 +38,8 @@ void in_flight_add(struct in_flight *in_flight, uint64_t end, size_t bytes, uint
 void in_flight_update(struct in_flight *in_flight, uint64_t oldest, paxos_slot decided,
                       uint64_t now_ns);
 // Returns whether the batches in flight are probably lost. `heartbeat_ns` is the heartbeat
-// interval, plus the extra wait for a round trip.
-bool in_flight_is_lost(const struct in_flight *in_flight, uint64_t heartbeat_ns, uint64_t now_ns);
+// interval, and `wait_ns` the extra wait for a round trip.
+bool in_flight_is_lost(const struct in_flight *in_flight, uint64_t heartbeat_ns, uint64_t wait_ns,
+                       uint64_t now_ns);
 // Forgets the batches in flight, which the caller will resend, and lengthens the timeout.
 void in_flight_repeat(struct in_flight *in_flight);

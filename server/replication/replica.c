@@ -292,8 +292,7 @@ static void rewind_if_needed(struct replica *replica, struct replica_time now)
         replica->sent_ballot = status->ballot;
         replica->in_flight = (struct in_flight){0};
         forwarded_begin(&replica->forwarded, status->ballot);
-    } else if (in_flight_is_lost(&replica->in_flight,
-                                 replica->heartbeat_ns + status->wait_us * 1000,
+    } else if (in_flight_is_lost(&replica->in_flight, replica->heartbeat_ns, status->wait_us * 1000,
                                  now.monotonic_ns)) {
         in_flight_repeat(&replica->in_flight);
     } else {
