@@ -511,7 +511,7 @@ static void contradicting_copies_are_refused(void **state)
     struct context *context = *state;
 
     drop_second_file(context);
-    poke_sealed(context->disk, 0, 60, 0xee);
+    poke_sealed(context->disk, 0, 60, (uint8_t)~context->formatted.incarnation[4]);
     assert_boot_fails(context, 0, ERROR_CORRUPT, "contradict");
 }
 
