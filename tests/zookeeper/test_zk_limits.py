@@ -2,6 +2,7 @@
 """Limits on how much time and memory one client can take from the others."""
 import pathlib
 import re
+import select
 import socket
 
 import pytest
@@ -51,15 +52,15 @@ def test_others_are_served_while_one_client_sends_many_costly_requests(raw, zk, 
     greedy, _, other = raw(), raw(), raw()
     assert greedy.ask(COUNT, text(top)).body == (10000).to_bytes(4, 'big')
     greedy.send(*[(i, COUNT, text(top)) for i in range(640)])  # ten iterations of 64 requests
-    greedy.socket.setblocking(False)
     left, answers = 640 * 24, 0
     while left > 0:
         assert other.ask(PING).error == 0
         answers += 1
-        try:
-            left -= len(greedy.socket.recv(65536))
-        except BlockingIOError:
-            pass
+        greedy.send((-2, PING, b''))  # on a slow machine, the counts take longer than the session's timeout
+        if select.select([greedy.socket], [], [], 0)[0]:
+            replies = greedy.socket.recv(65536)
+            assert replies, 'the node has closed the connection'
+            left -= len(replies)
     assert answers >= 6  # at least one per iteration
 
 
