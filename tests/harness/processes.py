@@ -11,10 +11,11 @@ def processor_s(daemon):
 
 
 def database_of(daemon):
-    """Returns a path that leads to the file of the running daemon's database, or None. That file has no name."""
+    """Returns a path that leads to the file of the running daemon's database, or None. That file has no name, unless
+    LMDB does not write through its map, as in a build with TSan."""
     for descriptor in pathlib.Path(f'/proc/{daemon.process.pid}/fd').iterdir():
         with contextlib.suppress(FileNotFoundError):
-            if descriptor.readlink().name == 'curlew.mdb (deleted)':
+            if descriptor.readlink().name in ('curlew.mdb (deleted)', 'curlew.mdb'):
                 return descriptor
     return None
 
