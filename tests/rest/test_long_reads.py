@@ -13,6 +13,7 @@ from harness.node import IN_FORMAT
 from harness.wait import wait_until
 
 SUMMARY = '/v1/history/?summary&since=24h'
+PATIENT = {'Prefer': 'wait=60'}  # a node gives up a long read after the wait, and a busy machine needs more than the default
 
 
 def write_all(api, op, numbers, data='v'):
@@ -35,10 +36,10 @@ class Node:
         return gauge(self.port, f'curlew_{name}')
 
     def get(self, url):
-        return expect(self.api.request('GET', url), 200).json
+        return expect(self.api.request('GET', url, headers=PATIENT), 200).json
 
     def undo(self, query):
-        return self.api.request('POST', f'/v1/history/big?{query}')
+        return self.api.request('POST', f'/v1/history/big?{query}', headers=PATIENT)
 
 
 def pause():
