@@ -11,7 +11,7 @@ from harness import go
 import starved
 from measure import BUILD, ROUNDS, SECONDS
 
-ETCD_CLIENT = "go.etcd.io/etcd/client/v3@v3.7.4"  # it needs Go 1.26
+ETCD_CLIENT = "go.etcd.io/etcd/client/v3@v3.7.5"
 # title: (the call, clients, goroutines)
 ROWS = {
     "reads, 1 goroutine": ("read", 1, 1), "reads, 64 goroutines": ("read", 1, 64),

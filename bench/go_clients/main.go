@@ -123,7 +123,6 @@ func (b *bench) offer(data []byte, rates []string) [][2]int {
 	counts, running := make([][2]int, len(rates)), make([]int, len(b.writers))
 	began := time.Now()
 	call := func(writer int, due time.Duration) {
-		defer group.Done()
 		err := b.write(writer, data)
 		end := time.Since(began)
 		mutex.Lock()
@@ -141,8 +140,8 @@ func (b *bench) offer(data []byte, rates []string) [][2]int {
 		counts[int(due.Seconds())][1]++
 		if writer := i % len(running); running[writer] < calls {
 			running[writer]++
-			group.Add(1)
-			go call(writer, due)
+			at := due
+			group.Go(func() { call(writer, at) })
 		}
 		mutex.Unlock()
 		due += seconds(1 / number(rates[int(due.Seconds())]))
@@ -191,12 +190,8 @@ func repeat(goroutines int, duration float64, call func(int) error) float64 {
 
 func inParallel(count int, run func(int)) {
 	var group sync.WaitGroup
-	for i := 0; i < count; i++ {
-		group.Add(1)
-		go func(i int) {
-			defer group.Done()
-			run(i)
-		}(i)
+	for i := range count {
+		group.Go(func() { run(i) })
 	}
 	group.Wait()
 }

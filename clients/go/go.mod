@@ -1,3 +1,3 @@
 module github.com/curlew/curlew/clients/go
 
-go 1.21
+go 1.27

@@ -11,7 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand"
+	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
@@ -57,9 +57,7 @@ func (a *address) refresh(age time.Duration) {
 		return
 	}
 	a.lookup, a.lookedUpAt = make(chan struct{}), now()
-	a.nodes.lookups.Add(1)
-	go func() {
-		defer a.nodes.lookups.Done()
+	a.nodes.lookups.Go(func() {
 		found, err := net.DefaultResolver.LookupNetIP(a.nodes.active, "ip", a.host)
 		a.mutex.Lock()
 		defer a.mutex.Unlock()
@@ -68,7 +66,7 @@ func (a *address) refresh(age time.Duration) {
 		}
 		close(a.lookup)
 		a.lookup = nil
-	}()
+	})
 }
 
 // resolve returns the IP addresses of the host. If the lookup is slow or fails, the last result serves.
@@ -134,16 +132,14 @@ func (a *address) secure(ctx context.Context, socket net.Conn, number netip.Addr
 		}
 	}
 	socket.Close()
-	var invalid x509.CertificateInvalidError
-	if errors.As(err, &invalid) && invalid.Reason == x509.Expired {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return nil, fmt.Errorf("%w; check the clock here and on the node", err)
 	}
-	if errors.As(err, new(x509.UnknownAuthorityError)) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return nil, fmt.Errorf("%w; check CURLEW_AUTHORITY or Config.TLS", err)
 	}
-	var distrusted *tls.CertificateVerificationError
-	if a.scheme == "https" || errors.As(err, &distrusted) || errors.Is(err, os.ErrDeadlineExceeded) ||
-		!a.lacksTLS(ctx, number, until) {
+	_, distrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	if a.scheme == "https" || distrusted || errors.Is(err, os.ErrDeadlineExceeded) || !a.lacksTLS(ctx, number, until) {
 		return nil, err
 	}
 	if socket, err = a.dial(ctx, number, until); err != nil {

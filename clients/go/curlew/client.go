@@ -63,7 +63,7 @@ func New(config Config) (*Client, error) {
 	if err := n.setAddresses(config); err != nil {
 		return nil, err
 	}
-	c := &Client{writer: writer{nodes: n, limits: new(limits), fence: os.Getenv("CURLEW_FENCE")}}
+	c := &Client{nodes: n, limits: new(limits), fence: os.Getenv("CURLEW_FENCE")}
 	if strings.Trim(c.fence, "0123456789, ") != "" {
 		return nil, badArguments("CURLEW_FENCE must have only fencing tokens, as \"curlew lock\" sets them")
 	}

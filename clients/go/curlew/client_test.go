@@ -217,14 +217,13 @@ func TestGoroutinesShareAClient(t *testing.T) {
 		return second(lock.Put(lock.Context(), top+"/count", append(old.Data, 'x')))
 	}
 	var group sync.WaitGroup
-	for i := 0; i < 50; i++ {
-		group.Add(1)
-		go func(path string) {
-			defer group.Done()
+	for i := range 50 {
+		group.Go(func() {
+			path := fmt.Sprint(top, "/", i)
 			if err := errors.Join(count(), second(client.Create(ctx, path, nil)), client.Delete(ctx, path)); err != nil {
 				t.Error(err)
 			}
-		}(fmt.Sprint(top, "/", i))
+		})
 	}
 	group.Wait()
 	eventually(t, "the count is 50", func() bool { return len(watch.Snapshot().Znodes[top+"/count"].Data) == 50 })
@@ -241,7 +240,7 @@ func TestTheLimitGrowsOnlyWhileRepliesAreQuick(t *testing.T) {
 		took        time.Duration
 		times, want int
 	}{{time.Hour, 10, 14}, {3 * time.Hour, 3, 11}, {time.Hour, 100, callsAtMost}, {3 * time.Hour, 100, callsAtFirst}} {
-		for i := 0; i < step.times; i++ {
+		for range step.times {
 			l.noteReply(true, step.took)
 		}
 		if callsAtFirst+l.extra != step.want {

@@ -29,12 +29,10 @@ func await(ctx context.Context, done <-chan struct{}, duration time.Duration) {
 	if duration <= 0 {
 		return
 	}
-	timer := time.NewTimer(duration)
-	defer timer.Stop()
 	select {
 	case <-done:
 	case <-ctx.Done():
-	case <-timer.C:
+	case <-time.After(duration):
 	}
 }
 

@@ -194,7 +194,6 @@ func (e *entry) await(until instant, done func() bool) {
 		if done() || now() >= until {
 			return
 		}
-		timer := time.NewTimer(wakeAt - now())
 		select {
 		case handle := <-e.reports:
 			handle()
@@ -204,9 +203,8 @@ func (e *entry) await(until instant, done func() bool) {
 			e.close("the client was closed")
 		case <-e.ctx.Done():
 		case <-givesUp:
-		case <-timer.C:
+		case <-time.After(wakeAt - now()):
 		}
-		timer.Stop()
 	}
 }
 

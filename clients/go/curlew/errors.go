@@ -102,8 +102,7 @@ func (e *Error) reason() string {
 }
 
 func (e *Error) clone() *Error {
-	clone := *e
-	return &clone
+	return new(*e)
 }
 
 func (e *Error) isLoss() bool {

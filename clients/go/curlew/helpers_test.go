@@ -8,6 +8,7 @@ package curlew
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -62,7 +63,7 @@ func connect(t *testing.T, config Config) *Client {
 }
 
 func unusedPath() string {
-	return "/go-" + newKey()
+	return "/go-" + rand.Text()
 }
 
 func succeeds(t *testing.T, err error) {

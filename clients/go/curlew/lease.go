@@ -4,6 +4,7 @@ package curlew
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -64,7 +65,7 @@ func (c *Client) queue(w *wait, kind kind, path, label string) (*entry, error) {
 	}
 	target := fmt.Sprintf("%s?timeout=%dms&grace=%dms", base, c.nodes.timeout.Milliseconds(), c.grace.Milliseconds())
 	return w.acquire(func() (subject, error) {
-		header := map[string]string{"accept": jsonLines, "idempotency-key": newKey()}
+		header := map[string]string{"accept": jsonLines, "idempotency-key": rand.Text()}
 		stream := request{method: "POST", target: target, body: []byte(label), header: header}
 		return subject{kind: kind, name: path, stream: stream, target: base + "?token="}, nil
 	})

@@ -57,11 +57,7 @@ func (n *nodes) enter() bool {
 
 // spawn starts a goroutine that Close waits for. The caller must be counted itself.
 func (n *nodes) spawn(run func()) {
-	n.busy.Add(1)
-	go func() {
-		defer n.busy.Done()
-		run()
-	}()
+	n.busy.Go(run)
 }
 
 func (n *nodes) close() {

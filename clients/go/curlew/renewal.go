@@ -85,7 +85,7 @@ func planAttempts(n *nodes, timeout, took time.Duration) (plan []time.Duration) 
 		plan = append(plan, timeout/6)
 	}
 	count := max(timeout/6/(max(timeout/50, attemptMin)+4*took), 1)
-	for i := 0; i < int(count); i++ {
+	for range count {
 		plan = append(plan, timeout/6/count)
 	}
 	return plan
@@ -150,12 +150,10 @@ func (r *renewal) start(ctx context.Context, results chan<- *attempt) *attempt {
 
 // awaitAttempt returns nil if no attempt ends in time.
 func awaitAttempt(ctx context.Context, results <-chan *attempt, until instant) *attempt {
-	timer := time.NewTimer(until - now())
-	defer timer.Stop()
 	select {
 	case ended := <-results:
 		return ended
-	case <-timer.C:
+	case <-time.After(until - now()):
 	case <-ctx.Done():
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"math/rand"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"regexp"
@@ -115,23 +115,23 @@ var jsonValue = regexp.MustCompile(`"[^"]*"|\d+|\[[^\[\]]*\]|\{[^{}]*\}`)
 // spoil replaces one value or name in a JSON text.
 func spoil(random *rand.Rand, body string) string {
 	others := []string{"null", "true", "-1", "1e99", `""`, `"\r\n"`, "[]", "[null]", "{}", `"bookmark"`, `"deleted"`, "", "\n"}
-	from := random.Intn(len(body))
+	from := random.IntN(len(body))
 	at := jsonValue.FindStringIndex(body[from:])
 	if at == nil {
 		return body[:from]
 	}
-	return body[:from+at[0]] + others[random.Intn(len(others))] + body[from+at[1]:]
+	return body[:from+at[0]] + others[random.IntN(len(others))] + body[from+at[1]:]
 }
 
 func TestNoReplyMakesTheClientPanic(t *testing.T) {
 	defer log.SetOutput(log.Writer())
 	log.SetOutput(io.Discard)
 	var mutex sync.Mutex
-	random := rand.New(rand.NewSource(1))
+	random := rand.New(rand.NewPCG(1, 1))
 	node := serve(t, func(request *http.Request, connection net.Conn) {
 		mutex.Lock()
 		body, isStream := goodBody(request)
-		body, status := spoil(random, body), []int{200, 200, 200, 200, 204, 304, 412, 503}[random.Intn(8)]
+		body, status := spoil(random, body), []int{200, 200, 200, 200, 204, 304, 412, 503}[random.IntN(8)]
 		mutex.Unlock()
 		if isStream && status == 200 {
 			io.WriteString(connection, streamHead+body)
@@ -143,17 +143,15 @@ func TestNoReplyMakesTheClientPanic(t *testing.T) {
 	client := connect(t, Config{URLs: node.urls[:1], Timeout: time.Second})
 	var group sync.WaitGroup
 	for name, call := range calls(client) {
-		for i := 0; i < 100; i++ {
-			group.Add(1)
-			go func(name string, call func(context.Context) error) {
-				defer group.Done()
+		for range 100 {
+			group.Go(func() {
 				limited, cancel := context.WithTimeout(ctx, 2*time.Second)
 				defer cancel()
 				err := call(limited)
 				if _, isOurs := err.(*Error); err != nil && (!isOurs || err.Error() == "") {
 					t.Errorf("%s: %#v", name, err)
 				}
-			}(name, call)
+			})
 		}
 	}
 	group.Wait()

@@ -81,8 +81,7 @@ func (f file) read(limit int64) (data []byte, err error) {
 		defer opened.Close()
 		data, err = io.ReadAll(io.LimitReader(opened, limit))
 	}
-	var withPath *fs.PathError
-	if errors.As(err, &withPath) {
+	if withPath, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, withPath.Err
 	}
 	return data, err

@@ -40,7 +40,7 @@ func (z Znode) size() int {
 
 func (e *event) change(root string) (c change, err error) {
 	if e.Event == "deleted" || string(e.Denied) == "true" {
-		return change{Znode: Znode{Path: e.Path}, removes: true}, nil
+		return change{Path: e.Path, removes: true}, nil
 	}
 	if c.Znode, err = e.znode(nil); err == nil && e.Path != root && path.Dir(e.Path) == root &&
 		(e.Stat.EphemeralOwner != "" || entryName.MatchString(e.Path)) {
@@ -86,15 +86,9 @@ func (s *subtree) equals(znodes map[string]Znode) bool {
 }
 
 // members returns the values of the members, oldest first.
-func (s *subtree) members() (members []string) {
-	for name := range s.ages {
-		members = append(members, name)
-	}
-	slices.SortFunc(members, func(a, b string) int {
-		if s.ages[a] == s.ages[b] {
-			return cmp.Compare(a, b)
-		}
-		return cmp.Compare(s.ages[a], s.ages[b])
+func (s *subtree) members() []string {
+	members := slices.SortedFunc(maps.Keys(s.ages), func(a, b string) int {
+		return cmp.Or(cmp.Compare(s.ages[a], s.ages[b]), cmp.Compare(a, b))
 	})
 	for i, name := range members {
 		members[i] = string(s.znodes[name].Data)

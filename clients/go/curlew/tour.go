@@ -5,7 +5,7 @@
 package curlew
 
 import (
-	"math/rand"
+	"math/rand/v2"
 	"time"
 )
 

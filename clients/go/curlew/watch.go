@@ -183,8 +183,7 @@ func (w *Watch) newest() *Snapshot {
 		next.Znodes, next.Members = maps.Clone(w.subtree.znodes), w.subtree.members()
 	}
 	if differs || next.State != old.State || next.Err != old.Err || !slices.Equal(next.Denied, old.Denied) {
-		w.shown = new(Snapshot)
-		*w.shown = next
+		w.shown = new(next)
 	}
 	return w.shown
 }

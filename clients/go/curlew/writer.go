@@ -7,7 +7,6 @@ package curlew
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"net/url"
 	"regexp"
 	"slices"
@@ -68,7 +67,7 @@ func (w *writer) Do(ctx context.Context, method, target string, body []byte, hea
 // write adds the key (rule 4), and the fencing token of "curlew lock".
 func (w *writer) write(ctx context.Context, r *request) ([]byte, error) {
 	if r.header["idempotency-key"] == "" && !r.once {
-		r.header["idempotency-key"] = newKey()
+		r.header["idempotency-key"] = rand.Text()
 	}
 	if w.fence == "" || namesEntry.MatchString(r.method+" "+r.target) {
 		return w.send(ctx, r)
@@ -154,14 +153,6 @@ func addFence(r *request, fence string) {
 		fence += "," + other
 	}
 	r.header["curlew-lock"] = fence
-}
-
-func newKey() string {
-	var key [16]byte
-	if _, err := rand.Read(key[:]); err != nil {
-		panic(err) // as rand.Read itself does from Go 1.24 on
-	}
-	return hex.EncodeToString(key[:])
 }
 
 // waitOf returns the duration in ?wait, such as 1m30s. Units above an hour exceed the longest wait.

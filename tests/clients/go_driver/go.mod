@@ -1,6 +1,6 @@
 module driver
 
-go 1.21
+go 1.27
 
 require github.com/curlew/curlew/clients/go v0.0.0
 
