@@ -192,8 +192,10 @@ void voter_changes_executed(struct node *node)
     if (node->membership == NULL)
         return;
     read_state(node, &members, &position);
-    if (members_has_left(&members, node->id))
-        replica_retire(node->replica);
+    if (!members_has_left(&members, node->id))
+        return;
+    node->retired = true;
+    replica_retire(node->replica);
 }
 
 // Applies the rules once. Returns the delay until the next check.

@@ -219,12 +219,18 @@ static void resume(void *context)
     later(watcher, READ_NS);
 }
 
+// A node can leave the cluster after it was healed, and then completes no snapshot.
+static bool must_serve(const struct node *node)
+{
+    return (node->world->healed_nodes >> node->index & 1) != 0 && !node->retired;
+}
+
 static struct node *choose_node(struct world *world)
 {
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
 
     for (size_t i = 0; i < world->swarm.nodes && world->healing; i++) {
-        if ((world->healed_nodes >> node->index & 1) != 0)
+        if (must_serve(node))
             break;
         node = &world->nodes[(node->index + 1u) % world->swarm.nodes];
     }
@@ -370,7 +376,7 @@ static bool should_leave(const struct watcher *watcher)
     const struct world *world = watcher->world;
 
     if (world->healing)
-        return (world->healed_nodes >> watcher->node->index & 1) == 0;
+        return !must_serve(watcher->node);
     return world->now_ns >= watcher->leave_ns;
 }
 
@@ -477,8 +483,8 @@ bool watchers_settled(const struct world *world)
     for (size_t i = 0; i < world->watchers->count; i++) {
         const struct watcher *watcher = &world->watchers->all[i];
         if (watcher->node == NULL || !watcher->asleep || !watcher->has_event ||
-            watcher->count != watcher->confirmed ||
-            (world->healed_nodes >> watcher->node->index & 1) == 0 || notifier_busy(watcher->node))
+            watcher->count != watcher->confirmed || !must_serve(watcher->node) ||
+            notifier_busy(watcher->node))
             return false;
     }
     return true;

@@ -51,6 +51,7 @@ struct node {
     unsigned starts_since_replaced; // starts since the replacement
     struct shadow lost;             // contents of the disk before the replacement
     struct disk *older_disk;        // an earlier copy of the disk, or NULL
+    bool retired;                   // it has executed its own removal, and refuses read barriers
     bool wiped;                     // it has left the cluster, and its disk counts as erased
     bool halted;                    // it never starts again
     uint64_t old_until_ns;          // it runs the old release until then (releases.h)
