@@ -38,13 +38,15 @@ static bool promises_time(const struct operation *operation)
 }
 
 // In mode quiet, any answered request with the session's credential also keeps it alive, once the
-// leader has had time to hear of it. The time counts from the reply, because a slow node may have
-// to learn of the session first.
+// leader has had time to hear of it. That time counts from the reply, because a slow node delays
+// both. A node that has not executed the opening yet cannot check the credential, and reports
+// nothing.
 static bool keeps_alive(const struct world *world, const struct operation *operation,
                         uint64_t at_ns)
 {
     return world->mode == MODE_QUIET && operation->status == OPERATION_OK && !operation->gone &&
-           operation->invoked_ns > SETTLED_NS && operation->completed_ns + KNOWN_NS < at_ns;
+           operation->found_session && operation->invoked_ns > SETTLED_NS &&
+           operation->completed_ns + KNOWN_NS < at_ns;
 }
 
 void oracle_expired(struct world *world, uint64_t session, uint32_t timeout_ms, paxos_slot slot)

@@ -614,13 +614,15 @@ static uint64_t request_timeout_ns(const struct world *world, bool read)
     return request_timeout_ns + (read ? world->swarm.read_strain_ns : world->swarm.strain_ns);
 }
 
-static void submit(struct node *node, struct client *client, const struct operation *operation)
+static void submit(struct node *node, struct client *client, struct operation *operation)
 {
     struct replica_time now = node_time(node);
     struct request *request = memory_zalloc(sizeof *request);
     bool known = operation->session != 0 &&
                  node_sessions_touch(node, operation->session, client->session_client.proof);
 
+    operation->found_session |=
+        operation->session != 0 && node_sessions_has(node, operation->session);
     request->node = node;
     request->client = client;
     request->read.deadline_ns = now.monotonic_ns + request_timeout_ns(node->world, operation->read);

@@ -44,6 +44,7 @@ struct operation {
     enum operation_status status;
     enum error error;
     unsigned unknown_attempts;
+    bool found_session;  // it arrived at a node whose state had its session
     struct blob *result; // OK
     uint64_t zxid;       // OK: zxid of the change, or of the state that was read
     bool changed;        // OK: the state was changed

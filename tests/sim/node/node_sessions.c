@@ -254,6 +254,13 @@ void node_sessions_installed(struct node *node)
     require(session_expiry_load(node->node_sessions->expiry, node->live));
 }
 
+bool node_sessions_has(struct node *node, uint64_t session)
+{
+    struct session_info info;
+
+    return session_of(node, session, &info) == ERROR_OK;
+}
+
 bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof)
 {
     hear(node, session);

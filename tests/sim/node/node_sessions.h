@@ -18,6 +18,8 @@ void node_sessions_changed(struct node *node);
 // Call after a checkpoint has replaced the state.
 void node_sessions_installed(struct node *node);
 
+// Returns whether the node's state has the session.
+bool node_sessions_has(struct node *node, uint64_t session);
 // Records a request with the session's credential. Returns whether this node knows the session.
 bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof);
 void node_sessions_renew(struct node *node, struct read_wait *wait);
