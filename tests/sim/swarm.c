@@ -460,7 +460,7 @@ void swarm_draw(struct world *world, size_t nodes)
         draw_locks(world);
     if (world->mode != MODE_QUIET && world->seed % 4 == 2 && world->swarm.floods == 0 &&
         world->swarm.large == 0)
-        world->swarm.segment_bytes = 256 << 10; // so that starts skip segments
+        world->swarm.segment_bytes = SMALL_SEGMENT_BYTES;
     world->swarm.past_changes = PAST_CHANGES_MAX;
     world->swarm.quota_step = QUOTA_STEP_NODES;
     if (world->mode != MODE_QUIET && world->seed % 8 == 3)

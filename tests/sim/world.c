@@ -238,6 +238,8 @@ static void dispatch(struct world *world)
     }
     happen(world, &event);
     free(event.data);
+    if (world->outgrown)
+        longjmp(world->end, 1);
 }
 
 static void run_until(struct world *world, uint64_t until_ns)
@@ -419,6 +421,24 @@ static void destroy(struct world *world)
     drop_events(world);
 }
 
+static void run_phases(struct world *world)
+{
+    if (setjmp(world->end) != 0) {
+        world_count(world, COUNT_OUTGROWN);
+        return;
+    }
+    run_until(world, world->swarm.faults_ns);
+    faults_end(world, world->mode == MODE_LIVENESS);
+    catch_up(world);
+    run_until(world, world->now_ns + world->swarm.work_ns);
+    if (!world->must_converge)
+        serve_partly_healed(world);
+    converge(world);
+    oracle_check_history(world);
+    if (world->seed % REGISTERS_EVERY == 0)
+        oracle_check_registers(world);
+}
+
 uint64_t world_run(const struct world_options *options)
 {
     struct world world = {.seed = options->seed,
@@ -440,16 +460,7 @@ uint64_t world_run(const struct world_options *options)
         choices_seed(&world.choices, options->seed * MODE_COUNT + options->mode);
     world_replay_command(options, world.replay, sizeof world.replay);
     make(&world, options->nodes);
-    run_until(&world, world.swarm.faults_ns);
-    faults_end(&world, world.mode == MODE_LIVENESS);
-    catch_up(&world);
-    run_until(&world, world.now_ns + world.swarm.work_ns);
-    if (!world.must_converge)
-        serve_partly_healed(&world);
-    converge(&world);
-    oracle_check_history(&world);
-    if (world.seed % REGISTERS_EVERY == 0)
-        oracle_check_registers(&world);
+    run_phases(&world);
     destroy(&world);
     world_count(&world, COUNT_SEEDS);
     world_end(&world);

@@ -4,6 +4,7 @@
 // event.
 #pragma once
 
+#include <setjmp.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,6 +17,7 @@ enum {
     NARROW_IN_STEP = 2000,  // bytes per ms of a narrow link at which bulk must wait for its node
     REPLAY_MAX = 128,       // bytes of the command that repeats a run
     NODE_NONE = UINT16_MAX, // the node of an event that belongs to no node
+    SMALL_SEGMENT_BYTES = 256 << 10, // of the journal, so that starts skip segments
 };
 
 #define MICROSECOND_NS ((uint64_t)1000)
@@ -273,6 +275,7 @@ struct epochs;
     N(DISK_FAILURES, disk_failures)                                                                \
     N(DISK_FULL, disk_full)                                                                        \
     N(DAMAGE, damaged_disks)                                                                       \
+    N(OUTGROWN, seeds_outgrown)                                                                    \
     N(SKIPPED, skipped_segments)                                                                   \
     N(REFUSED_STARTS, refused_starts)                                                              \
     N(EMPTIED, emptied_disks)                                                                      \
@@ -336,6 +339,8 @@ struct world {
     struct oracle *oracle;
     struct epochs *epochs;
     struct trigger triggers[TRIGGERS_MAX];
+    bool outgrown;           // a step's records do not fit into a small segment, which ends the run
+    jmp_buf end;             // where an outgrown run jumps to
     bool end_faults;         // the final trigger has fired
     bool healing;            // the fault phase has ended
     bool switches;           // a leader has decided to switch the format

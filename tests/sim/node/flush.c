@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "storage/durable/journal_format.h"
 #include "tests/sim/node/node.h"
 #include "tests/sim/checks/oracle.h"
 
@@ -48,8 +49,21 @@ void flush_unstick(struct node *node)
         end_later(node, duration(node));
 }
 
+// The daemon's segments hold any step. A small one may not, for example if a node catches up.
+static bool outgrows(const struct world *world, const struct paxos_output *output)
+{
+    if (world->swarm.segment_bytes != SMALL_SEGMENT_BYTES)
+        return false;
+    uint64_t body = journal_group_body(output->records, output->record_count);
+    return journal_group_sectors(output->record_count, body) * JOURNAL_SECTOR >
+           SMALL_SEGMENT_BYTES - JOURNAL_HEADER_BYTES;
+}
+
 void flush_persist(struct node *node, const struct paxos_output *output)
 {
+    node->world->outgrown |= outgrows(node->world, output);
+    if (node->world->outgrown)
+        return;
     fifo_push(&node->flush.jobs, &flush_job_new(output)->link);
     start_next(node);
 }
