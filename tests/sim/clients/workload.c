@@ -320,8 +320,10 @@ static bool waits_for_ballot(const struct world *world, const struct operation *
 static void finish_refused(struct world *world, struct client *client, enum error error)
 {
     struct operation *operation = operation_of(world, client);
+    // Before any switch, no earlier attempt can have passed either. The switch may never come.
+    bool is_final = error == ERROR_UPGRADE_UNFINISHED && !world->switches;
 
-    if (operation->unknown_attempts > 0) {
+    if (operation->unknown_attempts > 0 && !is_final) {
         client_later(world, client, world->swarm.think_ns + MILLISECOND_NS);
         return;
     }
