@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "storage/view/access.h"
 #include "storage/view/sessions.h"
+#include "tests/sim/node/node_sessions.h"
 
 enum {
     PATH_BYTES = 32,
@@ -232,6 +233,15 @@ bool session_client_begin(struct world *world, struct session_client *session_cl
     if (operation->asks != ASKS_CLOSE)
         session_client->renewed_ns = world->now_ns;
     return true;
+}
+
+bool session_client_arrive(struct node *node, const struct session_client *session_client,
+                           struct operation *operation)
+{
+    if (operation->session == 0)
+        return false;
+    operation->found_session |= node_sessions_has(node, operation->session);
+    return node_sessions_touch(node, operation->session, session_client->proof);
 }
 
 // ---- Results ------------------------------------------------------------------------------------

@@ -20,6 +20,9 @@ struct session_client {
 // a command unless it is a renewal.
 bool session_client_begin(struct world *world, struct session_client *session_client,
                           struct operation *operation);
+// Call when a request arrives at a node. Returns whether the node has accepted its session.
+bool session_client_arrive(struct node *node, const struct session_client *session_client,
+                           struct operation *operation);
 // Updates the client with the result of a finished operation.
 void session_client_end(struct world *world, struct session_client *session_client,
                         const struct operation *operation);

@@ -620,11 +620,8 @@ static void submit(struct node *node, struct client *client, struct operation *o
 {
     struct replica_time now = node_time(node);
     struct request *request = memory_zalloc(sizeof *request);
-    bool known = operation->session != 0 &&
-                 node_sessions_touch(node, operation->session, client->session_client.proof);
+    bool known = session_client_arrive(node, &client->session_client, operation);
 
-    operation->found_session |=
-        operation->session != 0 && node_sessions_has(node, operation->session);
     request->node = node;
     request->client = client;
     request->read.deadline_ns = now.monotonic_ns + request_timeout_ns(node->world, operation->read);
