@@ -176,8 +176,10 @@ def test_small_requests_overtake_large_writes_and_the_excess_is_not_applied(make
         replies = [write.result() for write in writes]
     expect_only_ok(clients)
     stored = set(follower.ask('GET', '/v1/znodes/large?view=children').json['children'])
-    refused = {str(i) for i, reply in enumerate(replies) if reply.problem == 'overloaded'}
-    assert {reply.problem for reply in replies} - {'outcome-unknown'} == {'', 'overloaded'}
+    # A node that has stalled refuses with `behind`. If it has no time to discard a body, the client may miss its reply.
+    problems = ['closed' if reply is None else reply.problem for reply in replies]
+    refused = {str(i) for i, problem in enumerate(problems) if problem in ('overloaded', 'behind', 'closed')}
+    assert set(problems) - {'outcome-unknown', 'behind', 'closed'} == {'', 'overloaded'}
     assert not stored & refused
     assert metric(follower, 'curlew_bulk_waiting_commands') == 0
 
