@@ -12,6 +12,7 @@ from harness.pace import patience
 
 TIMEOUT_S = 20  # for an idle machine; patience() scales it, like the timeouts that callers pass
 LONG_PAUSE_S = 20  # shorter than all default timeouts of a node's connections
+PATIENT = {'Prefer': 'wait=60'}  # a node gives up a long read after the wait, and a busy machine needs more than the default
 over_http2 = False  # set by the option --over-http2 of pytest
 
 

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from harness.client import Client, expect
+from harness.client import PATIENT, Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
@@ -38,7 +38,8 @@ def closed(start, state_format):
 
 
 def summary(api, path='', **query):
-    return expect(api.request('GET', f'/v1/history{path}?summary' + ''.join(f'&{k}={v}' for k, v in query.items())), 200).json
+    url = f'/v1/history{path}?summary' + ''.join(f'&{k}={v}' for k, v in query.items())
+    return expect(api.request('GET', url, headers=PATIENT), 200).json
 
 
 def value(change, name):

@@ -7,13 +7,12 @@ import time
 
 import pytest
 
-from harness.client import Client, Wire, expect
+from harness.client import PATIENT, Client, Wire, expect
 from harness.exposition import gauge
 from harness.node import IN_FORMAT
 from harness.wait import wait_until
 
 SUMMARY = '/v1/history/?summary&since=24h'
-PATIENT = {'Prefer': 'wait=60'}  # a node gives up a long read after the wait, and a busy machine needs more than the default
 
 
 def write_all(api, op, numbers, data='v'):

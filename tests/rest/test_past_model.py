@@ -10,7 +10,7 @@ import random
 
 import pytest
 
-from harness.client import expect
+from harness.client import PATIENT, expect
 from harness.closed import Closed
 from harness.node import IN_FORMAT
 from harness.streams import Stream
@@ -108,7 +108,7 @@ class World:
         assert words_in(text) <= self.model.visible_words(user, top), (user, top, text)
 
     def ask(self, user, method, url, top=TOP):
-        reply = self.clients[user].request(method, url)
+        reply = self.clients[user].request(method, url, headers=PATIENT)
         assert reply.status < 500, reply
         self.check_words(user, reply.body.decode(), top)
         return reply

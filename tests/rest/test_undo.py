@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from harness.client import Client, expect
+from harness.client import PATIENT, Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
 from harness.node import IN_FORMAT
@@ -32,7 +32,7 @@ format_18 = pytest.mark.parametrize('node', [18], indirect=True)
 def undo(api, path, query):
     """Sends an undo request. Adds `inexact` only in format 18, because later formats must not need it."""
     inexact = '&inexact' if api.request('GET', '/v1/cluster').json['upgrade']['format'] == 18 else ''
-    return api.request('POST', f'/v1/history{path}?{query}{inexact}')
+    return api.request('POST', f'/v1/history{path}?{query}{inexact}', headers=PATIENT)
 
 
 def history(api, path, query=''):
