@@ -12,5 +12,14 @@ int health_run(const struct options *options);
 // Asks the node at `listen` whether it is ready. Errors, with a message: STARTING if it is not; IO
 // if nothing answers; USAGE.
 enum error health_ask(const char *listen, struct failure *failure);
-// Returns the first number with this name in the node's /v1/cluster, or -1 if it gives none.
-long long health_figure(const char *listen, const char *live_dir, const char *name);
+
+// If the node gives no figures, `spares` is 0 and the others are -1.
+struct health_figures {
+    long long zxid;
+    long long voters;
+    long long tolerates;
+    long long spares;
+};
+
+// Returns the numbers of one reply of the node's /v1/cluster.
+struct health_figures health_figures(const char *listen, const char *live_dir);

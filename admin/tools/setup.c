@@ -135,17 +135,31 @@ static bool can_serve(const struct setup *setup)
     return setup->joins || setup->occupant.has_cluster;
 }
 
+// Returns the number of other nodes that may run. A node is silent for a moment after it has
+// joined, so the listed hosts count as far as the cluster has members for them.
+static long long count_others(const struct key_trial *trial, const struct health_figures *cluster)
+{
+    long long listed = (long long)trial->count, accepted = __builtin_popcount(trial->accepted);
+    long long members = cluster->voters + cluster->spares - 1;
+
+    if (members > listed)
+        return listed;
+    return members > accepted ? members : accepted;
+}
+
 // Returns whether the cluster survives as many failures as its running nodes allow. New nodes vote
-// only a few seconds after they have caught up. A silent host may be a dead voter, which lowers
-// that number for as long as it is a member.
+// only a few seconds after they have caught up. A dead voter lowers that number for as long as it
+// is a member.
 static bool is_complete(const struct setup *setup)
 {
     char *live = options_live_dir(&setup->node);
-    long long tolerates = health_figure(setup->node.listen, live, "tolerates");
+    struct health_figures cluster = health_figures(setup->node.listen, live);
+    bool lacks_voter =
+        setup->trial.silent.text[0] != '\0' && cluster.tolerates < (cluster.voters - 1) / 2;
 
     free(live);
-    return setup->occupant.has_others || tolerates < 0 || setup->trial.silent.text[0] != '\0' ||
-           tolerates >= __builtin_popcount(setup->trial.accepted) / 2;
+    return setup->occupant.has_others || cluster.tolerates < 0 || lacks_voter ||
+           cluster.tolerates >= count_others(&setup->trial, &cluster) / 2;
 }
 
 // Returns the last result of health_ask, or MISSING if the node does not run.

@@ -169,8 +169,9 @@ static bool service_has_writes(const struct setup *setup)
 {
     const char *listen = properties_get(&setup->present, "CURLEW_LISTEN");
 
-    return health_figure(had(setup, "CURLEW_LISTEN") ? listen : "127.0.0.1:2181",
-                         SERVICE_DATA_DIR "/live", "zxid") > 0;
+    if (!had(setup, "CURLEW_LISTEN"))
+        listen = "127.0.0.1:2181";
+    return health_figures(listen, SERVICE_DATA_DIR "/live").zxid > 0;
 }
 
 // A member asks the other members, because the list may be out of date.

@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -331,6 +332,22 @@ def test_the_replacement_of_a_dead_host_does_not_wait_for_it(machines, key):
     c.stop()
     began = time.monotonic()
     assert d.setup(key.text) == 'ready\n' and time.monotonic() - began < 30  # setup's own deadline
+
+
+def test_the_last_host_waits_for_a_member_that_was_silent_for_a_moment(machines, key):
+    a, b, c, _ = machines
+    a.setup(key.text, '--new')
+    b.setup(key.text)
+    b.stop()  # a node that has just joined is silent too, until it has opened its data
+
+    def finish():
+        return c.setup(key.text), key.curlew.run('@prod', 'status').stdout
+    with ThreadPoolExecutor() as pool:
+        finished = pool.submit(finish)
+        wait_until(lambda: 'this node joined the cluster' in c.log(), 30, 'the last node has joined', c.log)
+        b.install()
+        said, status = finished.result()
+    assert said == 'ready\n' and b'All is well' in status, status
 
 
 def test_a_clone_does_not_move_a_node_that_runs(machines, key):
