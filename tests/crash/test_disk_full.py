@@ -324,7 +324,9 @@ def test_exports_do_not_use_the_space_that_writes_need(node, disk):
         expect(api.put(f'/large/{number}', os.urandom(900000), parents=True), 201)
 
     def export(path):
-        return api.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers={'Accept': 'application/x-ndjson'}, check=False)
+        reply = api.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers={'Accept': 'application/x-ndjson'}, check=False)
+        api.stat('/')  # the node frees the export's space after the last byte, but before the connection's next request
+        return reply
     assert len(export('/large').body.splitlines()) == 13
     with pytest.raises(http.client.IncompleteRead):  # raised as soon as only part of the export fits
         for leave in range(free_bytes(disk) - 4 * MIB, 0, -4 * MIB):
