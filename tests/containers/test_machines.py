@@ -231,6 +231,7 @@ groupadd -r curlew-data; install -d -m 770 -g curlew-data /srv/audit /dev/shm/cu
 install -d -m 700 /home/operator/keys; cd /home/operator/keys; curlew new-cluster own localhost
 mkdir -p /etc/systemd/system/curlewd.service.d; cat >/etc/systemd/system/curlewd.service.d/own.conf <<END
 [Service]
+Type=exec
 AmbientCapabilities=CAP_NET_BIND_SERVICE CAP_DAC_OVERRIDE
 SupplementaryGroups=curlew-data
 ReadWritePaths=/srv/audit
@@ -245,7 +246,8 @@ sed 's/^MemTotal:.*/MemTotal: 1234567 kB/' /proc/meminfo >/run/meminfo; mount --
 
 @pytest.mark.long
 def test_the_confined_service_works_with_the_drop_ins_of_an_operator(reader):
-    """A file covers /proc/meminfo, as in an LXC container. ExecStartPost shows that libcurl works within the limits."""
+    """A file covers /proc/meminfo, as in an LXC container. ExecStartPost shows that libcurl works within the limits.
+    Without Type=exec, systemd starts both programs at once, and both try to move the data when DynamicUser changes."""
     def serves():
         reader.type('systemctl daemon-reload; systemctl restart curlewd; '
                     'timeout 30 sh -c "until curlewd health --listen localhost:443; do sleep 0.2; done" || journalctl -u curlewd >&2')
