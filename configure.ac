@@ -1,5 +1,5 @@
 AC_PREREQ([2.71])
-AC_INIT([curlew], [0.6.0], [https://github.com/curlew/curlew/issues], [curlew])
+AC_INIT([curlew], [0.7.0], [https://github.com/curlew/curlew/issues], [curlew])
 AC_CONFIG_SRCDIR([base/errors.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
