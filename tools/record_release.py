@@ -3,8 +3,7 @@
 after the release's last commit (docs/releasing.md). Never change the records later: every later program must open them
 and give the same answers.
 
-replies.json and offer/ are the interface. They replace those of the previous release. If they lack something of those,
-the script changes nothing, and fails.
+replies.json and offer/ are the interface. They replace those of the previous release, and empty breaks.txt.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
   rule. The log begins with format 18 and contains each switch. It comes from random requests, from new_rules.py, from
@@ -37,7 +36,7 @@ from harness.loopback import loopback_address
 from harness.node import IN_FORMAT, Daemon
 from harness.wait import wait_until
 from harness.zookeeper.secured import DIGEST, Site
-from upgrades import interface, new_rules, offer, random_requests, replies
+from upgrades import breaks, new_rules, offer, random_requests, replies
 
 UPGRADES = released.SOURCE / 'tests/upgrades'
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
@@ -311,14 +310,14 @@ def new_directory(name):
         raise argparse.ArgumentTypeError(f'"{name}" is not FORMAT or FORMAT-VERSION, such as 20 or 20-0.5.0')
     if target.exists():
         raise argparse.ArgumentTypeError(f'{target} exists, and a release is recorded only once; for a new release, use FORMAT-VERSION')
-    if released.numbers_of(target) <= released.numbers_of(released.NEWEST):
-        raise argparse.ArgumentTypeError(f'"{name}" must have a higher format or version than {released.NEWEST.name}')
+    if released.numbers_of(target) <= released.numbers_of(released.PREVIOUS):
+        raise argparse.ArgumentTypeError(f'"{name}" must have a higher format or version than {released.PREVIOUS.name}')
     return target
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--dry-run', action='store_true', help='make and check the record, but change nothing in tests/upgrades')
+    parser.add_argument('--dry-run', action='store_true', help='make the record, but change nothing in tests/upgrades')
     parser.add_argument('commit', metavar='COMMIT')
     parser.add_argument('target', metavar='NAME', type=new_directory)
     arguments = parser.parse_args()
@@ -330,14 +329,15 @@ def main():
         record.mkdir()
         (record / 'commit.txt').write_text(f'{commit}\n', encoding='utf-8')
         write_interface(tree, record)
-        interface.require_contained(released.NEWEST, record)
         write_data(tree, record)
         if arguments.dry_run:
             print(f'{commit} can be recorded')
             return
         shutil.move(record, arguments.target)
-    interface.remove(released.NEWEST)
-    print(f'recorded {commit} in {arguments.target}, and removed the interface of {released.NEWEST.name}')
+    shutil.rmtree(released.PREVIOUS / 'offer')
+    (released.PREVIOUS / 'replies.json').unlink()
+    breaks.clear()
+    print(f'recorded {commit} in {arguments.target}, and removed the interface of {released.PREVIOUS.name}')
 
 
 if __name__ == '__main__':

@@ -68,10 +68,9 @@ def test_far_nodes_change_their_members_and_their_leader_under_load(make_cluster
 
 @pytest.mark.long
 def test_far_node_of_the_last_release_follows(make_cluster):
-    """It ignores the round trips that the others report, and cannot win an election at this distance."""
     cluster = make_cluster(3, *DEFAULT)
     cluster.network.separate(FAR_MS)
-    cluster[1].program = released.programs(released.NEWEST) / 'curlewd'
+    cluster[1].program = released.programs() / 'curlewd'
     put(cluster.start()[1], 'through-the-old-node')
     cluster.leader().kill()
     put(cluster[1], 'after-the-failover')

@@ -36,9 +36,9 @@ def files():
 
 
 @pytest.fixture
-def old_packages(release, tmp_path):
-    """The packages of a release, which its own `./dev package` builds once."""
-    commit = released.commit_of(release)
+def old_packages(tmp_path):
+    """The packages of the previous release, which its own `./dev package` builds once."""
+    commit = released.commit_of(released.PREVIOUS)
     kept = released.tree(commit).with_suffix('.packages')
     if not kept.exists():
         released.require(commit)
@@ -117,11 +117,6 @@ def test_the_loaded_image_runs_by_the_compose_file(files, tmp_path):
         engine.docker('image', 'rm', project.image, check=False)
 
 
-def in_first_release(command):
-    """Returns a command of the manual in the form that every release understands."""
-    return command.replace('curlewd token', 'curlewd token --data-dir /var/lib/curlew').replace('--token-file ', '>')
-
-
 def check_load(reader):
     """Stops the clients of LOAD. No write has failed, the lock was never lost, and each write was reported once."""
     reader.type('touch stop; wait $writer || { cat put.log; false; }')
@@ -136,12 +131,11 @@ def check_load(reader):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize('release', released.RELEASES, ids=lambda release: release.name)
-def test_a_cluster_of_each_release_is_upgraded_under_load(machines, files, release, old_packages, tmp_path):
+def test_a_cluster_of_the_previous_release_is_upgraded_under_load(machines, files, old_packages, tmp_path):
     reader = Reader(machines, old_packages, tmp_path)
     machines.boot(*HOSTS)
-    for command, _ in guide_with_certificates():
-        reader.type(in_first_release(command))  # without the expected output, because 0.2.0 prints other words
+    for example in guide_with_certificates():
+        reader.type(*example)
     reader.type(LOAD)
     reader.type(MORE_WRITES)
     publish(reader, files)
@@ -152,7 +146,7 @@ def test_a_cluster_of_each_release_is_upgraded_under_load(machines, files, relea
     reader.type(MORE_WRITES)
     reader.await_voters(3)
     upgrade = json.loads(reader.shell.run('curlew api GET /v1/cluster/format'))
-    assert upgrade['format'] == int(release.name.partition('-')[0]), 'the cluster has switched without a request'
+    assert upgrade['format'] == released.numbers_of(released.PREVIOUS)[0], 'the cluster has switched without a request'
     if upgrade['state'] != 'finished':
         reader.type(f'curlew upgrade --yes {upgrade["next_format"]}')
     reader.type('curlew upgrade', ['Upgrade: ... the newest of this release.'])

@@ -129,7 +129,7 @@ class Plant(Cluster):
         for node in self:
             self.renew_certificates(node)
             self.restore_link(node)
-            node.prefix, node.program = limits[node.number], released.programs(released.NEWEST) / 'curlewd'
+            node.prefix, node.program = limits[node.number], released.programs() / 'curlewd'
             node.options = ['--peer-authority', self.directory / 'peers/authority.pem']
             for option, purpose in (('tls', 'clients'), ('peer', 'peers')):
                 files = self.directory / purpose / f'node{node.number}'
