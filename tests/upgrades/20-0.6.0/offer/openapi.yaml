@@ -2,7 +2,7 @@
 openapi: 3.1.0
 info:
   title: Curlew
-  version: '0.5.0'
+  version: '0.6.0'
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -566,9 +566,9 @@ paths:
                 tolerates: 0
                 full: false
                 members:
-                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '0.5.0', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '0.5.0', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '0.5.0', newest_format: 20, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '0.6.0', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '0.6.0', newest_format: 20, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '0.6.0', newest_format: 20, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
                 missing_links: []
                 upgrade: {format: 20, state: finished, next_format: null, switch_in_ms: null, preview: false, detail: 'the cluster uses format 20, the newest of this release'}
                 warnings: []
@@ -1176,7 +1176,6 @@ paths:
                   `event` is the event type, `data` is one JSON object (schema Event), and `id` is the position in the
                   stream.
               example: |
-                retry: 1200
                 event: bookmark
                 data: {"event":"bookmark","zxid":8}
                 id: 8f1c2a5b.8
@@ -1398,7 +1397,8 @@ paths:
         shell's `read`: a space every 5 s while you wait, then the entry's *token* and a line end when you hold the
         lock, then an empty line about every second.
 
-            curl -q -fsNd "$(hostname)" "n1:2181/v1/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
+            { curl -q -fsNd "$(hostname)" "n1:2181/v1/locks/jobs/report?timeout=1h" || :; } |
+              ( read -r token && [ "$token" -gt 0 ] || { echo 'no lock' >&2; exit 1; }; ./report </dev/null; exit )
 
         Each holder gets a greater token than the previous one. The node sends the token only after a majority has
         confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
@@ -1506,7 +1506,11 @@ paths:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /jobs/report, zxid: 60, token: 52}
             text/event-stream:
-              schema: {type: string, description: '`event` is the event type, and `data` is one JSON object (schema PlaceEvent).'}
+              schema:
+                type: string
+                description: |
+                  `event` is the event type, and `data` is one JSON object (schema PlaceEvent). If the request has the
+                  header `Pragma`, the stream's first line is `retry`, as in a watch.
         '204':
           description: The entry that was created with this `Idempotency-Key` has ended.
           headers:
@@ -1775,9 +1779,10 @@ paths:
       summary: Join a group
       description: |
         Works like POST on a lock, but members do not wait for each other. The reply starts with the token, followed by
-        an empty line about every second. The entry lasts as long as this connection.
+        an empty line about every second. The entry lasts as long as this connection, so join again whenever the reply
+        ends. In a shell, `curlew` does that while the server runs:
 
-            while :; do curl -fsSNd 10.0.0.7:8080 n1:2181/v1/groups/web; sleep 1; done >/dev/null & exec ./server
+            curlew join /web 10.0.0.7:8080 -- ./server
 
         **For a call that returns**, as in a generated client, give `ttl` and `Accept: application/json`. Renew the
         entry with `group_put`, and leave with `group_delete`.
@@ -1844,7 +1849,11 @@ paths:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /web, zxid: 61, token: 61}
             text/event-stream:
-              schema: {type: string, description: '`event` is the event type, and `data` is one JSON object (schema PlaceEvent).'}
+              schema:
+                type: string
+                description: |
+                  `event` is the event type, and `data` is one JSON object (schema PlaceEvent). If the request has the
+                  header `Pragma`, the stream's first line is `retry`, as in a watch.
         '204':
           description: The entry that was created with this `Idempotency-Key` has ended.
           headers:
@@ -2686,7 +2695,6 @@ paths:
                 type: string
                 description: '`event` is the event type, and `data` is one JSON object (schema SessionEvent).'
               example: |
-                retry: 1200
                 event: bound
                 data: {"event":"bound","zxid":8,"session":"0x1f","timeout_ms":10000,"grace_ms":0}
 
@@ -2874,7 +2882,8 @@ paths:
       summary: Store a token in a browser cookie
       description: |
         Sets a cookie that contains the token from `Authorization` and lasts twelve hours. Pages of this origin then do
-        not need the header, which EventSource cannot send. Scripts cannot read the cookie.
+        not need the header, which EventSource cannot send. Scripts cannot read the cookie. A JWT of more than 4,000 bytes
+        gets 401, because browsers would drop its cookie.
 
         For writes, the node accepts the cookie only if `Origin` is the node's own or is listed in `--cors-origin`. It
         never accepts the cookie in a request from a page of another site, or of an origin in `--cors-token-origin`. A
@@ -3441,6 +3450,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReadReply'}
+              x-views:  # not in `schema`, because that would change the result of every generated read
+                object: {$ref: '#/components/schemas/Subtree'}
               examples:
                 data:
                   summary: The value and the stat (the default view)
@@ -3508,6 +3519,7 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '421': {$ref: '#/components/responses/Misdirected'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
         '429': {$ref: '#/components/responses/TooManyRequests'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '500': {$ref: '#/components/responses/Internal'}
@@ -3557,6 +3569,7 @@ paths:
         '412': {description: 'The same error as for GET, without the body.'}
         '414': {description: 'The same error as for GET, without the body.'}
         '421': {description: 'The same error as for GET, without the body.'}
+        '422': {description: 'The same error as for GET, without the body.'}
         '429': {description: 'The same error as for GET, without the body.'}
         '431': {description: 'The same error as for GET, without the body.'}
         '500': {description: 'The same error as for GET, without the body.'}
@@ -3817,6 +3830,17 @@ paths:
 
         By default a read is linearizable: it sees every write that was acknowledged before the read began.
 
+        **A subtree as an object.** `view=object` returns the subtree at one zxid as a `Subtree`, whose `ETag` is a hash
+        of the body. The reply is whole, or an error that names the znode in `detail`:
+
+        - `403 no-auth` if a grant or an access list hides a znode.
+        - `422 wrong-value` if a value is not UTF-8.
+        - `422 too-many-nodes` above `--max-list-items` znodes, `--max-page-bytes`, or 30 levels below the top.
+
+        A long poll of this view ends at any change at or below the path that you may see, so it can return the same
+        object again. It also ends if an access list hides or reveals a znode there. If nothing changes in time, its
+        reply is always 204.
+
         **Long poll.** With `wait`, the node replies as soon as the znode has changed after `since`. The reply is the
         same as without `wait`, so it is 404 if the znode was deleted. The default view, `raw` and `view=stat` wait
         until the znode is created, set or deleted. `view=children` waits until the list of children changes. If nothing
@@ -3909,8 +3933,10 @@ components:
     View:
       name: view
       in: query
-      description: Selects what to read.
-      schema: {type: string, enum: [data, stat, children, tree], default: data}
+      description: |
+        Selects what to read. With `object`, the reply is a Subtree and no ReadReply. A generated client must read
+        that body itself.
+      schema: {type: string, enum: [data, stat, children, tree, object], default: data}
     Raw:
       name: raw
       in: query
@@ -4061,6 +4087,10 @@ components:
         `application/x-ndjson` selects one JSON object per line. Events are UTF-8. The reply's type has `charset=utf-8`,
         except for HEAD, and if this header names the type without a charset. `text/event-stream` without a charset has
         only ASCII: the JSON has `\u` escapes. U+0085, U+2028 and U+2029 are always escaped.
+
+        Server-Sent Events have the lines `event` and `data`, and some have `id`. If the request has the header `Pragma`,
+        which an EventSource sends, the stream's first line is `retry`. It sets a random delay of 250 to 2,000 ms for
+        reconnecting, and no blank line follows it.
       schema: {type: string}
     Parents:
       name: parents
@@ -4193,7 +4223,9 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A user's token, or a root token.
+      description: |
+        A user's token, a root token, or a JWT of an issuer in the node's `--jwt-issuers`. While the node gets the key
+        of a JWT from its issuer, it replies `503 behind`. A JWT needs `admin` on `/` for `/v1/tokens`.
     basic:
       type: http
       scheme: basic
@@ -4248,8 +4280,9 @@ components:
     ETag:
       description: |
         Changes whenever the data that was read changes. It is `"<mzxid>"` for `raw`, `"<mzxid>.<pzxid>.<aversion>"` for
-        the JSON value and the stat, and `"c<pzxid>"` for children without `detail`. Trees, and children with `detail`,
-        have no tag. After a write, it is the znode's new tag, for use in the next `If-Match`.
+        the JSON value and the stat, `"c<pzxid>"` for children without `detail`, and `"c<hash>"` for an object. Trees,
+        and children with `detail`, have no tag. After a write, it is the znode's new tag, for use in the next
+        `If-Match`.
       schema: {type: string, pattern: '^"(c?[0-9]+|[0-9]+\.[0-9]+\.-?[0-9]+)"$'}
     Location:
       description: |
@@ -4399,7 +4432,7 @@ components:
       description: |
         - `key-reused`: the `Idempotency-Key` was used for a different request.
         - `too-many-nodes`: the request involves too many znodes.
-        - `wrong-value`: the znode's value cannot be changed in the requested way.
+        - `wrong-value`: the znode's value cannot be changed or returned in the requested way.
       headers: *problem_headers
       content: *problem_content
     TooManyRequests:
@@ -4429,7 +4462,7 @@ components:
         one. A linearizable read gets `no-leader` if no leader confirmed it in time. A request gets `behind` if this node
         did not execute the earlier writes, or reach `min_zxid`, in time. A request for a session's stream, a lock or a
         group also gets `behind` if it was delayed, and a newer connection may have taken over. A write above about
-        2 KiB or a recursive delete gets `overloaded` if it waits behind other such requests and would miss its deadline.
+        2 KiB or a recursive delete gets `overloaded` if it waits behind other such requests and gets no turn in time.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}
@@ -4447,6 +4480,7 @@ components:
       description: |
         `disk-full`: there is not enough space. For a write, the cluster is full, and `detail` says what takes the room.
         For an export or a backup, this node has no room for the file: ask another node. Other reads and deletes still work.
+        So do changes of users and quotas, except on nodes up to release 0.5.0.
       headers: *problem_headers
       content: *problem_content
 
@@ -4536,6 +4570,13 @@ components:
         - $ref: '#/components/schemas/StatReply'
         - $ref: '#/components/schemas/ChildrenPage'
         - $ref: '#/components/schemas/TreePage'
+    Subtree:
+      type: object
+      description: |
+        The reply with `view=object`. Each member is a child, in the order of the bytes of the names. A leaf is a string
+        with its exact text. A parent or an empty container is another such object. The value of the top or of a parent
+        has the name `""`, unless it is empty. `/zookeeper` is left out.
+      additionalProperties: true
     ListItem:
       type: object
       description: The members of all kinds of znodes in a list. `x-shapes` says which members each kind has.
@@ -4680,7 +4721,8 @@ components:
       properties:
         user: {type: [string, 'null'], description: The user name. Null for a client without a credential on an open node.}
         grants: {$ref: '#/components/schemas/Grants'}
-        token: {type: [string, 'null'], description: The id of the token that the client sent.}
+        token: {type: [string, 'null'], description: 'The id of the token that the client sent. Null for a JWT.'}
+        jwt: {type: string, description: 'If the client sent a JWT: the claim that names its holder, by default `sub`. Absent if the request has `user`.'}
         access: {type: string, enum: [open, closed], description: '`open` means that this node lets clients write without a credential.'}
         certificate: {type: string, description: 'The subject of the TLS certificate that the client presented, even if no user has it. Copy it into the `certificate` of a user. Absent if the request has `user`.'}
         path: {$ref: '#/components/schemas/Path', description: This member and the next two appear only if the request has `path`.}
