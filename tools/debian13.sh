@@ -8,20 +8,19 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 root=$PWD/build-debian13/root
 copy=/curlew
 
-# `./dev` installs the other packages itself. ZooKeeper is included, because `./dev check` would skip the tests that
-# need it.
+# `./dev` installs the other packages itself.
 make_system() {
     echo "./dev: creating a Debian 13 system in $root; with its packages it takes about 4 GB"
     rm -rf "$root.new"
     timeout 1800 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \
-        --include=git,default-jre-headless,zookeeper,zookeeper-bin trixie "$root.new" </dev/null
+        --include=git trixie "$root.new" </dev/null
     printf '#!/bin/sh\nexit 101\n' >"$root.new/usr/sbin/policy-rc.d" # keeps packages from starting services
     chmod +x "$root.new/usr/sbin/policy-rc.d"
     git init -q "$root.new$copy"
     mv "$root.new" "$root"
 }
 
-# Fetches the history too, because the upgrade tests build releases from it. Unchanged files keep their timestamps, so
+# Fetches the history too, because the upgrade tests build the previous release from it. Unchanged files keep their timestamps, so
 # make does not rebuild them.
 update_copy() {
     git -C "$root$copy" fetch -q --update-shallow "$PWD" "$1"

@@ -10,20 +10,38 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  gate:
+    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    container: debian:12
+    # The linters need Debian 12, and the tests need namespaces and mounts.
+    container:
+      image: debian:12
+      options: --privileged --init
     steps:
+      - run: apt-get update && apt-get install -y git
       - uses: actions/checkout@v4
-      - run: ./dev test
+      - uses: actions/setup-go@v5 # the Go of Debian 12 is too old for the client
+        with:
+          go-version-file: clients/go/go.mod
+          cache: false
+      - run: git config --system safe.directory "$PWD"
+      - run: .ci/run
+      - if: failure()
+        run: tar czf logs.tar.gz /tmp/curlew-*
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: gate
+          path: logs.tar.gz
 
-  ci:
+  deep:
+    if: github.event_name == 'schedule'
     strategy:
       fail-fast: false
       matrix:
-        job: [build, sim, crash, unit, http2, threads, clients, timed, soak, upgrades, zookeeper, cli, containers, browsers, cluster, rest]
+        job: [seeds, soak, api, clients, crash, cluster, upgrades, browsers, containers, http2, threads, timed]
     runs-on: ubuntu-24.04
-    # The linters need Debian 12, and the tests need namespaces and mounts. Jobs with Docker run on the runner itself.
+    # The job with Docker runs on the runner itself.
     container:
       image: ${{ matrix.job != 'containers' && 'debian:12' || '' }}
       options: --privileged --init
@@ -31,23 +49,17 @@ jobs:
       - run: command -v git || { apt-get update && apt-get install -y git sudo; }
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0
-      - uses: actions/setup-go@v5 # the Go of Debian 12 is too old for the client
+          fetch-depth: 0 # some jobs build the previous release
+      - uses: actions/setup-go@v5
         with:
           go-version-file: clients/go/go.mod
           cache: false
       - run: sudo git config --system safe.directory "$PWD"
-      - run: sudo env "PATH=$PATH" ./dev ci ${{ matrix.job }} ${{ github.event_name == 'schedule' && '--long' || '' }}
-
-  long:
-    if: github.event_name == 'schedule'
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [mutants, machines, release]
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/checkout@v4
+      - run: sudo env "PATH=$PATH" ./dev ci --deep ${{ matrix.job }}
+      - if: always()
+        run: sudo tar czf logs.tar.gz /tmp/curlew-*
+      - if: always()
+        uses: actions/upload-artifact@v4
         with:
-          fetch-depth: 0
-      - run: sudo ./dev ci --long ${{ matrix.job }}
+          name: ${{ matrix.job }}
+          path: logs.tar.gz

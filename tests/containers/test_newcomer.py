@@ -11,7 +11,7 @@ from .lib import engine
 from .lib.machines import Machines
 
 pytestmark = needs('docker')
-PASSED = r'\n\n\d{4,} passed, 0 failed$'
+PASSED = r'\n\d{4,} passed, 0 failed, 0 skipped$'
 # The proxy refuses to ask this machine, and one package source is gone.
 MOVE_IN = r'''
 apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends libcurl4-openssl-dev sudo tinyproxy-bin

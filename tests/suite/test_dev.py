@@ -79,6 +79,7 @@ def test_no_action_hides_as_a_bold_line_in_the_lists_of_changes():
     assert bold == [], 'move an action to "Before you upgrade" or "Corrected advice", and what is important to "Highlights"'
 
 
+@pytest.mark.deep
 def test_configure_names_a_missing_pkg_config(tmp_path):
     (tmp_path / 'bin').mkdir()
     for program in pathlib.Path('/usr/bin').iterdir():
@@ -88,6 +89,7 @@ def test_configure_names_a_missing_pkg_config(tmp_path):
     assert done.returncode != 0 and 'error: pkg-config is missing: docs/install.md' in done.stderr
 
 
+@pytest.mark.deep
 def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
     done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_LIBDIR=str(tmp_path))
     named = [*re.search('sudo apt install (.*)', done.stderr)[1].split(), 'libgsasl-dev', 'libkrb5-dev']  # these two are optional
@@ -96,6 +98,7 @@ def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
         assert set(listed) - {'libc6-dev', 'libcmocka-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
 
 
+@pytest.mark.deep
 def test_configure_does_not_advise_installing_a_library_that_is_too_old(tmp_path):
     (tmp_path / 'libuv.pc').write_text('Name: libuv\nDescription: old\nVersion: 1.43.0\n', encoding='utf-8')
     done = run(SOURCE / 'configure', '-q', cwd=tmp_path, PKG_CONFIG_PATH=str(tmp_path))
@@ -150,8 +153,12 @@ def test_the_flags_of_a_packager_reach_the_compiler():
     assert ' -O2 ' in printed and 'unwind' not in printed
 
 
-def test_an_unknown_job_is_refused_with_the_jobs_that_the_workflow_runs():
+def test_an_unknown_job_is_refused_with_the_jobs_that_the_help_lists():
     done = run('./dev', 'ci', 'sanitise')
-    workflow = (SOURCE / '.github/workflows/ci.yml').read_text(encoding='utf-8')
-    assert done.returncode == 64
-    assert done.stderr.partition('the jobs are: ')[2].split() == ', '.join(re.findall(r'job: \[(.*)\]', workflow)).split(', ')
+    jobs = done.stderr.partition('the jobs are: ')[2].split()
+    assert done.returncode == 64 and jobs and set(jobs) <= set(re.findall(r'\w+', run('./dev', 'help').stdout))
+
+
+def test_the_nightly_workflow_runs_every_job_of_the_deep_run():
+    listed = re.search(r'job: \[(.*)\]', (SOURCE / '.github/workflows/ci.yml').read_text(encoding='utf-8'))[1]
+    assert listed.split(', ') == run('bash', '-c', '. tools/jobs.sh; echo "${deep_jobs[@]}"').stdout.split()

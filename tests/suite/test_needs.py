@@ -8,6 +8,7 @@ from harness import needs
 @pytest.fixture
 def absent(monkeypatch):
     monkeypatch.setitem(needs.INSTALLED, 'absent', ('its-package', lambda: None))
+    monkeypatch.setattr(needs, 'in_gate', False)
 
 
 @pytest.mark.parametrize('installed, outcome', [('other', pytest.skip), ('other its-package', pytest.fail)], ids=['skips', 'fails'])

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the harness does for the queue: the order of tests, their programs and directories, and a settled start."""
+"""What the harness gives each test: its place in the gate or the deep run, its programs, directories and time limit."""
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -38,30 +39,71 @@ def test_usual(note):
 @pytest.mark.on_disk
 def test_on_disk(note): pass
 
-@pytest.fixture(scope='package')
-def browser(): pass
-
 @pytest.mark.xdist_group('named')
-def test_named(browser, note): pass
+def test_named(note): pass
 
 @pytest.mark.real_time
 def test_waits(note): pass
 '''
+KINDS = '''
+import threading, time, pytest
+from harness.needs import need, needs
+
+def nap(): time.sleep(0)
+
+@pytest.fixture
+def rested(): nap()
+
+def test_plain(): pass
+@needs('curl')
+def test_plain_with_curl(): pass
+def test_deep_by_a_name(): time.monotonic()
+def test_deep_by_a_helper(): (lambda: nap())()
+def test_deep_by_a_fixture(rested): pass
+@needs('docker')
+def test_deep_by_a_need(): pass
+@pytest.mark.real_time
+def test_deep_by_a_mark(): pass
+def test_plain_but_hides_a_need(): need('docker')
+def test_plain_but_hangs(): threading.Event().wait()
+'''
+
+
+def run_pytest(tree, files, *arguments, **variables):
+    """Runs files of tests with the harness."""
+    for name in 'conftest.py', 'pytest.ini':
+        shutil.copy(SOURCE / 'tests' / name, tree)
+    for name, text in files.items():
+        (tree / name).parent.mkdir()
+        (tree / name).write_text(text)
+    environ = environment(PYTHONPATH=f'{SOURCE}/tests', ASAN_OPTIONS='', PYTEST_ADDOPTS='', **variables)
+    environ.pop('TMPDIR', None)
+    return subprocess.run([sys.executable, '-m', 'pytest', f'--basetemp={tree}/disk', *arguments],
+                          cwd=tree, env=environ, capture_output=True, text=True, check=False)
+
+
+def test_the_gate_gets_only_tests_without_clocks_and_other_programs(tmp_path):
+    done = run_pytest(tmp_path, {'rest/test_a.py': KINDS, 'cluster/test_b.py': KINDS}, '--collect-only', '-q', '-m', 'not deep')
+    assert re.findall(r'^(.*)::(\w+)', done.stdout, re.M) == [('rest/test_a.py', name) for name in re.findall(r'test_plain\w*', KINDS)]
+
+
+def test_a_test_of_the_gate_fails_if_it_needs_more_than_the_gate_installs(tmp_path):
+    done = run_pytest(tmp_path, {'rest/test_a.py': KINDS}, '-k', 'hides')
+    assert done.returncode == 1 and 'the gate has no docker: give this test the mark deep' in done.stdout
+
+
+def test_a_test_that_hangs_fails_at_its_time_limit(tmp_path, pytestconfig):
+    assert float(pytestconfig.getini('timeout')) > 0
+    done = run_pytest(tmp_path, {'rest/test_a.py': KINDS}, '-k', 'hangs', '-o', 'timeout=0.2')
+    assert done.returncode == 1 and 'Failed: Timeout' in done.stdout
 
 
 def run_sample(tree, *arguments, **variables):
     """Runs the sample in three suites. Returns the notes in the order of the tests."""
-    for name in 'conftest.py', 'pytest.ini':
-        shutil.copy(SOURCE / 'tests' / name, tree)
-    for name in 'cli/test_values.py', 'crash/test_b.py', 'rest/test_c.py':
-        (tree / name).parent.mkdir()
-        (tree / name).write_text(SAMPLE)
     for name in 'sanitized', 'optimised':
         (tree / name).touch()
-    environ = environment(CURLEWD=f'{tree}/sanitized', PYTHONPATH=f'{SOURCE}/tests', ASAN_OPTIONS='', PYTEST_ADDOPTS='', **variables)
-    environ.pop('TMPDIR', None)
-    done = subprocess.run([sys.executable, '-m', 'pytest', f'--optimised={tree}/optimised', f'--basetemp={tree}/disk', *arguments],
-                          cwd=tree, env=environ, capture_output=True, text=True, check=False)
+    done = run_pytest(tree, dict.fromkeys(('cli/test_values.py', 'crash/test_b.py', 'rest/test_c.py'), SAMPLE),
+                      f'--optimised={tree}/optimised', *arguments, CURLEWD=f'{tree}/sanitized', **variables)
     assert done.returncode == ('FAIL' in variables), done.stdout + done.stderr
     return [json.loads(line) for line in (tree / 'notes').read_text().splitlines()]
 
@@ -75,11 +117,11 @@ def test_each_node_gets_its_build(tmp_path, options, expected):
         assert (note['own'], note['leaks']) == ([f'{tmp_path}/{own}'] * 2, leaks)
 
 
-def test_waiting_tests_come_first_and_the_users_of_a_node_stay_together(tmp_path):
+def test_the_users_of_a_node_stay_together(tmp_path):
     notes = run_sample(tmp_path, '-n', '1', '--dist', 'loadgroup', 'cli', 'rest')
-    assert [note['id'].partition('::')[2] for note in notes] == [
-        *['test_waits'] * 2, *['test_named@named'] * 2, 'test_usual@cli.test_values', 'test_on_disk@cli.test_values',
-        'test_usual@rest.test_c', 'test_on_disk@rest.test_c']
+    assert {note['id'].partition('::')[2] for note in notes} == {
+        f'{name}{group}' for file in ('cli.test_values', 'rest.test_c')
+        for name, group in (('test_usual', f'@{file}'), ('test_on_disk', f'@{file}'), ('test_named', '@named'), ('test_waits', ''))}
 
 
 @pytest.mark.parametrize('variables', [{}, {'FAIL': '1'}], ids=['passed', 'failed'])
