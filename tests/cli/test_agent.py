@@ -42,6 +42,7 @@ def node(tmp_path):
 
 # ---- Failures
 
+@pytest.mark.deep
 def test_a_failed_command_is_run_again(curlew, top, service):
     service.file.write_text('old', encoding='utf-8')
     service.broken.touch()
@@ -62,6 +63,7 @@ def test_a_new_file_stays_if_the_command_fails(curlew, top, service):
     assert service.text() == 'bad' and service.mark.exists()
 
 
+@pytest.mark.deep
 def test_a_failed_filter_is_run_again(curlew, top, service):
     curlew('put', top, 'new')
     service.agent(top, '--filter', 'if [ -e tried ]; then cat; else touch tried; echo half; false; fi')
@@ -82,6 +84,7 @@ def test_pauses_double_and_a_new_value_ends_them(curlew, top, service):
     assert service.begun()[3] == 'new' and service.times()[3] - third < 20
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('words', [['put', 'good'], ['rm']])
 def test_the_old_text_is_loaded_again_when_a_failed_value_is_withdrawn(curlew, top, service, words):
     """The failed command may have stopped the service, or loaded a part of the text."""
@@ -147,6 +150,7 @@ def test_changes_within_the_settle_time_are_one_update(curlew, top, service, rel
     assert service.begun() == ['first']
 
 
+@pytest.mark.deep
 def test_spread_delays_agents_by_different_times(curlew, top, service):
     files = [service.directory / str(number) for number in range(10)]
     curlew('put', top, '1')
@@ -197,6 +201,7 @@ def test_recursive_with_a_file_prints_a_warning(curlew, top, service):
 
 # ---- Mistakes and missing values
 
+@pytest.mark.deep
 def test_an_empty_parent_causes_one_warning(curlew, top, service):
     join(curlew, top, 'a')
     service.agent(top)
@@ -283,6 +288,7 @@ def test_an_agent_may_start_before_the_service(node, service):
     assert service.errors().count('trying again until') == service.errors().count('answers again') == 1
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('status', [401, 403, 412, 500, 503])
 def test_a_refusal_does_not_end_an_agent(curlew, top, service, relay, status):
     curlew('put', top, '1')
@@ -295,6 +301,7 @@ def test_a_refusal_does_not_end_an_agent(curlew, top, service, relay, status):
     service.await_running('2')
 
 
+@pytest.mark.deep
 def test_an_outage_is_reported_once_and_keeps_the_file(curlew, top, service, relay):
     curlew('put', top, '1')
     service.agent(top, '--wait', '500ms', by=Curlew(relay.url, home=service.home))
@@ -309,6 +316,7 @@ def test_an_outage_is_reported_once_and_keeps_the_file(curlew, top, service, rel
     assert service.errors().count('trying again until') == service.errors().count('answers again') == 1
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('during_reload', [False, True])
 def test_a_restore_does_not_empty_the_list(node, service, during_reload):
     curlew = Curlew(node.start().listen, home=service.home)

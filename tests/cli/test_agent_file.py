@@ -96,6 +96,7 @@ def test_temporary_files_of_killed_agents_do_not_pile_up(top, service, old):
     assert os.listdir(service.directory) == ['app.conf']
 
 
+@pytest.mark.deep
 def test_two_agents_of_one_file_do_not_update_it_at_the_same_time(curlew, top, service, old):
     """The second agent reaches the file through a symbolic link."""
     (service.home / 'link').symlink_to('etc/app.conf')

@@ -72,6 +72,7 @@ def test_log_lists_past_changes_newest_first(curlew, top):
     assert curlew('log', '--since', '300d', top) == curlew('log', top)
 
 
+@pytest.mark.deep
 def test_log_warns_if_older_changes_are_gone(start, tmp_path):
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
@@ -118,6 +119,7 @@ def test_a_command_runs_for_each_value(curlew, top, watch, tmp_path):
     wait_until(lambda: lines_of(seen) == ['one', 'two'])
 
 
+@pytest.mark.deep
 def test_a_file_follows_a_value(curlew, top, watch, tmp_path):
     file, runs = tmp_path / 'app.conf', tmp_path / 'runs'
     curlew('put', top, 'a=1')
@@ -147,6 +149,7 @@ def test_terminated_agent_restores_the_old_text_if_its_command_fails(curlew, top
     assert process.returncode == -signal.SIGTERM and lines_of(file) == ['old']
 
 
+@pytest.mark.deep
 def test_a_file_that_cannot_be_written_is_tried_again(curlew, top, watch, tmp_path):
     curlew('put', top, 'text')
     process = watch(top, '--into', tmp_path / 'later/file')
@@ -165,6 +168,7 @@ def test_symbolic_link_and_mode_of_a_file_are_preserved(curlew, top, watch, tmp_
     assert (tmp_path / 'link').is_symlink() and (tmp_path / 'real').stat().st_mode & 0o777 == 0o640
 
 
+@pytest.mark.deep
 def test_a_file_has_the_members_of_a_group(curlew, top, watch, tmp_path):
     file = tmp_path / 'backends'
     member = curlew.start('api', 'POST', f'/v1/groups{top}', '10.0.0.7:8080')
@@ -218,6 +222,7 @@ def test_watch_ends_when_its_reader_closes_the_pipe(curlew, top, watch):
     process.stdout = None
 
 
+@pytest.mark.deep
 def test_watch_survives_restarts_of_nodes(cluster, tmp_path, watch):
     seen = tmp_path / 'seen'
     curlew = Curlew(*(f'{node.host}:{node.port}' for node in cluster), home=tmp_path)

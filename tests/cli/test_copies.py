@@ -49,6 +49,7 @@ def test_a_subtree_goes_through_files_to_another_cluster(curlew, other, top, tmp
     assert curlew('diff', top, '@other:/copy/deep') == ''
 
 
+@pytest.mark.deep
 def test_a_subtree_goes_through_a_pipe(curlew, other, top):
     fill(curlew, top, TREE)
     lines = curlew('export', top, '-')
@@ -95,6 +96,7 @@ def test_lines_without_data_do_not_change_values(curlew, api, top):
         assert ended.returncode == 74 and 'line 1 has a value that cannot be read' in ended.stderr
 
 
+@pytest.mark.deep
 def test_import_reads_more_input_than_the_limit_for_one_value(curlew, top):
     lines = b'{"path":"/a"}\n' + b''.join(b'{"path":"/a/%d","data":"%s"}\n' % (i, b'x' * 1000000) for i in range(70))
     assert len(curlew('import', '--dry-run', '-', top, stdin=lines).splitlines()) == 71

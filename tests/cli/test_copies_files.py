@@ -34,6 +34,7 @@ def test_files_come_back_as_they_were_saved(curlew, top, tmp_path):
     assert curlew('diff', top, f'file://{tmp_path}/in') == ''
 
 
+@pytest.mark.deep
 def test_every_znode_name_survives_export_and_import(curlew, api, top, tmp_path):
     names = [*LEFT_OUT, '.value', '.acl', '.curlew', '.git~', '%2Egit', 'a%20b', 'a b', 'x%2Fy', '%', '%2', '%00', '...', ' ', '-x', 'ü' * 200, '%41' * 80]
     tree = {'': b'', **{f'/{name}': name.encode() for name in names}, **{f'/{name}/{name}': b'below' for name in names[::2]}}

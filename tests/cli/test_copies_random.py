@@ -66,6 +66,7 @@ def merged(there, wanted, spared):
     return {**{path: value for path, value in there.items() if spared(path)}, **wanted}
 
 
+@pytest.mark.deep
 @each_seed
 @pytest.mark.parametrize('exporter', ['api', 'curlew'])
 def test_a_copy_that_lacks_any_line_deletes_nothing(curlew, api, top, chance, exporter):
@@ -112,6 +113,7 @@ def interfere(api, top, tree, chance):
     return path, b'newer'
 
 
+@pytest.mark.deep
 @each_seed
 def test_changes_between_comparing_and_sending_are_not_overwritten(daemon, curlew, api, top, chance, tmp_path):
     wanted, statuses = random_tree(chance), set()

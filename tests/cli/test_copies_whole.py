@@ -156,6 +156,7 @@ def test_no_access_list_is_set_on_a_recreated_znode(daemon, api, top, tmp_path):
     assert api.stat(top)['aversion'] == 0
 
 
+@pytest.mark.deep
 def test_an_export_is_a_consistent_snapshot(curlew, api, top):
     plant(api, top, {f'/{i:04}': b'0' for i in range(5000)})
     stop = threading.Event()

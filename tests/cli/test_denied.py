@@ -45,6 +45,7 @@ def first_warning(curlew, *words):
             process.kill()
 
 
+@pytest.mark.deep
 def test_every_list_warns_once_of_a_private_znode_and_fails_if_that_is_its_top(site):
     api, curlew = site.api, site.curlew
     for kind in ('locks', 'groups'):

@@ -7,6 +7,8 @@ import os
 import re
 import subprocess
 
+import pytest
+
 from harness.command import command, root_token
 from harness.examples import Shell, examples, execute
 from harness.node import SOURCE, binary, environment
@@ -77,6 +79,7 @@ def shell_with_the_command(tmp_path):
     return Shell(tmp_path, environment(PATH=f'{tmp_path}/bin:{os.environ["PATH"]}', HOME=str(tmp_path), EDITOR='sed -i s/dark/light/'))
 
 
+@pytest.mark.deep
 def test_the_examples_of_the_man_page_work(start, tmp_path):
     lines = EXAMPLES.search(MAN_PAGE.read_text(encoding='utf-8'))[1].replace('\\-', '-').splitlines()
     assert len(lines) > 5
@@ -88,6 +91,7 @@ def test_the_examples_of_the_man_page_work(start, tmp_path):
         shell.close()
 
 
+@pytest.mark.deep
 def test_the_examples_of_the_guide_work(start, tmp_path):
     found = examples(GUIDE.read_text(encoding='utf-8'))
     assert len(found) > 3

@@ -139,6 +139,7 @@ def test_ctrl_c_goes_to_the_editor_and_does_not_end_curlew(curlew, editor, api, 
     assert status == 0 and api.data(top) == b'new\n', shown
 
 
+@pytest.mark.deep
 def test_the_file_stays_for_an_editor_that_returns_immediately(curlew, editor, top, tmp_path):
     curlew('put', top, 'old')
     editor(':')

@@ -285,6 +285,7 @@ def test_a_node_behind_a_proxy_speaks_only_for_its_own_attempt(leaderless, metho
     assert (reply.status, reply.json['outcome']) == (503, outcome)
 
 
+@pytest.mark.deep
 def test_a_token_is_revoked_although_the_table_of_keys_is_full(start, tmp_path):
     node = start('--key-capacity', 1)
     (tmp_path / 'token').write_text(root_token(node))

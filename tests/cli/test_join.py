@@ -153,6 +153,7 @@ def test_a_suspended_join_stays_a_member(curlew, top):
     assert (changed, process.communicate(b'\n')) == ('', (b'', b''))
 
 
+@pytest.mark.deep
 def test_a_member_whose_key_is_unknown_is_listed_once(site, top):
     """Keys belong to a user, so this reconnect makes a second entry."""
     process = site.curlew.start('join', *PATIENT, '-t', '1h', top, 'a', '--', *WAITS)
@@ -170,6 +171,7 @@ def test_a_line_end_is_no_part_of_the_value(curlew, top):
     assert curlew('join', *PATIENT, top, 'a:1\r\n', '--', curlew.program, 'api', f'/v1/groups{top}?raw') == 'a:1\n'
 
 
+@pytest.mark.deep
 def test_wait_ends_a_join_whose_node_never_answers(tmp_path):
     with socket.create_server(('127.0.0.1', 0)) as server:
         ended = Curlew(f'127.0.0.1:{server.getsockname()[1]}', home=tmp_path).run('join', '--wait', '100ms', '/web', 'a')
@@ -219,6 +221,7 @@ def test_a_command_without_dashes_gets_a_hint(curlew):
     assert ended.returncode == 64 and '`--` is missing' in ended.stderr
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('cause', ['token', 'outage'])
 def test_a_start_without_membership_is_reported(site, top, cause):
     site.file.write_text('wrong\n')
@@ -251,6 +254,7 @@ def test_a_former_holder_cannot_change_a_member(curlew, top, words):
     assert curlew('api', f'/v1/groups{top}/web?raw') == 'current\n'
 
 
+@pytest.mark.deep
 def test_a_member_leaves_under_a_lock(curlew, top):
     curlew('lock', f'{top}/lock', '--', curlew.program, 'join', '--wait', '30s', f'{top}/web', 'a:1', '--', curlew.program, 'who', f'{top}/web')
     wait_until(lambda: curlew.run('who', f'{top}/web').returncode == 1, what='an empty group')

@@ -58,6 +58,7 @@ def are_gone(processes):
     return not any(each.exists() for each in processes)
 
 
+@pytest.mark.deep
 def test_membership_follows_the_check_and_each_change_is_reported_once(curlew, top, checked):
     process = checked.join(curlew, top, 'a', '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
@@ -139,6 +140,7 @@ def test_a_slow_check_does_not_delay_the_entry(curlew, top, checked):
     assert not are_gone(checked.hanging())
 
 
+@pytest.mark.deep
 def test_checks_go_on_during_an_outage(site, top, checked):
     process = checked.join(site.curlew, '-t', '1h', top, 'a', '--', *WAITS)
     checked.run('true')

@@ -70,6 +70,7 @@ def test_semaphores_and_read_locks_admit_a_second_holder(curlew, top):
         first.communicate(b'\n')
 
 
+@pytest.mark.deep
 def test_commands_do_not_overlap_while_a_node_restarts(many, cluster, tmp_path):
     loop = f'for i in 1 2 3 4 5 6; do {many.start("--version").args[0]} lock /alone -- sh -c "{ALONE.format(tmp_path)}" || exit 9; done'
     workers = [many.start('lock', f'/own-{i}', '--', 'sh', '-c', loop) for i in range(4)]
@@ -82,6 +83,7 @@ def test_commands_do_not_overlap_while_a_node_restarts(many, cluster, tmp_path):
     assert not (tmp_path / 'overlap').exists()
 
 
+@pytest.mark.deep
 def test_a_lost_lock_ends_the_command(curlew, top):
     process = curlew.start('lock', top, '--', 'sh', '-c', 'trap "" TERM; echo in; while :; do sleep 0.1; done')
     assert process.stdout.readline() == b'in\n'
@@ -146,6 +148,7 @@ def test_a_proxy_outage_of_some_seconds_does_not_cost_the_lock(curlew, relay, to
 STUBBORN = 'trap "" TERM; echo $$; exec >/dev/null 2>&1; while :; do sleep 0.1; done'
 
 
+@pytest.mark.deep
 def test_lock_of_a_killed_curlew_is_not_freed_before_the_command_ends(curlew, top):
     process = curlew.start('lock', '-t', '4s', top, '--', 'sh', '-c', 'trap "" TERM; echo $$; while :; do sleep 0.1; done')
     command = int(process.stdout.readline())
@@ -157,6 +160,7 @@ def test_lock_of_a_killed_curlew_is_not_freed_before_the_command_ends(curlew, to
     assert tries > 0 and not runs(command)
 
 
+@pytest.mark.deep
 def test_killed_curlew_leaves_no_process_running(curlew, top):
     """This includes a process that has left the process group, and whose parent shell dies with curlew."""
     process = curlew.start('lock', top, '--', 'sh', '-c', f"timeout -k 1 600 sh -c '{STUBBORN}'; :")
@@ -202,6 +206,7 @@ def test_waiting_client_that_ignores_sighup_keeps_waiting(curlew, top):
     assert second.communicate()[0] == b'mine\n'
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('runner', ['timeout -k 1 60', '{curlew} lock -t 2s {top}/inner'], ids=['timeout', 'another-lock'])
 def test_process_in_another_process_group_ends_when_the_lock_is_lost(curlew, top, runner):
     runner = runner.format(curlew=program(), top=top)
@@ -332,6 +337,7 @@ def test_with_o_curlew_does_not_wait_for_background_processes(curlew, top):
     os.kill(service, signal.SIGKILL)
 
 
+@pytest.mark.deep
 def test_a_detached_process_does_not_keep_the_lock(curlew, relay, top, tmp_path):
     """The process outlives a lock entry that curlew could not delete."""
     relay.refuses, relay.refusal = b'DELETE /v1/locks', 403
@@ -398,6 +404,7 @@ def test_elect_queues_again_even_after_leading_longer_than_its_wait(curlew, top)
     process.communicate()
 
 
+@pytest.mark.deep
 def test_terminated_elect_does_not_queue_again(curlew, top):
     """This holds even if it loses the lock while its command is ending."""
     process = curlew.start('elect', top, '--', 'sh', '-c', 'trap "echo ending; sleep 600; exit" TERM; echo "$CURLEW_FENCE"; while :; do sleep 0.1; done')

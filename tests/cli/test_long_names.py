@@ -2,6 +2,8 @@
 """`curlew` and names of more than 500 bytes, which format 19 allows."""
 import json
 
+import pytest
+
 from harness.client import Client
 from harness.command import Curlew
 from harness.node import IN_FORMAT
@@ -36,6 +38,7 @@ def test_a_long_path_does_not_hide_the_rest_of_a_message(curlew, tmp_path):
         assert said.endswith(f'{end}\n') and len(said) < 200, said
 
 
+@pytest.mark.deep
 def test_long_names_are_read_written_and_copied(start, tmp_path):
     server = start()
     curlew = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path)

@@ -14,6 +14,7 @@ def lines(*paths):
     return ''.join(json.dumps({'path': path, 'data': 'v'}) + '\n' for path in paths).encode()
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('name', [DUBBO, f'{LONGEST}/{LONGEST}/{LONGEST}'], ids=['dubbo', 'deep'])
 def test_a_path_that_does_not_fit_into_a_url_is_read_written_and_deleted(curlew, top, name):
     path = f'{top}/{name}'

@@ -116,6 +116,7 @@ def test_a_write_whose_answer_is_lost_is_retried_and_applied_once(daemon, api, s
     assert api.children(top) == ['n-0000000000']
 
 
+@pytest.mark.deep
 def test_an_unknown_outcome_is_reported_with_its_idempotency_key(api, swallower, top, tmp_path):
     ended = Curlew(swallower.url, home=tmp_path).run('put', '--wait', '3s', '--new', top, 'x')
     assert ended.returncode == 75 and len(swallower.requests) > 1
@@ -137,6 +138,7 @@ def test_a_truncated_answer_to_a_write_is_an_unknown_outcome(tmp_path):
         assert b'Idempotency-Key' in process.communicate()[1] and process.returncode == 75
 
 
+@pytest.mark.deep
 def test_unanswered_reads_and_unsent_writes_give_status_69(swallower, nobody, tmp_path):
     assert Curlew(swallower.url, home=tmp_path).run('get', '--wait', '1s', '/a').returncode == 69
     ended = Curlew(nobody, home=tmp_path).run('put', '--wait', '1s', '/a', 'x')
@@ -250,6 +252,7 @@ def test_a_terminal_shows_no_free_space_of_a_node_that_is_gone(tell_clusters, tm
     assert re.findall('111|222|333', at_terminal(curlew.environ, 'status')[1]) == ['111', '222']
 
 
+@pytest.mark.deep
 def test_the_name_of_the_cluster_comes_from_any_node_that_has_one(tell_clusters, tmp_path):
     old = {'node': 1, 'leader': 1, 'voters': 1, 'members': []}
     urls = tell_clusters(old, {**old, 'name': None, 'colour': None}, {**old, 'name': 'a\033b', 'colour': 'of a later release'})
@@ -264,6 +267,7 @@ def test_a_terminal_shows_the_name_of_the_cluster_in_its_colour(start, tmp_path)
     assert 'staging' not in curlew('status')
 
 
+@pytest.mark.deep
 def test_a_script_survives_the_restart_of_a_node(cluster, tmp_path):
     node = cluster[0]
     alone = Curlew(f'{node.host}:{node.port}', home=tmp_path)
@@ -298,10 +302,12 @@ def hanging():
         yield f'http://127.0.0.1:{server.getsockname()[1]}'
 
 
+@pytest.mark.deep
 def test_the_api_subcommand_skips_a_hanging_node(daemon, hanging, tmp_path):
     assert '"voters":1' in Curlew(hanging, f'127.0.0.1:{daemon.port}', home=tmp_path)('api', '/v1/cluster')
 
 
+@pytest.mark.deep
 def test_streams_and_locks_skip_a_hanging_node(daemon, hanging, top, tmp_path):
     curlew = Curlew(hanging, f'127.0.0.1:{daemon.port}', home=tmp_path)
     assert curlew('lock', '-t', '3s', top, 'echo', 'mine') == 'mine\n'

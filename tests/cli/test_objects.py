@@ -27,6 +27,7 @@ def test_get_prints_the_object_or_nothing(curlew, top):
     assert curlew.run('get', '--object', f'{top}/none').returncode == 1
 
 
+@pytest.mark.deep
 def test_a_transaction_of_300_znodes_is_one_reload(service, api, top):
     def write(value):
         values = {f'{number:03}': value for number in range(300)}
@@ -60,6 +61,7 @@ def test_the_file_never_has_half_of_a_transaction(service, api, top):
     assert {(len(values), len(set(values.values()))) for values in map(json.loads, seen)} == {(8, 1)}
 
 
+@pytest.mark.deep
 def test_the_file_stays_while_the_subtree_is_no_object(service, curlew, top):
     curlew('put', f'{top}/a', '1')
     service.agent('--object', top)
@@ -75,6 +77,7 @@ def test_the_file_stays_while_the_subtree_is_no_object(service, curlew, top):
     assert service.begun() == ['{"a":"1"}', '{"a":"3"}']
 
 
+@pytest.mark.deep
 def test_an_agent_waits_for_a_hidden_znode_and_says_so_once(service, start, tmp_path):
     site = Site(start('--access', 'closed'), tmp_path)
     site.root('put', '/app/secret', 's')

@@ -67,6 +67,7 @@ def test_watch_waits_for_its_token(site, watch, source):
     assert agent.err.read_text().count('\n') == 2
 
 
+@pytest.mark.deep
 def test_missing_token_ends_commands_that_cannot_wait(site, top):
     site.file.unlink()
     assert site.curlew.run('get', top).returncode == 64
@@ -79,6 +80,7 @@ def test_missing_token_ends_commands_that_cannot_wait(site, top):
     assert site.curlew.run('watch', top).returncode == 64
 
 
+@pytest.mark.deep
 def test_401_at_the_start_is_waited_out(site, watch):
     token = site.replace_token(write=False)
     agent = watch()
@@ -88,6 +90,7 @@ def test_401_at_the_start_is_waited_out(site, watch):
     agent.follows()
 
 
+@pytest.mark.deep
 def test_refusals_at_the_start_end_a_watch_that_cannot_wait_them_out(site, top):
     site.root('user', 'web', '/other=read')
     assert site.curlew.run('watch', top).returncode == 77
@@ -109,6 +112,7 @@ def test_malformed_url_ends_a_watch(site, top):
     assert site.curlew.run('watch', top).returncode == 69
 
 
+@pytest.mark.deep
 def test_watch_starts_before_the_service_and_reports_each_cause_once(site, watch):
     token = site.replace_token(write=False)
     site.relay.down = True
@@ -121,6 +125,7 @@ def test_watch_starts_before_the_service_and_reports_each_cause_once(site, watch
     assert (agent.err.read_text().count(AGAIN), agent.err.read_text().count(OVER)) == (2, 1)
 
 
+@pytest.mark.deep
 def test_watch_misses_nothing_while_its_token_is_replaced(site, watch, top):
     agent = watch()
     agent.follows()
@@ -132,6 +137,7 @@ def test_watch_misses_nothing_while_its_token_is_replaced(site, watch, top):
     assert agent.err.read_text().splitlines()[1:] == [f'curlew: {OVER}']
 
 
+@pytest.mark.deep
 def test_watch_survives_a_403(site, watch, top):
     agent = watch()
     agent.follows()
@@ -163,6 +169,7 @@ def test_a_refusal_for_lack_of_tls_does_not_blame_the_token(start, tmp_path, top
     assert 'https://' in agent.err.read_text() and 'grants' not in agent.err.read_text()
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('status', [404, 429, 503])
 def test_watch_pauses_during_an_outage_and_misses_nothing(site, watch, top, status):
     agent = watch('--wait', f'{patience(1):.0f}s')

@@ -114,6 +114,7 @@ def test_an_unset_variable_starts_nothing(curlew, words):
     assert curlew.run('run', *words).returncode == 64
 
 
+@pytest.mark.deep
 def test_a_refusal_is_not_waited_out(start, tmp_path):
     site = Site(start('--access', 'closed'), tmp_path)
     site.root('put', '/app/secret', 's')
@@ -124,6 +125,7 @@ def test_a_refusal_is_not_waited_out(start, tmp_path):
     assert site.curlew.run('run', '/app', '--', 'true').returncode == FAILED
 
 
+@pytest.mark.deep
 def test_the_command_waits_for_the_cluster(tmp_path):
     host = loopback_address()
     node = Daemon(tmp_path / 'data', host=host, listen=f'{host}:2181').start()

@@ -88,6 +88,7 @@ def test_a_slip_is_carried_out_after_yes_and_never_stops_a_job_with_other_input(
         assert (status, 'carriage return' in shown, scene.curlew('get', path)) == (0, True, value)
 
 
+@pytest.mark.deep
 def test_a_wrong_target_is_refused(scene):
     before = scene.state()
     for line, message in REFUSED:

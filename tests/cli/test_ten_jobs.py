@@ -116,6 +116,7 @@ def take_everything_away(curlew, directory):
     assert json.loads((directory / 'out/config/app').read_text(encoding='utf-8')) == {'max': 40}
 
 
+@pytest.mark.deep
 def test_ten_jobs_are_one_command_each(cluster, curlew, tmp_path):
     api = Client(cluster[1].port, host=cluster[1].host)
     api.request('POST', '/v1/sessions', b'{"timeout_ms":600000,"name":"etl-7"}')

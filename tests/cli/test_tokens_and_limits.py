@@ -127,6 +127,7 @@ def test_change_with_an_unknown_outcome_is_not_repeated_as_another_user(site, to
     assert site.root('get', top) == 'value'
 
 
+@pytest.mark.deep
 def test_large_import_finishes_under_a_rate_limit(site, top):
     site.limit(3)
     lines = [{'path': '/a'}] + [{'path': f'/a/{i:04}', 'data': 'x'} for i in range(6000)]
@@ -134,6 +135,7 @@ def test_large_import_finishes_under_a_rate_limit(site, top):
     assert len(site.root('ls', top).splitlines()) == 6000
 
 
+@pytest.mark.deep
 def test_six_locks_all_run_under_a_rate_limit(site, top):
     site.limit(3)
     jobs = [site.curlew.start('lock', '--wait', f'{patience(10):.0f}s', f'{top}/{i}', 'echo', 'ran') for i in range(6)]

@@ -109,6 +109,7 @@ async def test_200_tasks_take_turns_and_leave_nothing(direct, api, top, threads,
     await until(lambda: not threads() and not entries(api, top), 'the end of the threads and entries')
 
 
+@pytest.mark.deep
 @in_loop
 async def test_a_burst_takes_few_threads_and_holds_up_no_lease(client, network, top, threads):
     async with client.lock(top) as lock:

@@ -46,12 +46,14 @@ def test_the_module_needs_no_other_and_has_the_licence(shell):
     assert (MODULE / 'LICENSE').read_bytes() == (SOURCE / 'LICENSE').read_bytes()
 
 
+@pytest.mark.deep
 def test_the_guide_works(shell, start):
     address = f'127.0.0.1:{start().port}'
     execute(shell, examples(GUIDE), lambda text: text.replace('127.0.0.1:2181', address))
     output(shell, 'go vet ./... && test -z "$(gofmt -l .)"')
 
 
+@pytest.mark.deep
 def test_another_module_gets_it_by_its_tag_and_holds_an_election(shell, start, tmp_path):
     """Git takes the repository's address for that of a local one, which has only the module."""
     shutil.copytree(MODULE, (repository := tmp_path / 'curlew') / 'clients/go')

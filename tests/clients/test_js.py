@@ -11,6 +11,7 @@ from harness.node import SOURCE, environment
 from harness.pace import patience
 
 CASES = SOURCE / 'tests/clients/js_cases.mjs'
+SLOW = ('ten_thousand_reads', 'watches_that_cannot_load')
 
 pytestmark = needs('node')
 
@@ -21,7 +22,8 @@ def run(*command, cwd=None, **variables):
     return done.stdout
 
 
-@pytest.mark.parametrize('name', re.findall(r'^\tasync (\w+)\(\) \{$', CASES.read_text(), re.M))
+@pytest.mark.parametrize('name', [pytest.param(name, marks=[pytest.mark.deep] * name.startswith(SLOW))
+                                  for name in re.findall(r'^\tasync (\w+)\(\) \{$', CASES.read_text(), re.M)])
 def test_case(url, name):
     assert run('node', CASES, name, url) == 'passed\n'
 

@@ -295,6 +295,7 @@ def test_the_search_agrees_with_brute_force(first):
     assert verdicts == {LINEARIZABLE, VIOLATION}
 
 
+@pytest.mark.deep
 def test_long_history_is_checked_within_seconds():
     """The history is as long as that of one znode in a run of several minutes, and has many more unknown outcomes."""
     ops = Register(random.Random(7), 5000, clients=8).ops
@@ -302,6 +303,7 @@ def test_long_history_is_checked_within_seconds():
     assert witness.check(ops) == []
 
 
+@pytest.mark.deep
 def test_one_stale_read_in_a_long_history_is_found():
     ops = Register(random.Random(8), 3000, clients=8).ops
     last = max((op for op in ops if op.kind == 'get' and op.found), key=lambda each: each.invoked)

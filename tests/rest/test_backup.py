@@ -320,6 +320,7 @@ int clock_gettime(clockid_t id, struct timespec *time)
 """
 
 
+@pytest.mark.deep
 @needs('cc')
 def test_clocks_of_two_machines_may_differ_a_little(tmp_path, start, restore):
     library = tmp_path / 'ahead.so'

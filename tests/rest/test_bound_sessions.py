@@ -308,6 +308,7 @@ def test_a_thousand_simultaneous_disconnects_end_all_sessions(api, daemon, top):
 
 # ---- Grace ---------------------------------------------------------------------------------------
 
+@pytest.mark.deep
 def test_heartbeats_come_every_second_however_long_the_timeout(session, bind):
     """A proxy may notice that its client has left only when it fails to send to it."""
     stream = bind(session, lines=True)
@@ -389,6 +390,7 @@ def test_closing_a_replaced_stream_does_not_end_the_session(session, bind, leave
     ended(session)
 
 
+@pytest.mark.deep
 def test_only_one_of_many_concurrent_streams_stays_bound(session, daemon):
     streams = [open_stream(daemon.port, session) for _ in range(20)]
     for stream in streams:

@@ -148,6 +148,7 @@ def test_a_node_with_tls_warns_of_a_name_with_an_underscore(start, key):
     assert 'has an underscore' not in start('--allowed-host', 'db_1').log()
 
 
+@pytest.mark.deep
 @needs('cc')
 def test_renewal_goes_on_with_the_last_good_key_until_the_authority_ends(tmp_path, start, key):
     clock = Clock(tmp_path)

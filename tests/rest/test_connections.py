@@ -3,6 +3,8 @@
 import signal
 import socket
 
+import pytest
+
 from harness.client import Client, Wire, expect
 from harness.needs import need_prefix
 from harness.pace import patience
@@ -41,6 +43,7 @@ def test_clients_that_disconnect_during_a_write_do_not_block_shutdown(start):
     assert daemon.process.wait(timeout=patience(10)) == 0
 
 
+@pytest.mark.deep
 def test_clients_that_do_not_read_do_not_block_shutdown(start):
     daemon = start()
     api = Client(daemon.port)
@@ -57,6 +60,7 @@ def test_clients_that_do_not_read_do_not_block_shutdown(start):
         wire.socket.close()
 
 
+@pytest.mark.deep
 def test_an_oversized_chunk_header_does_not_make_the_worker_spin(start):
     """libmicrohttpd 0.9.75 has no buffer space for the chunk's first line. Calling it again and again until the
     request times out would waste CPU time."""
@@ -69,6 +73,7 @@ def test_an_oversized_chunk_header_does_not_make_the_worker_spin(start):
     assert processor_s(daemon) - before < 2
 
 
+@pytest.mark.deep
 def test_shutdown_is_not_delayed_after_the_machine_has_slept(start):
     """The boot clock counts the time asleep, and the monotonic clock does not. One request stays unfinished."""
     asleep = ['unshare', '--time', '--boottime', '600', '--']

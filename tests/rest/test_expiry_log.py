@@ -2,11 +2,14 @@
 """The log names the sessions that expire, within a bound."""
 import json
 
+import pytest
+
 from harness.client import Client, expect
 from harness.lock_entries import LockEntry
 from harness.wait import wait_until
 
 
+@pytest.mark.deep
 def test_the_log_names_expired_sessions_but_not_all_of_a_crowd(start):
     node = start()
     api, body = Client(node.port), json.dumps({'timeout_ms': 1000, 'name': 'a "job"'}).encode()

@@ -120,6 +120,7 @@ def test_an_export_refuses_paging_and_a_missing_znode(api, top):
         ['/zookeeper', '/zookeeper/config', '/zookeeper/quota']
 
 
+@pytest.mark.deep
 def test_parents_precede_children_despite_concurrent_writes(api, top):
     plant(api, top, [f'{number:04d}' for number in range(2000)])
     stop = threading.Event()
@@ -196,6 +197,7 @@ def test_a_slow_reader_gets_the_subtree_as_of_its_request(start):
     api.close()
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('count', [2000, 6000], ids=['in memory', 'through a file'])
 def test_an_export_has_no_partial_transactions(api, top, count):
     plant(api, top, [f'{number:04d}' for number in range(count)])

@@ -80,6 +80,7 @@ def test_a_new_value_ends_a_poll_and_a_renewal_does_not(api, top, kind):
     expect(api.request('GET', f'{target}?wait=0s&since={reply.result().zxid}'), 204)
 
 
+@pytest.mark.deep
 def test_the_poll_of_a_large_group_misses_no_address_in_its_pauses(start):
     """With 1,000 children, a poll pauses for 1 s after each comparison."""
     api, target = Client(start().port), '/v1/groups/web'

@@ -143,6 +143,7 @@ def node(tmp_path, issued, address, shim):
     made.stop()
 
 
+@pytest.mark.deep
 def test_a_node_serves_and_stops_while_all_its_files_hang(node):
     node.start()
     names = sorted(set(node.names) - {'peer-secret'})  # which is read only at the start
@@ -159,6 +160,7 @@ def test_a_node_serves_and_stops_while_all_its_files_hang(node):
     assert node.log().count('a file does not answer') == len(names)
 
 
+@pytest.mark.deep
 def test_only_the_hanging_files_are_not_renewed_until_they_answer(node):
     """The certificate for clients is checked against both authorities, and still does not wait for them."""
     node.start()
@@ -174,6 +176,7 @@ def test_only_the_hanging_files_are_not_renewed_until_they_answer(node):
     wait_until(lambda: node.in_use() == ('new', 'new', False, True), what='the new token')
 
 
+@pytest.mark.deep
 def test_a_start_names_the_file_that_it_waits_for(node):
     mark = node.hang('peer-secret', 'open')
     node.spawn()
@@ -182,6 +185,7 @@ def test_a_start_names_the_file_that_it_waits_for(node):
     node.await_ready()
 
 
+@pytest.mark.deep
 def test_a_pipe_in_place_of_a_file_is_refused(node):
     node.expected_errors = True
     node.start()

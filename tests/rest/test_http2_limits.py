@@ -475,6 +475,7 @@ def test_a_stopping_node_sends_goaway_and_finishes_the_accepted_requests(start):
     assert Client(node.start().port).data('/late') == (b'blue' if written.status == 201 else None)
 
 
+@pytest.mark.deep
 def test_clients_that_neither_read_nor_send_do_not_block_shutdown(start):
     node = start()
     expect(Client(node.port).put('/large', VALUE), 201)

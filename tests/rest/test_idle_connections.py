@@ -34,6 +34,7 @@ def watchers(daemon):
     return streams
 
 
+@pytest.mark.deep
 def test_daemons_come_and_go_with_the_connections(start):
     daemon = start('--max-connections-per-address', 2 * STREAMS)
     api = Client(daemon.port)

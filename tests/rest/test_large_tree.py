@@ -10,6 +10,7 @@ MB = 1000000
 VALUES = 100
 
 
+@pytest.mark.deep
 def test_a_start_loses_no_data_and_leaves_no_unused_pages(start):
     daemon = start()
     api = Client(daemon.port, check=False)

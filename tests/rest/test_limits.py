@@ -261,6 +261,7 @@ def ends(wire):
     assert wire.closed()
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('kind', SLOW)
 def test_a_request_that_stops_is_ended(impatient, kind):
     with Wire(impatient.port, SLOW[kind], timeout_s=8) as wire:
@@ -286,6 +287,7 @@ def test_a_request_that_trickles_is_ended(impatient, part):
     pytest.fail('a sender of one byte at a time is served for ever')
 
 
+@pytest.mark.deep
 def test_an_idle_connection_is_closed(impatient):
     with Wire(impatient.port, b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n') as wire:
         assert wire.response().status == 200

@@ -208,6 +208,7 @@ def job(directory, text):
     file.chmod(0o755)
 
 
+@pytest.mark.deep
 def test_jobs_do_not_overlap_even_if_they_close_their_input(shell, tmp_path):
     job(tmp_path, 'exec <&-; mkdir busy || echo overlap >>log; sleep 0.1; rmdir busy; echo done >>log; exit 3\n')
     for each in [shell(JOB) for _ in range(3)]:
@@ -372,6 +373,7 @@ def test_deleting_a_renewed_entry_ends_its_session(api, lock):
     wait_until(lambda: api.request('GET', f'/v1/sessions/{token:#x}').status == 410)
 
 
+@pytest.mark.deep
 def test_deleting_a_renewed_entry_without_a_connection_ends_its_session(api, lock):
     with LockEntry(api.port, lock, query=SHORT) as place:
         token = place.token()

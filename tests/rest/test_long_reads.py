@@ -193,6 +193,7 @@ def test_values_that_are_erased_between_two_parts_do_not_come_back(start):
     expect(node.undo(query), 410, 'history-gone')
 
 
+@pytest.mark.deep
 def test_an_abandoned_undo_gives_its_memory_back(start):
     node = Node(start, 5000)
     assert counts(node.undo(f'at={node.empty}&limit=1000')) == (0, 0, 1000)

@@ -23,7 +23,9 @@ ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/securi
              'CONTRIBUTING.md': 'tests/rest/test_readme.py'}
 # These pages show requests that people copy into scripts. The others also show failures, or start servers.
 FOR_SCRIPTS = ['docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md', 'docs/writing-a-client.md']
-RUNS = [(name, shell) for name in HERE for shell in (('bash -eo pipefail', 'dash') if name in FOR_SCRIPTS else ('bash',))]
+SLOW = ['docs/recipes.md', 'docs/tutorial.md', 'docs/writing-a-client.md']
+RUNS = [pytest.param(name, shell, marks=[pytest.mark.deep] * (name in SLOW))
+        for name in HERE for shell in (('bash -eo pipefail', 'dash') if name in FOR_SCRIPTS else ('bash',))]
 FROM_THE_FIRST_RELEASE = 'docs/changes/0.2.0.md'
 README_END = '\n### In containers\n'  # tests/containers tests the rest
 

@@ -93,6 +93,7 @@ def test_a_node_without_a_peer_address_cannot_invite(api):
     assert invited(api) == {}
 
 
+@pytest.mark.deep
 def test_a_node_reports_its_peer_address(open_api, place):
     itself, = expect(open_api.request('GET', MEMBERS), 200).json['members']
     assert (itself['peer'], itself['role'], itself['state']) == (place, 'voter', 'voting')

@@ -202,6 +202,7 @@ def open_until_refused(open_one):
     return opened
 
 
+@pytest.mark.deep
 def test_with_tls_a_stream_takes_one_descriptor_and_another_connection_three(start, certificate, trusting):
     node = start(*certificate, prefix=('prlimit', '--nofile=360'))
     streams = int(node.wait_line(r'too few file descriptors.* connections=(\d+)')[1])

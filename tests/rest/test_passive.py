@@ -81,6 +81,7 @@ def test_an_entry_with_a_ttl_cannot_be_passive(api, top, kind):
     assert 'passive' in expect(api.request('POST', f'/v1/{kind}{top}?ttl=1h&passive', b''), 400, 'bad-query').json['detail']
 
 
+@pytest.mark.deep
 def test_a_session_that_is_not_renewed_expires(api, top):
     session = Session(api, 1000)
     expect(session.ephemeral(top + '/a'), 201)

@@ -282,6 +282,7 @@ def play(server, seed, number, steps):
     return world.seen
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('number', [19, 20])
 def test_users_and_the_model_agree(start, number):
     seen = play(start('--access', 'closed', *IN_FORMAT[18]), number, number, 230)

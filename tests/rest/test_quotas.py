@@ -90,6 +90,7 @@ def test_invalid_quotas_are_refused(api, top):
     expect(limit(api, top, max_nodes=5), 400, 'bad-arguments')
 
 
+@pytest.mark.deep
 def test_an_ephemeral_counts_until_its_session_expires(api, top):
     expect(limit(api, top, max_nodes=2), 201)
 

@@ -44,6 +44,7 @@ def script(file, text):
     file.chmod(0o755)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('end', ['kill', 'terminate'])
 def test_watch_py_misses_no_change(node, shell, tmp_path, end):
     shell.run(recipe('watch.py').replace('127.0.0.1', node.host).replace('timeout 5 python3 watch.py || :', 'python3 watch.py >printed &'))

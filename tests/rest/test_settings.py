@@ -41,6 +41,7 @@ def test_the_tables_have_every_path_option():
     assert sorted(re.findall(r'^  --(\S+) (?:FILE|DIR)', run('--help').stdout, re.M)) == sorted(CREATED + READ)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('option', CREATED + READ)
 def test_debris_in_a_path_is_named_and_nothing_is_created(tmp_path, option):
     for form, cause in DEBRIS:

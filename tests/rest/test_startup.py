@@ -249,6 +249,7 @@ def test_a_signal_causes_a_clean_shutdown(tmp_path, number):
     daemon.stop()
 
 
+@pytest.mark.deep
 def test_open_connections_do_not_block_shutdown(tmp_path):
     daemon = Daemon(tmp_path / 'data').start()
     idle = [Wire(daemon.port) for _ in range(5)]
@@ -320,6 +321,7 @@ def test_a_signal_ends_a_start_that_takes_long(tmp_path, number):
     daemon.stop()
 
 
+@pytest.mark.deep
 def test_a_node_with_a_peer_address_reserves_descriptors_for_peers(tmp_path):
     few = ('sh', '-c', 'ulimit -n 400; exec "$@"', 'sh')
     for option in ('--peer-address', '--peers'):

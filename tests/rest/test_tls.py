@@ -333,6 +333,7 @@ def test_silent_handshakes_time_out_and_delay_no_other_client(daemon, api, secur
         wire.socket.close()
 
 
+@pytest.mark.deep
 def test_handshakes_count_as_connections_until_they_end(files, start):
     daemon = start(*options(files), '--max-connections', 11, '--request-timeout', '4s')
     first = Client(daemon.port)  # stays open, because a closed connection frees its slot at an unknown time
@@ -372,6 +373,7 @@ def replace(files, name, source):
     os.rename(files / f'{name}.new', files / name)
 
 
+@pytest.mark.deep
 def test_certificates_are_replaced_under_load(tmp_path, files, tls, start):
     for name, days in (('old', 3), ('new', 5)):
         make_certificate(files, HOST, name, days)

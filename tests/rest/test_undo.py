@@ -247,6 +247,7 @@ def test_format_18_reports_missing_values_and_ttls(node, api):
     assert api.data('/beat') == b'x'
 
 
+@pytest.mark.deep
 def test_format_19_keeps_old_and_large_values_and_ttls(node, api):
     api.put('/app/large', 'x' * 500000, parents=True)
     zxid = api.post('/app/beat', 'x', ttl='1h').zxid
@@ -312,6 +313,7 @@ def test_a_user_cannot_restore_values_that_were_hidden_from_it(start, number):
     assert web.data('/web/early') == b'public'
 
 
+@pytest.mark.deep
 @format_18
 def test_long_paths_cannot_fill_the_memory(api):
     """The watch history stores a common prefix of paths only once, so the full paths can be far larger."""

@@ -297,6 +297,7 @@ def test_a_session_survives_token_rotation(closed):
 
 # ---- Connected clients ---------------------------------------------------------------------------
 
+@pytest.mark.deep
 def test_a_user_cannot_keep_the_session_of_another_user_alive(closed):
     """Otherwise a user with a stolen credential could hold the lock of a dead client for ever."""
     owner, thief = closed.who_may({'/t': 'write'}), closed.user('thief', {'/t': 'write'})
@@ -310,6 +311,7 @@ def test_a_user_cannot_keep_the_session_of_another_user_alive(closed):
     wait_until(has_ended)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('method, url', [('GET', '/livez'), ('GET', '/v1/locks/t/'), ('POST', '/v1/locks/t/?ttl=1s')])
 def test_a_deleted_user_cannot_keep_its_session_alive(closed, method, url):
     """The user tries a connection on which it was accepted before, and requests that are answered without reading
@@ -330,6 +332,7 @@ def test_a_deleted_user_cannot_keep_its_session_alive(closed, method, url):
     wait_until(lambda: ask(method, url, **held).status and closed.root.get('/t/mine').status == 404)
 
 
+@pytest.mark.deep
 def test_a_lock_cannot_be_renewed_through_another_path(tmp_path):
     """A lock token is a small number that is easy to guess. Otherwise any user with some write access could hold the
     locks of dead clients for ever."""

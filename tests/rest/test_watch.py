@@ -73,6 +73,7 @@ def test_a_deletion_has_its_time(api, watch, top):
     assert parent.change().data['time'] == event.data['time']
 
 
+@pytest.mark.deep
 def test_bookmarks_come_while_nothing_happens(watch, top):
     stream = watch(top)
     first, second = stream.next(), stream.next()
@@ -338,6 +339,7 @@ def test_a_change_after_a_snapshot_is_sent_immediately(api, watch, top):
     assert waited < 10
 
 
+@pytest.mark.deep
 def test_a_long_snapshot_with_concurrent_writes_gives_an_exact_copy(daemon, api, watch, top):
     """2,000 znodes of 1 KB make a snapshot that the node sends in dozens of pieces. After the snapshot and the later
     events, the client's copy must equal the tree."""
@@ -652,6 +654,7 @@ def test_draining_closes_streams_so_that_browsers_reconnect(start):
         stream.close()
 
 
+@pytest.mark.deep
 def test_a_client_that_does_not_read_does_not_block_shutdown(start):
     daemon = start()
     api = Client(daemon.port)

@@ -55,6 +55,7 @@ failed create           | -    | -        | -     | -         | -        | -    
 failed set              | -    | -        | -     | -         | -        | -     | -
 failed delete           | -    | -        | -     | -         | -        | -     | -
 """
+BY_THE_CLOCK = ('session expired', 'container reaped', 'ttl has passed')
 
 
 class Stage:
@@ -243,7 +244,8 @@ class Streams:
         return {column: self._read(stream) for column, stream in self.opened.items()}
 
 
-@pytest.mark.parametrize('row', rows(), ids=lambda row: row['change'].replace(' ', '-'))
+@pytest.mark.parametrize('row', [pytest.param(row, marks=[pytest.mark.deep] * (row['change'] in BY_THE_CLOCK)) for row in rows()],
+                         ids=lambda row: row['change'].replace(' ', '-'))
 def test_each_change_wakes_exactly_the_watches_in_the_table(daemon, api, top, row):
     stage = Stage(api, top)
     mark = top + '-mark'

@@ -201,6 +201,7 @@ def test_anonymous_client_may_read_and_authenticate_later(daemon, closed, connec
     expect(closed.root.request('DELETE', '/v1/users/anonymous'), 204)
 
 
+@pytest.mark.deep
 def test_unauthenticated_clients_cannot_lock_others_out(daemon, closed):
     """The session is opened before the credential is sent, so every client starts out unauthenticated. Such a client
     may stay for only ten seconds. So the strangers come in batches, which share the flushes of their sessions."""

@@ -7,6 +7,8 @@ import re
 import subprocess
 import sys
 
+import pytest
+
 from harness.examples import Shell, examples, execute, section
 from harness.node import Daemon, binary, environment
 from harness.zookeeper import ensemble
@@ -32,6 +34,7 @@ def test_monitoring_example_works(daemon, tmp_path):
         shell.close()
 
 
+@pytest.mark.deep
 def test_examples_for_moving_data_work(connect, tmp_path):
     old = (Daemon if ensemble.missing() else ensemble.quick)(tmp_path / 'old').start()
     new = Daemon(tmp_path / 'new').start()

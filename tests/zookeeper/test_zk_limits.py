@@ -43,6 +43,7 @@ def raw(daemon):
         connection.close()
 
 
+@pytest.mark.deep
 def test_others_are_served_while_one_client_sends_many_costly_requests(raw, zk, top):
     for start in range(0, 10000, 1000):
         transaction = zk.transaction()
@@ -182,6 +183,7 @@ def test_events_of_one_transaction_for_many_watchers_count_against_the_budget(mo
     server.stop()
 
 
+@pytest.mark.deep
 def test_node_stops_reading_from_a_client_that_does_not_read(module_path):
     server = Daemon(module_path / 'deaf', '--max-bodies-bytes', '100MiB').start()
     api = Client(server.port)

@@ -132,6 +132,7 @@ def test_connection_closes_when_its_user_is_deleted(daemon, users):
     assert user_of(Login(daemon.port, ANN, ann).finish()) == 'proven'
 
 
+@pytest.mark.deep
 def test_only_clients_that_find_no_rights_lose_their_sessions_after_ten_seconds(daemon, users):
     """One client uses a user that is created after its login. Two pause, before and during the login of a reconnection."""
     early = Login(daemon.port, ANN).finish()
@@ -163,6 +164,7 @@ def test_open_node_gives_its_rights_unless_a_user_has_the_login(start, site):
     assert user_of(Login(node.port, BOB).finish()) == ' '.join((*USERS, 'ann'))
 
 
+@pytest.mark.deep
 def test_certificate_counts_only_with_the_option_and_format_20(start, site, web, tmp_path):
     options = '--access', 'closed', *IN_FORMAT[18], *site.options(client_auth='want')
     node = start(*options[:-2], directory=tmp_path / 'data')

@@ -144,6 +144,7 @@ def java_writes(site, port, identity):
             return False
 
 
+@pytest.mark.deep
 def test_real_zookeeper_and_the_node_admit_only_clients_with_both_proofs(site, web, tmp_path):
     real = site.zookeeper(DIGEST, client_auth='need', **{REQUIRED: 'true'})
     cfg, real.port = real.directory / 'zoo.cfg', real.secure_port

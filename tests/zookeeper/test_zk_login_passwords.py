@@ -139,6 +139,7 @@ def test_no_password_is_in_a_log_journal_or_backup(daemon, module_path):
             assert not any(secret in content for content in (backup, daemon.log().encode(), *files))
 
 
+@pytest.mark.deep
 def test_file_is_read_again_and_an_unusable_one_changes_nothing(start, tmp_path):
     file = write(tmp_path / 'passwords', b'\xef\xbb\xbfann:1\r\n\n# old:2\nBob@SHOP: a:"b" \nkafka/host:3')
     node = start('--sasl-passwords', file)

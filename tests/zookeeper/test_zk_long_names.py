@@ -112,6 +112,7 @@ def test_names_survive_a_restart_and_a_backup(start, connect, tmp_path):
     zk.create(f'/d/{names[2]}/{names[2]}')
 
 
+@pytest.mark.deep
 def test_ten_thousand_names_of_2000_bytes_are_listed_in_order(api, zk, top):
     names = ['n' * 500 + f'{i * 7919 % 10000:04}' * 375 for i in range(10000)]
     create_all(api, top, names)
@@ -123,6 +124,7 @@ def test_ten_thousand_names_of_2000_bytes_are_listed_in_order(api, zk, top):
     assert not zk.exists(top)
 
 
+@pytest.mark.deep
 def test_an_event_does_not_disconnect_a_client_that_receives_a_long_list(api, daemon, top):
     create_all(api, top, [f'{i:04}' * 2000 for i in range(4100)])
     client = raw.Raw(daemon.port)

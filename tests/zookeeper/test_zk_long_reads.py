@@ -58,6 +58,7 @@ def clients(daemon):
         client.close()
 
 
+@pytest.mark.deep
 def test_others_are_served_during_a_long_read(big, clients):
     reader, _, other = clients
     reader.send((1, MULTI_READ, 6 * LIST + END))
@@ -105,6 +106,7 @@ def read_until(reader, kind, count):
     return frames
 
 
+@pytest.mark.deep
 def test_long_read_is_one_snapshot_and_later_events_follow_it(big, clients):
     reader, _, writer = clients
     assert reader.ask(ADD_WATCH, text('/big') + integer(1)).error == 0
@@ -124,6 +126,7 @@ def test_long_read_is_one_snapshot_and_later_events_follow_it(big, clients):
         assert [frame.event for frame in frames[at + 1:]].count((CHILD, '/big')) == 1
 
 
+@pytest.mark.deep
 def test_concurrent_long_reads_are_all_answered(big, clients):
     for number, client in enumerate(clients):
         client.send(*[(xid, CHILDREN, watch('/big', False)) for xid in range(4)], (4, PING, b''))

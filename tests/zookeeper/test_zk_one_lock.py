@@ -9,6 +9,8 @@ import shutil
 import subprocess
 import sys
 
+import pytest
+
 from harness.client import expect
 from harness.pace import patience
 
@@ -64,6 +66,7 @@ def watch_over(api, locks, workers, cluster):
     return seen
 
 
+@pytest.mark.deep
 def test_lock_has_one_holder_across_protocols(cluster, tmp_path):
     api, hosts, url = cluster.client(2), cluster.hosts(1), f'http://{cluster.nodes[2].listen}'
     workers = [curl(url, '/for-python', tmp_path / 'python'), python(hosts, '/for-python', tmp_path / 'python')]

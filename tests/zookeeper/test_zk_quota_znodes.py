@@ -111,6 +111,7 @@ def test_quota_can_be_deleted_after_its_znode(api, zk, top, connect):
     assert zk.exists(QUOTA + top) is None
 
 
+@pytest.mark.deep
 def test_pipelined_requests_keep_their_order_on_each_node(cluster):
     for number, node in cluster.nodes.items():
         top = f'/at-once-{number}'

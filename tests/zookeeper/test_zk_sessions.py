@@ -67,6 +67,7 @@ def test_close_deletes_the_ephemerals(raw, zk, top):
     assert not zk.exists(f'{top}/e')
 
 
+@pytest.mark.deep
 def test_silent_session_expires(raw, zk, top):
     session = raw(timeout_ms=4000)
     assert session.ask(CREATE, create(f'{top}/e', mode=1)).error == 0
@@ -86,6 +87,7 @@ def test_session_can_be_read_and_ended_over_http(raw, api, top):
     assert raw().ask(CHILDREN, watch(top, False)).body == b'\0\0\0\0'
 
 
+@pytest.mark.deep
 def test_client_that_does_not_read_does_not_delay_shutdown(module_path):
     server = Daemon(module_path / 'ends').start()
     api, client = Client(server.port), Raw(server.port)

@@ -4,6 +4,8 @@ import concurrent.futures
 import contextlib
 import threading
 
+import pytest
+
 from harness.faults.unreadable import preloading
 from harness.zookeeper.raw import CREATE, GET, SET, SYNC, Raw, create, put, text, watch
 
@@ -49,6 +51,7 @@ def connected(node):
         client.close()
 
 
+@pytest.mark.deep
 def test_a_read_after_sync_is_not_served_from_an_older_view(cluster, tmp_path):
     fast, slow = cluster.nodes[1], cluster.nodes[2]
     slow.stop()

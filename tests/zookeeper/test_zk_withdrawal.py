@@ -257,7 +257,8 @@ TABLE = {  # the protocols of each credential, and the ways to withdraw it
 }
 
 
-@pytest.mark.parametrize('kind, way', [(kind, way) for kind, (_, ways) in TABLE.items() for way in ways.split()])
+@pytest.mark.parametrize('kind, way', [pytest.param(kind, way, marks=[pytest.mark.deep] * (way == 'expire'))
+                                       for kind, (_, ways) in TABLE.items() for way in ways.split()])
 def test_withdrawn_credential_stops_at_the_next_request(daemon, site, kind, way):
     holder = Holder(daemon, site, kind, ttl_s=patience(3) if way == 'expire' else 600)
     clients = {(protocol, action): holder.connect(protocol) for action in ('write', 'renewal', 'read', 'stream')
@@ -387,6 +388,7 @@ def test_changed_or_broken_files_disconnect_no_client_that_they_do_not_remove(da
         client.close()
 
 
+@pytest.mark.deep
 def test_kerberos_login_outlives_a_password_of_the_same_name(start, tmp_path):
     with Site(tmp_path / 'site') as own:
         node = start(*own.options(DIGEST, KERBEROS, remove=['realm']))
@@ -414,6 +416,7 @@ def test_certificate_that_has_moved_writes_as_its_new_user(daemon, site, protoco
     client.close()
 
 
+@pytest.mark.deep
 def test_streams_keep_no_lock_or_session_of_a_user_that_has_lost_the_certificate(daemon, site):
     """The clients may still write, because they are then `anonymous`."""
     holder = Holder(daemon, site, 'certificate')
