@@ -53,3 +53,7 @@ tests_sim_sim_SOURCES = \
 EXTRA_DIST += tests/sim/README.md tests/sim/marks.py
 tests_sim_sim_LDADD = server/libserver.a api/libapi.a edge/libedge.a tests/lib/libdisk.a $(STORAGE_LIBS) \
 	$(JSON_LIBS) $(GNUTLS_LIBS) $(CURL_LIBS)
+
+check_PROGRAMS += tests/sim/test_uplink
+tests_sim_test_uplink_SOURCES = tests/sim/test_uplink.c tests/sim/uplink.c
+tests_sim_test_uplink_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)

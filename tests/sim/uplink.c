@@ -11,7 +11,7 @@
 
 enum {
     PIECE_BYTES = 64 << 10,
-    NARROW_PIECE_MS = 10, // a piece for the node behind the narrow link takes this long there
+    NARROW_PIECE_MS = 10, // how far a piece may run ahead of the narrow link
     LANES = NODES_MAX * PEER_CHANNELS,
 };
 
@@ -115,6 +115,23 @@ static size_t next_lane(const struct world *world, const struct uplink *uplink)
     return waiting;
 }
 
+// Returns how much of `length` the narrow link takes at `start_ns`, and reserves the link for it. A
+// real link drains a buffer while the other connections have their turns. So the piece includes
+// what the link could have carried in that time.
+static size_t take_narrow_piece(const struct world *world, struct uplink *uplink, size_t length,
+                                uint64_t start_ns)
+{
+    uint64_t bytes_per_ms = world->swarm.narrow_bytes_per_ms;
+    uint64_t idle_ns = start_ns - uplink->narrow_free_ns;
+    size_t most = NARROW_PIECE_MS * bytes_per_ms + idle_ns * bytes_per_ms / MILLISECOND_NS;
+    size_t piece = length < most ? length : most;
+
+    uplink->narrow_free_ns += piece * MILLISECOND_NS / bytes_per_ms;
+    if (uplink->narrow_free_ns < start_ns)
+        uplink->narrow_free_ns = start_ns;
+    return piece;
+}
+
 // Starts sending a piece from the next connection that has data.
 static void keep_going(struct world *world, uint16_t from)
 {
@@ -126,12 +143,11 @@ static void keep_going(struct world *world, uint16_t from)
         return;
     uplink->current = lane;
     size_t left = first_of(&uplink->lanes[lane])->left;
-    uplink->piece = left < piece_max(world, lane) ? left : piece_max(world, lane);
+    uplink->piece = left < PIECE_BYTES ? left : PIECE_BYTES;
     uint64_t start_ns = uplink->free_ns > world->now_ns ? uplink->free_ns : world->now_ns;
     if (is_narrow(world, lane)) {
         start_ns = uplink->narrow_free_ns > start_ns ? uplink->narrow_free_ns : start_ns;
-        uplink->narrow_free_ns =
-            start_ns + uplink->piece * MILLISECOND_NS / world->swarm.narrow_bytes_per_ms;
+        uplink->piece = take_narrow_piece(world, uplink, uplink->piece, start_ns);
     }
     uplink->free_ns = start_ns + duration_ns(world, uplink->piece);
     world_schedule(world, uplink->free_ns - world->now_ns,
