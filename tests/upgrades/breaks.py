@@ -9,10 +9,10 @@ FILE = pathlib.Path(__file__).with_suffix('.txt')
 def read(kind: str, file: pathlib.Path = FILE) -> list[str]:
     """Returns the breaks of one kind: `offer` or `reply`."""
     found = []
-    for number, line in enumerate(file.read_text(encoding='utf-8').splitlines(), 1):
-        if parts := re.fullmatch(r'(offer|reply) +(\S.*?) +# *\S.*', line):
+    for number, line in enumerate(file.read_text(encoding='utf-8-sig').splitlines(), 1):
+        if parts := re.fullmatch(r'(offer|reply)\s+(\S.*?)\s+#\s*\S.*', line.strip()):
             found += [parts[2]] if parts[1] == kind else []
-        elif line.strip() and not line.startswith('#'):
+        elif line.strip() and not line.strip().startswith('#'):
             raise ValueError(f'{file}:{number}: write "offer TEXT  # REASON" or "reply TEXT  # REASON"')
     return found
 
@@ -20,8 +20,8 @@ def read(kind: str, file: pathlib.Path = FILE) -> list[str]:
 def check(kind: str, differences: list[str], file: pathlib.Path = FILE) -> None:
     """Fails if a difference is not listed, or if a listed break does not occur."""
     listed = read(kind, file)
-    wrong = [f'{kind} {line}' for line in differences if not any(part in line for part in listed)]
-    wrong += [f'listed, but not broken: {part}' for part in listed if not any(part in line for line in differences)]
+    wrong = [f'{kind} {line}' for line in differences if line not in listed]
+    wrong += [f'listed, but not broken: {line}' for line in listed if line not in differences]
     assert not wrong, '\n'.join([f'Restore these parts of the previous release, or list each with its reason in {file}:', *wrong])
 
 

@@ -10,17 +10,17 @@ from . import breaks
 
 @pytest.fixture
 def file(tmp_path):
-    (tmp_path / 'breaks.txt').write_text('# A comment.\n\noffer limit: is gone  # It lost data.\nreply header etag is gone  # It leaked.\n')
+    (tmp_path / 'breaks.txt').write_text('# A comment.\n\noffer limit: is gone  # It lost data.\n reply\theader etag is gone # It leaked.\n')
     return tmp_path / 'breaks.txt'
 
 
 def test_a_listed_break_is_accepted(file):
-    breaks.check('offer', ['query limit: is gone'], file)
+    breaks.check('offer', ['limit: is gone'], file)
 
 
 def test_an_unlisted_break_fails_and_so_does_a_line_without_a_break(file):
-    with pytest.raises(AssertionError, match='\nreply query limit: is gone\nlisted, but not broken: header etag is gone$'):
-        breaks.check('reply', ['query limit: is gone'], file)
+    with pytest.raises(AssertionError, match='\nreply GET /: header etag is gone\nlisted, but not broken: header etag is gone$'):
+        breaks.check('reply', ['GET /: header etag is gone'], file)
 
 
 @pytest.mark.parametrize('line', ['offer limit: is gone', 'offer limit: is gone  # ', 'offer   # A reason.', 'test a.py  # A reason.'])
