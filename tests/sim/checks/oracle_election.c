@@ -200,19 +200,36 @@ void oracle_skipped(struct node *node, paxos_slot slot)
                    "slot %" PRIu64 " repeats a command that is already in the log", slot);
 }
 
-// Without faults, an epoch needs few leaders: the first, one more while the nodes have not measured
-// their round trips, and the one that replaces a remote or lagging leader.
-static void check_few_leaders(struct node *node)
+// A node campaigns in a round above all that it has seen. So candidates of the same round have not
+// heard of each other, as when one is throttled before it can send its PREPARE. They may win in
+// turn, but that is one election.
+static bool is_first_of_its_round(const struct oracle *oracle, size_t index)
 {
-    enum { LEADERS_MAX = 3 };
+    const struct leader *leader = &oracle->leaders[index];
+
+    for (size_t i = 0; i < index; i++) {
+        if (oracle->leaders[i].epoch == leader->epoch &&
+            oracle->leaders[i].ballot.round == leader->ballot.round)
+            return false;
+    }
+    return true;
+}
+
+// Without faults, an epoch needs few elections: the first, one more while the nodes have not
+// measured their round trips, and the one that replaces a remote or lagging leader.
+static void check_few_elections(struct node *node)
+{
+    enum { ELECTIONS_MAX = 3 };
     const struct oracle *oracle = node->world->oracle;
-    size_t leaders = 0;
+    size_t elections = 0;
 
     for (size_t i = 0; i < oracle->leader_count; i++)
-        leaders += oracle->leaders[i].epoch == node->status.members.epoch;
-    if (leaders > LEADERS_MAX)
+        elections += oracle->leaders[i].epoch == node->status.members.epoch &&
+                     is_first_of_its_round(oracle, i);
+    if (elections > ELECTIONS_MAX)
         world_fail(node->world, SIM_CORRECTNESS, "elections",
-                   "node %u is leader number %zu of an epoch without faults", node->id, leaders);
+                   "node %u wins election number %zu of an epoch without faults", node->id,
+                   elections);
 }
 
 void oracle_stepped(struct node *node)
@@ -245,7 +262,7 @@ void oracle_stepped(struct node *node)
         (struct leader){.epoch = status->members.epoch, .ballot = status->ballot, .run = node->run};
     world_count(node->world, COUNT_LEADERS);
     if (node->world->mode == MODE_QUIET && node->world->swarm.is_distant)
-        check_few_leaders(node);
+        check_few_elections(node);
     if (oracle_is_quiet(node->world))
         world_fail(node->world, SIM_CORRECTNESS, "quiet",
                    "node %u became leader although the previous leader had no fault", node->id);
