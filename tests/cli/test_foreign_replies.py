@@ -201,6 +201,7 @@ def root(daemon):
     return root_token(daemon)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('row', ROWS, ids=lambda row: re.sub(r' ?\S*{\S*', '', row.line))
 def test_status_and_files_agree_with_the_cluster(daemon, root, tmp_path, row):
     faults = {**ALWAYS, **PASSING, **(CHANGES if row.changed else {})}

@@ -200,6 +200,7 @@ def situations(recipe):
     return {name: situation for name, situation, applies in rows if applies}
 
 
+@pytest.mark.deep
 @both_shells
 @pytest.mark.parametrize('name', TABLE)
 def test_a_recipe_is_safe_in_every_situation(daemon, tmp_path, name, shell):

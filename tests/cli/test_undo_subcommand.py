@@ -98,6 +98,7 @@ def test_undo_asks_at_a_terminal_and_keeps_a_change_made_during_the_question(cur
     assert curlew('get', top) == 'newer'
 
 
+@pytest.mark.deep
 def test_a_deletion_in_several_transactions_prints_its_undo_command(start, tmp_path):
     curlew = Curlew(f'127.0.0.1:{start("--max-transaction-nodes", 1000).port}', home=tmp_path)
     lines = ''.join(json.dumps({'path': path, 'data': path}) + '\n' for path in ['/big', *(f'/big/{i}' for i in range(2500))])

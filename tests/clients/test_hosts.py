@@ -116,6 +116,7 @@ def test_the_handlers_of_an_asyncio_server_take_turns(node, api):
         wait_until(lambda: entries(api, '/count-lock') == [holder], what='the end of the entries')
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('method', ['fork', 'spawn', 'forkserver'])
 def test_multiprocessing(node, api, method):
     subprocess.run([sys.executable, HERE / 'hosted/pool.py', method, *PATHS], env=variables(node), check=True, timeout=patience(60))

@@ -133,6 +133,7 @@ def put_by_http2(node, _tmp_path, _kind, name):
         return connection.request('PUT', f'/v1/znodes/{name}', VALUE, PATIENT).status
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('kind', ['plain', 'tls', 'chunked', 'http2'])
 def test_large_bodies_wait_unread_and_none_is_refused(node, api, tmp_path, kind):
     put = put_by_http2 if kind == 'http2' else put_by_http1
@@ -144,6 +145,7 @@ def test_large_bodies_wait_unread_and_none_is_refused(node, api, tmp_path, kind)
     assert api.data('/large19') == VALUE
 
 
+@pytest.mark.deep
 def test_body_that_misses_its_turn_is_refused_and_its_connection_stays_usable(node, api):
     with connect(node) as late, congested(node, api):
         late.sendall(head('late', wait_s=1) + VALUE)

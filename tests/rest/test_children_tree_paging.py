@@ -80,6 +80,7 @@ def test_a_pattern_filters_a_tree_by_the_last_path_segment(api, tree):
     assert paths == [f'{tree}/{path}' for path in ('a', 'a/x', 'a/x/1', 'a/x/2', 'a/y', 'a-/k', 'b', 'b/q', 'c')]
 
 
+@pytest.mark.deep
 def test_a_pattern_search_of_many_names_takes_several_pages(api, top):
     plant(api, top, [f'{i:05}' for i in range(10000)])
     got = list(pages(api, top, view='children', match='*7777'))

@@ -335,6 +335,7 @@ class Model:
                 assert (items, reply['left_out']) == self.summary(top, limit), (top, limit)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('seed, steps', enumerate(['record forget_watches switch', 'record switch forget_watches',
                                                    'switch record forget_default forget_watches']))
 def test_random_changes_give_the_summary_of_a_model(start, seed, steps):

@@ -29,6 +29,7 @@ def test_a_start_loses_no_data_and_leaves_no_unused_pages(start):
     assert database_of(daemon).stat().st_blocks * 512 < used + 4 * MB
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize('source', ['checkpoint', 'journal'])
 def test_a_start_with_too_small_a_map_says_so(start, source):
     daemon = start('--checkpoint-journal-bytes', '1GiB')

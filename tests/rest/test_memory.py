@@ -117,6 +117,7 @@ def test_unread_replies_count_against_the_budget(start):
     wait_until(lambda: held() == 0)
 
 
+@pytest.mark.deep
 def test_watchers_that_read_nothing_stop_no_small_write(start):
     """Their events for many small changes count against the budget too."""
     api = Client(start('--max-bodies-bytes', 4 * MIB).port)

@@ -124,6 +124,7 @@ def test_a_change_at_any_depth_ends_a_poll(api, daemon, top, change):
     expect(check(api, top, after.zxid), 204)
 
 
+@pytest.mark.deep
 def test_a_poll_returns_a_large_subtree(api, daemon, top):
     """The read is too long for a worker, so the poll continues on the thread for long reads."""
     for first in range(0, 9000, 1000):

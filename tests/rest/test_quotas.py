@@ -101,6 +101,7 @@ def test_an_ephemeral_counts_until_its_session_expires(api, top):
     wait_until(lambda: api.put(top + '/f', '').status == 201, what='room after the end of the session')
 
 
+@pytest.mark.deep
 def test_a_large_subtree_is_counted_and_outlives_a_restart(start):
     count = 12000
     server = start()

@@ -122,6 +122,7 @@ def test_time_selects_the_moment_to_restore(api):
     expect(api.get('/a'), 404)
 
 
+@pytest.mark.deep
 def test_last_and_time_look_far_back(api):
     good = api.put('/a', 'good')
     wait_until(lambda: api.put('/clock').json['stat']['mtime'] > good.json['stat']['mtime'], what='the next millisecond')

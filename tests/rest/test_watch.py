@@ -397,6 +397,7 @@ def test_resuming_at_any_id_gives_exactly_the_later_events(api, watch, top, line
             again.close()
 
 
+@pytest.mark.deep
 def test_many_unrelated_changes_are_skipped_in_several_steps(api, watch, top):
     """Skipping them all in one step would block the other clients of the HTTP worker, and the
     expiry of all sessions."""

@@ -75,6 +75,7 @@ def test_others_are_served_during_a_long_read(big, clients):
     assert pings >= 4
 
 
+@pytest.mark.deep
 def test_others_are_served_while_many_watches_are_renewed(big, clients):
     """Each watch is also renewed exactly once, although that takes several iterations."""
     reader, _, other = clients
