@@ -29,7 +29,8 @@ static uint64_t whole_pieces(uint64_t bytes)
 
 bool front_suits_lmdb(int major, int minor, int patch)
 {
-    return major == 0 && minor == 9 && patch >= 24 && patch <= 32;
+    return (major == 0 && minor == 9 && patch >= 24 && patch <= 36) ||
+           (major == 1 && minor == 0 && patch <= 2);
 }
 
 uint64_t front_goal(const struct front *front, uint64_t used, uint64_t available)

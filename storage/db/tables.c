@@ -24,6 +24,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/directory_lock.h"
 #include "storage/db/tables_internal.h"
@@ -130,8 +131,9 @@ static int compare_keys(const MDB_val *a, const MDB_val *b)
 // of tables is never empty. Returns NULL on failure.
 static uint8_t *find_map(struct tables *tables)
 {
-    MDB_val name = {strlen(table_names[0]), (void *)(uintptr_t)table_names[0]}, value;
+    MDB_cursor *cursor = NULL;
     uint8_t *map = NULL;
+    MDB_val name, value;
     MDB_txn *txn;
     MDB_dbi list;
     MDB_stat stat;
@@ -140,11 +142,14 @@ static uint8_t *find_map(struct tables *tables)
     mdb_env_stat(tables->environment, &stat);
     if (mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &txn) != 0)
         return NULL;
-    if (mdb_dbi_open(txn, NULL, 0, &list) == 0 && mdb_get(txn, list, &name, &value) == 0) {
+    if (mdb_dbi_open(txn, NULL, 0, &list) == 0 && mdb_cursor_open(txn, list, &cursor) == 0 &&
+        mdb_cursor_get(cursor, &name, &value, MDB_FIRST) == 0) {
         uint8_t *page = (uint8_t *)value.mv_data - (uintptr_t)value.mv_data % stat.ms_psize;
         memcpy(&number, page, sizeof number);
-        map = page - number * stat.ms_psize;
+        if (number < tables_used_bytes(tables) / stat.ms_psize)
+            map = page - number * stat.ms_psize;
     }
+    mdb_cursor_close(cursor);
     mdb_txn_abort(txn);
     return map;
 }
@@ -163,8 +168,13 @@ static void prepare_front(struct tables *tables)
     bool is_known =
         mdb_env_get_fd(tables->environment, &front->file) == 0 && fstatfs(front->file, &disk) == 0;
     tables->in_tmpfs = is_known && disk.f_type == TMPFS_MAGIC;
-    bool suits = is_known && !tables->in_tmpfs && tables->in_place != 0 &&
-                 front_suits_lmdb(major, minor, patch);
+    bool suits = is_known && !tables->in_tmpfs && tables->in_place != 0;
+    if (suits && !front_suits_lmdb(major, minor, patch)) {
+        suits = false;
+        log_write(LOG_WARNING, "the database stays in its file: this LMDB is unknown",
+                  "version=%d.%d.%d effect=\"heavy load is many times slower\"", major, minor,
+                  patch);
+    }
     front->map = suits ? tables->map : NULL;
     front->map_bytes = info.me_mapsize;
 }
@@ -185,9 +195,13 @@ static int open_tables(struct tables *tables)
         code = mdb_txn_commit(txn);
     else
         mdb_txn_abort(txn);
-    tables->map = code == 0 ? find_map(tables) : NULL;
+    if (code != 0)
+        return code;
+    tables->map = find_map(tables);
+    if (tables->map == NULL)
+        return MDB_VERSION_MISMATCH;
     prepare_front(tables);
-    return code;
+    return 0;
 }
 
 // Two processes in one directory would corrupt each other's database. So a file system that cannot
@@ -230,7 +244,8 @@ static enum error make_tables(struct tables *tables, const char *directory, uint
     if (code == 0)
         return ERROR_OK;
     return failure_set(failure, code == ENOSPC ? ERROR_DISK_FULL : ERROR_IO,
-                       "cannot create the database in \"%s\": %s", directory, mdb_strerror(code));
+                       "cannot create the database in \"%s\" with %s: %s", directory,
+                       mdb_version(NULL, NULL, NULL), mdb_strerror(code));
 }
 
 enum error tables_open(const char *directory, uint64_t map_bytes, struct tables **tables,

@@ -204,7 +204,7 @@ bool tables_release_memory(struct tables *tables, uint64_t *position)
 
     mdb_env_stat(tables->environment, &stat);
     window.parts = window.page_bytes / stat.ms_psize;
-    if (tables->map == NULL || window.parts == 0 || *position + window.page_bytes > used)
+    if (window.parts == 0 || *position + window.page_bytes > used)
         return false;
     if (pthread_mutex_trylock(&tables->writing) != 0)
         return true;

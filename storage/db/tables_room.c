@@ -64,7 +64,7 @@ bool tables_lacks_space_at(const struct tables *tables, const void *address)
     uint8_t byte;
     int file;
 
-    return tables->map != NULL && mdb_env_get_fd(tables->environment, &file) == 0 &&
+    return mdb_env_get_fd(tables->environment, &file) == 0 &&
            pread(file, &byte, 1, (off_t)((uintptr_t)address - (uintptr_t)tables->map)) == 1 &&
            fstatvfs(file, &disk) == 0 && (disk.f_flag & ST_RDONLY) == 0;
 }

@@ -91,6 +91,8 @@ static void only_checked_versions_of_lmdb_get_a_front(void **context)
 {
     (void)context;
     assert_true(front_suits_lmdb(0, 9, 24));
+    assert_true(front_suits_lmdb(0, 9, 36));
+    assert_true(front_suits_lmdb(1, 0, 2));
     assert_false(front_suits_lmdb(0, 9, 70)); // the development branch
     assert_false(front_suits_lmdb(1, 0, 24));
 }
