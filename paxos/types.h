@@ -71,6 +71,7 @@ struct identity {
     uint64_t boot_count;         // incremented durably at each start, before anything is sent
     struct node_runs runs;       // this node's runs, including the current one
     bool journal_made;           // a journal was created, so a missing one means data loss
+    paxos_slot log_end;          // the log has reached this slot, so a shorter one means data loss
     size_t initial_member_count; // 0: it belongs to no cluster yet
     uint16_t initial_members[PAXOS_VOTERS_MAX]; // voters of the first epoch, in ascending order
     size_t member_count;                        // 0: it belongs to no cluster yet

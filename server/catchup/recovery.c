@@ -199,6 +199,21 @@ static enum error go_without_journal(struct replay *replay, struct failure *fail
     return error == ERROR_OK ? paxos_recover_end(*replay->paxos, failure) : error;
 }
 
+// Zeros in place of the newest writes look like the journal's clean end.
+static enum error require_log_end(const struct identity *identity, const struct paxos *paxos,
+                                  struct failure *failure)
+{
+    struct paxos_status status;
+
+    paxos_status(paxos, &status);
+    if (status.last >= identity->log_end)
+        return ERROR_OK;
+    return failure_set(failure, ERROR_CORRUPT,
+                       "the journal has lost acknowledged writes: it ends at slot %" PRIu64
+                       ", but had reached slot %" PRIu64,
+                       status.last, identity->log_end);
+}
+
 static enum error replay_journal(struct disk *disk, struct identity *identity,
                                  const struct recovery_settings *settings,
                                  const struct paxos_config *config, struct state *state,
@@ -231,6 +246,8 @@ static enum error replay_journal(struct disk *disk, struct identity *identity,
         result->damaged |= journal_is_damaged(result->journal);
         error = paxos_recover_end(result->paxos, failure);
     }
+    if (error == ERROR_OK && !settings->up_to_damage)
+        error = require_log_end(identity, result->paxos, failure);
     if (error == ERROR_CORRUPT && settings->up_to_damage && !replay.executed &&
         result->checkpoint.position.applied > 0)
         error = go_without_journal(&replay, failure);

@@ -8,6 +8,7 @@
 //         member_count u8, node u16, version u64, boot_count u64, cluster (16), incarnation (16)
 //   72    for each of up to 12 members: node u16, 6 zeros, incarnation (16), boot u64, run u64
 //   560   the initial members, u16 each, then zeros
+//   632   log_end u64; 0.6.0 ignores it, and writes zeros
 //   640   the runs, u64 each
 //   1024  for each member: port u16, host (254)
 #include "storage/durable/identity.h"
@@ -40,12 +41,13 @@ enum {
     MEMBER_BOOT_AT = 24,
     MEMBER_RUN_AT = 32,
     INITIAL_MEMBERS_AT = 560,
+    LOG_END_AT = 632,
     RUNS_AT = 640,
     ADDRESSES_AT = 1024,
     ADDRESS_BYTES = sizeof(uint16_t) + HOST_MAX,
 };
 _Static_assert(MEMBERS_AT + PAXOS_NODES_MAX * MEMBER_BYTES <= INITIAL_MEMBERS_AT &&
-                   INITIAL_MEMBERS_AT + PAXOS_VOTERS_MAX * 2 <= RUNS_AT &&
+                   INITIAL_MEMBERS_AT + PAXOS_VOTERS_MAX * 2 <= LOG_END_AT &&
                    RUNS_AT + PAXOS_RUNS_KEPT * 8 <= ADDRESSES_AT &&
                    ADDRESSES_AT + PAXOS_NODES_MAX * ADDRESS_BYTES <= COPY_BYTES,
                "the parts of a block do not overlap");
@@ -97,6 +99,7 @@ static void copy_encode(uint8_t *block, const struct identity *identity, uint64_
     bytes_put_u16(block + NODE_AT, identity->node);
     bytes_put_u64(block + VERSION_AT, version);
     bytes_put_u64(block + BOOT_AT, identity->boot_count);
+    bytes_put_u64(block + LOG_END_AT, identity->log_end);
     memcpy(block + CLUSTER_AT, identity->cluster, sizeof identity->cluster);
     memcpy(block + INCARNATION_AT, identity->incarnation, sizeof identity->incarnation);
     block[MEMBER_COUNT_AT] = (uint8_t)identity->member_count;
@@ -123,6 +126,7 @@ static void copy_decode(const uint8_t *block, struct copy *copy)
     identity->journal_made = block[JOURNAL_MADE_AT] != 0;
     identity->node = bytes_get_u16(block + NODE_AT);
     identity->boot_count = bytes_get_u64(block + BOOT_AT);
+    identity->log_end = bytes_get_u64(block + LOG_END_AT);
     memcpy(identity->cluster, block + CLUSTER_AT, sizeof identity->cluster);
     memcpy(identity->incarnation, block + INCARNATION_AT, sizeof identity->incarnation);
     for (size_t i = 0; i < PAXOS_RUNS_KEPT; i++)
@@ -507,6 +511,15 @@ enum error identity_note_journal(struct disk *disk, struct identity *identity,
                                  struct failure *failure)
 {
     identity->journal_made = true;
+    return update(disk, identity, 1, failure);
+}
+
+enum error identity_note_log_end(struct disk *disk, struct identity *identity, paxos_slot end,
+                                 struct failure *failure)
+{
+    if (end <= identity->log_end)
+        return ERROR_OK;
+    identity->log_end = end;
     return update(disk, identity, 1, failure);
 }
 

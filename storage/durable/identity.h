@@ -67,3 +67,6 @@ bool identity_ran_before(const struct node_met *met, const struct node_met *newe
 // Durably records that the journal was created. The identity must come from identity_boot.
 enum error identity_note_journal(struct disk *disk, struct identity *identity,
                                  struct failure *failure);
+// Durably records that the log is decided and durable up to `end`, unless a later slot is recorded.
+enum error identity_note_log_end(struct disk *disk, struct identity *identity, paxos_slot end,
+                                 struct failure *failure);
