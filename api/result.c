@@ -126,7 +126,8 @@ static void explain_precondition(struct problem *problem, const struct op *op)
     etag_raw(etag, problem->current_mzxid);
     if (op->flags & OP_MUST_NOT_EXIST) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s exists, but If-None-Match: * requires that it does not", shown, op->path);
+                    "%.*s exists, but If-None-Match: * or an mzxid of 0 requires that it does not",
+                    shown, op->path);
     } else if (problem->has_current && op->match[0] == UINT64_MAX) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s has the entity tag %s, and If-Match has no tag that a write can use: a "

@@ -3,7 +3,8 @@
 // "Rule N" refers to the rules of a correct client in docs/writing-a-client.md.
 //
 // It is one file, so that a page loads it with one request and a program can copy it. Each part
-// uses only those above it: values, time, names, requests, writes, entries, watches, Client, CurlewValue.
+// uses only those above it: values, time, connections, requests, writes, entries, watches, Client,
+// CurlewValue.
 // Tabs do not share a stream, because a shared worker cannot come from another origin, and plain
 // HTTP has no Web Locks.
 
@@ -245,19 +246,27 @@ class Bell {
 /** @param {number} ms @param {AbortSignal} [signal] */
 const sleep = (ms, signal) => new Bell().wait(now() + ms, signal);
 
-// ---- Names --------------------------------------------------------------------------------------
+// ---- Connections --------------------------------------------------------------------------------
 
 const LOOKUP_MS = 30000; // between two lookups of a name in the background
 const LOOKUP_AFTER_FAILURE_MS = 1000;
 const SLOW_LOOKUP_MS = 100;
-const CONNECT_MS = 10000; // as in Node's `fetch`
+const CONNECT_MS = 10000;
+const IDLE_MS = 4000; // for a connection without a request; shorter than the limits of usual proxies
+const IN_A_BROWSER = 'isSecureContext' in globalThis; // also in its workers
+const IN_NODE = !IN_A_BROWSER && Boolean(/** @type {any} */ (globalThis).process?.versions?.node); // or Bun, or Deno
 
-/** Returns what Node's `fetch` makes its connections with, unless these go through a proxy. */
-function nodeAgent() {
-	new Headers(); // Node loads `fetch` at its first use
-	const agent = /** @type {any} */ (globalThis)[Symbol.for('undici.globalDispatcher.1')];
-	return /^_?Agent\d*$/.test(agent?.constructor.name) ? agent : null;
-}
+/** @type {Record<string, string | undefined>} */
+const environment = /** @type {any} */ (globalThis).process?.env ?? {};
+
+/** @typedef {(url: string, init: any) => Promise<Response>} Fetch */
+
+/** @type {Fetch} */
+const globalFetch = (url, init) => fetch(url, init);
+
+/** Only `fetch` knows whether it obeys the variables for a proxy. */
+const needsFetch = () => !IN_NODE ||
+	Object.keys(environment).some(name => /^(https?|all)_proxy$/i.test(name) && environment[name]);
 
 /**
  * Bundlers leave this import alone.
@@ -289,13 +298,13 @@ async function newAuthority() {
 }
 
 /**
- * Opens a connection in Node. For http://, it uses TLS unless the node is on loopback, or shows
+ * Opens a connection in Node. With `triesTls`, http:// gets TLS unless the node is on loopback, or shows
  * that it has none. A failed handshake proves nothing, because a full node with TLS also closes the
  * connection, or sends 429 or 503 before it has read anything. So a request follows whose method is
  * the first byte of a handshake. Only a server without TLS reads that as HTTP, and refuses it with a 4xx.
- * @param {URL} url @param {string} address the URL's host, or one of its addresses
+ * @param {URL} url @param {string} address the URL's host, or one of its addresses @param {boolean} triesTls
  */
-async function connectWithTls(url, address) {
+async function connect(url, address, triesTls) {
 	const [net, tls, {once}] = await Promise.all(['node:net', 'node:tls', 'node:events'].map(nodeModule));
 	const signal = /** @type {any} */ (AbortSignal).timeout(CONNECT_MS), needsTls = url.protocol === 'https:';
 	const port = Number(url.port || (needsTls ? 443 : 80)), host = url.hostname.replace(/[[\]]/g, '');
@@ -309,7 +318,7 @@ async function connectWithTls(url, address) {
 	const open = (/** @type {string} */ to) =>
 		ready(net.connect({host: to, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60000}), 'connect');
 	const secureContext = await newAuthority(), socket = await open(address), {remoteAddress} = socket;
-	if (!needsTls && /^((::ffff:)?127\.|::1$)/.test(remoteAddress)) return socket;
+	if (!needsTls && (!triesTls || /^((::ffff:)?127\.|::1$)/.test(remoteAddress))) return socket;
 	try {
 		const servername = net.isIP(host) ? undefined : host;
 		return await ready(tls.connect({socket, host, servername, secureContext}), 'secureConnect');
@@ -339,9 +348,56 @@ function reasonOf(error) {
 }
 
 /**
- * The last good addresses of a host, in Node. `fetch` looks a name up for each connection, so a slow
- * name server would use up every attempt: with lookups of 5 s, no call succeeds. `fetch` has no
- * option for its lookups. While they are quick, it is left alone.
+ * Gives a reply of node:http the part of a Response that an Exchange uses.
+ * @param {any} reply @param {AbortSignal} signal
+ */
+function toResponse(reply, signal) {
+	const pieces = reply.on('error', () => {})[Symbol.asyncIterator](), status = reply.statusCode;
+	const get = (/** @type {string} */ name) => reply.headers[name] ?? null;
+	const read = () => pieces.next().catch((/** @type {unknown} */ error) => Promise.reject(signal.reason ?? error));
+	return {
+		status, ok: status >= 200 && status < 300,
+		headers: {get, has: (/** @type {string} */ name) => get(name) !== null},
+		body: {getReader: () => ({read, cancel: async () => {}})},
+	};
+}
+
+/**
+ * Returns a substitute for `fetch` that uses only the sockets of `open`. `fetch` has no documented way
+ * to choose its connections, so it could send a token in clear. A runtime may ignore the agent too, so
+ * a request gets its headers only once it has one of these sockets.
+ * @param {any} http node:http @param {() => Promise<any>} open @returns {Fetch}
+ */
+function fetchWith(http, open) {
+	const sockets = new WeakSet(), agent = new http.Agent({keepAlive: true, timeout: IDLE_MS});
+	agent.createConnection = (/** @type {unknown} */ _, /** @type {Function} */ done) => {
+		open().then(socket => done(null, sockets.add(socket) && socket), error => done(new Error(reasonOf(error))));
+	};
+	return (url, {method, headers, body, signal}) => new Promise((/** @type {Function} */ resolve, reject) => {
+		const {host, hostname, port, pathname, search} = new URL(url);
+		const request = http.request({agent, hostname, port, method, path: pathname + search, setHost: false});
+		let isSent = false;
+		const fail = (/** @type {any} */ cause) => {
+			request.destroy();
+			reject({cause: isSent ? cause : {syscall: 'connect', message: reasonOf(cause)}});
+		};
+		const send = async (/** @type {any} */ socket) => {
+			if (!sockets.has(socket)) throw new Error('node:http is replaced; give the client `fetch`, and whole URLs');
+			const all = {host, 'accept-encoding': 'identity', ...body && {'content-length': body.length}, ...headers};
+			for (const [name, value] of Object.entries(all)) request.setHeader(name, value);
+			isSent = true;
+			request.end(body);
+		};
+		request.on('error', fail).on('socket', (/** @type {unknown} */ socket) => send(socket).catch(fail))
+			.on('response', (/** @type {unknown} */ reply) => resolve(toResponse(reply, signal)));
+		signal.addEventListener('abort', () => fail(signal.reason));
+		if (signal.aborted) fail(signal.reason);
+	});
+}
+
+/**
+ * The way to one address, and in Node the last good addresses of its host. With a lookup for each
+ * connection, a slow name server would use up every attempt: with lookups of 5 s, no call succeeds.
  */
 class Name {
 	/** @type {{address: string, family: number}[]} */
@@ -354,15 +410,17 @@ class Name {
 	failures = 0;
 	/** After a failure, the client goes through the addresses in this order (rule 2). */
 	rank = Math.random();
-	/** Whether `connectWithTls` makes the connections. */
-	#connectsItself;
-	/** @type {any} */
-	#agent = null;
+	#triesTls;
+	/** @type {Fetch | null} null: the client makes the connections itself */
+	#fetch;
+	/** @type {Fetch | undefined} */
+	#ownFetch;
 
-	/** @param {string} url @param {boolean} triesTls */
-	constructor(url, triesTls) {
+	/** @param {string} url @param {boolean} triesTls @param {Fetch | undefined} given the program's `fetch` */
+	constructor(url, triesTls, given) {
 		this.url = new URL(url);
-		this.#connectsItself = triesTls;
+		this.#triesTls = triesTls;
+		this.#fetch = triesTls ? null : given ?? (needsFetch() ? globalFetch : null);
 	}
 
 	/**
@@ -370,16 +428,8 @@ class Name {
 	 * @param {unknown} cause of a failed `fetch`
 	 */
 	async noteFailure(cause) {
-		if (isRefusedCertificate(cause) && nodeAgent() && await newAuthority()) this.#connectsItself = true;
-	}
-
-	/** Returns an agent of the same kind as Node's, which connects by `connectWithTls`. */
-	#ownAgent() {
-		const usual = this.#connectsItself && nodeAgent();
-		const connect = (/** @type {Json} */ {hostname}, /** @type {Function} */ done) =>
-			connectWithTls(this.url, hostname.replace(/[[\]]/g, '')).then(socket => done(null, socket),
-				error => done(Object.assign(new Error(reasonOf(error)), {syscall: 'connect'})));
-		return usual ? this.#agent ??= new usual.constructor({connect}) : null;
+		if (IN_NODE && this.#fetch === globalFetch && isRefusedCertificate(cause) && await newAuthority())
+			this.#fetch = null;
 	}
 
 	/**
@@ -389,7 +439,7 @@ class Name {
 	async refresh(ageMs) {
 		const {hostname} = this.url;
 		const isNumber = /^(\[|[\d.]+$)/.test(hostname);
-		if (this.#isPending || now() - this.#lookedUpAt < ageMs || isNumber || !nodeAgent()) return;
+		if (this.#isPending || now() - this.#lookedUpAt < ageMs || isNumber || this.#fetch) return;
 		this.#isPending = true;
 		this.#lookedUpAt = now();
 		try {
@@ -404,25 +454,27 @@ class Name {
 	}
 
 	/**
-	 * Returns the options with which `fetch` needs no lookup. Host and TLS keep the name.
-	 * @param {AbortSignal} signal
+	 * Returns `fetch` or its substitute, once that need not wait for a name server.
+	 * @param {AbortSignal} signal @returns {Promise<Fetch>}
 	 */
-	async options(signal) {
+	async transport(signal) {
+		if (this.#fetch) return this.#fetch;
 		const until = this.#found.length > 0 ? this.#lookedUpAt + SLOW_LOOKUP_MS : Infinity;
 		if (this.#isPending && now() < until) await this.#bell.wait(until, signal);
 		if (signal.aborted && this.#isPending)
 			throw new Error(`cannot find ${this.url.hostname}: no answer from the name server`);
 		signal.throwIfAborted();
-		const found = this.#found[this.failures % this.#found.length];
-		const own = this.#ownAgent(), agent = found && (this.#isPending || this.#isSlow) && (own ?? nodeAgent());
-		if (!agent) return own ? {dispatcher: own} : {};
-		const {protocol, host, port} = this.url;
-		const origin = `${protocol}//${found.family === 6 ? `[${found.address}]` : found.address}${port && `:${port}`}`;
-		const dispatch = (/** @type {Json} */ {headers, ...rest}, /** @type {unknown} */ handler) =>
-			agent.dispatch({
-				...rest, origin, headers: Array.isArray(headers) ? [...headers, 'host', host] : {...headers, host},
-			}, handler);
-		return {dispatcher: {dispatch}};
+		// Without such a call, the build of Next.js would freeze the value into a static page.
+		if (environment.NEXT_RUNTIME) await fetch('data:,', {cache: 'no-store'});
+		if (this.#ownFetch) return this.#ownFetch;
+		const http = (await nodeModule('node:http')).default;
+		return this.#ownFetch ??= fetchWith(http, () => connect(this.url, this.#address(), this.#triesTls));
+	}
+
+	/** While lookups are quick, the runtime chooses among the host's addresses. Host and TLS keep the name. */
+	#address() {
+		const found = (this.#isPending || this.#isSlow) && this.#found[this.failures % this.#found.length];
+		return found ? found.address : this.url.hostname.replace(/[[\]]/g, '');
 	}
 }
 
@@ -446,7 +498,6 @@ const ATTEMPT_MIN_MS = 100; // a shorter attempt could only make the outcome unk
 const LEARN_MS = 60000;
 const QUEUED_MS = 500; // a refusal for another limit comes sooner
 const FIRST_PATIENCE_MS = 10000 / 6; // a long timeout must not keep a call at a node that hangs
-const IN_A_BROWSER = 'isSecureContext' in globalThis; // also in its workers
 const CALLS_AT_FIRST = 4;
 const CALLS_AT_ONCE = IN_A_BROWSER ? 4 : 32; // a browser has six connections to a host
 const LARGE_BYTES = 65536; // a larger body can wait long at its node, and must not hold up the small calls
@@ -461,8 +512,6 @@ const NOT_PASSED_ON = [301, 308, 400, 401, 403, 407, 408, 411, 413, 414, 415, 42
 // With these a node refuses an attempt before it has looked up the key. A proxy may have made an earlier attempt.
 const BEFORE_THE_KEY = [429, 503, 507];
 
-/** @type {Record<string, string | undefined>} */
-const environment = /** @type {any} */ (globalThis).process?.env ?? {};
 const home = /^https?:/.test(import.meta.url) ? import.meta.url.replace(/\/[^/?#]*([?#].*)?$/, '') : null;
 
 /**
@@ -581,12 +630,12 @@ class Exchange {
 
 	/** @param {Request} request @param {number} patience @returns {Promise<Response>} */
 	async send({method, target, body, headers}, patience) {
-		const {signal} = this.#controller, secret = await this.#secret(), options = await this.name.options(signal);
+		const {signal} = this.#controller, secret = await this.#secret(), send = await this.name.transport(signal);
 		const wait = Math.min(Math.max(Math.floor(patience / 1000), 1), 60);
 		this.sentAt = now();
 		this.mayApply = true;
-		const response = await fetch(this.url + target, {
-			...options, method, body, signal, redirect: 'manual', cache: 'no-store',
+		const response = await send(this.url + target, {
+			method, body, signal, redirect: 'manual', cache: 'no-store',
 			credentials: secret ? 'omit' : 'same-origin',
 			headers: {
 				accept: 'application/json', prefer: `wait=${wait}, route`,
@@ -726,9 +775,11 @@ class Nodes {
 	/**
 	 * @param {string[]} urls @param {Token} token @param {number} timeoutMs
 	 * @param {string[]} tlsFirst the URLs with http:// that get TLS if their node has it
+	 * @param {Fetch | undefined} fetch
 	 */
-	constructor(urls, token, timeoutMs, tlsFirst) {
+	constructor(urls, token, timeoutMs, tlsFirst, fetch) {
 		this.urls = urls;
+		this.fetch = fetch;
 		/** The addresses that a single one leads to are treated like it. */
 		this.triesTls = (/** @type {string} */ url) =>
 			url.startsWith('http:') && tlsFirst.includes(urls.length === 1 ? urls[0] : url);
@@ -741,7 +792,7 @@ class Nodes {
 
 	/** @param {string} url */
 	nameOf(url) {
-		const name = this.#names.get(url) ?? new Name(url, this.triesTls(url));
+		const name = this.#names.get(url) ?? new Name(url, this.triesTls(url), this.fetch);
 		this.#names.set(url, name);
 		return name;
 	}
@@ -986,7 +1037,7 @@ async function renew(tour, request, signal) {
 }
 
 /**
- * Lets a program's calls run a few at a time (rule 11), and so limits the connections of `fetch`.
+ * Lets a program's calls run a few at a time (rule 11), and so limits its connections.
  * The limit grows while replies are as quick as usual, and shrinks while they are slow.
  */
 class Queue {
@@ -1036,11 +1087,16 @@ class Queue {
 const TAKES_NO_KEY = /^(POST \/v1\/(tokens|sessions)\/?(\?|$)|PUT \/v1\/users\/)/;
 const NAMES_ENTRY = /^(PUT|DELETE) \/v1\/locks\//; // an entry is renewed and freed even if the enclosing locks are lost
 
-/** @param {number | undefined} mzxid @returns {Record<string, string>} */
-function condition(mzxid) {
-	if (mzxid === undefined) return {};
-	checkRange('mzxid', mzxid, 0, Number.MAX_SAFE_INTEGER);
-	return {'if-match': `"${mzxid}"`};
+/**
+ * An mzxid that is undefined must not mean "any", because `znode?.mzxid` gives it for an absent znode.
+ * @param {string} path @param {Json} options @returns {Record<string, string>}
+ */
+function condition(path, options) {
+	if (!('mzxid' in options)) return {};
+	const {mzxid} = options;
+	if (!Number.isSafeInteger(mzxid) || mzxid < 0) throw new TypeError(
+		'mzxid must be that of a znode, or 0 for an absent one: write znode?.mzxid ?? 0, or leave mzxid out');
+	return mzxid > 0 || path === '/' ? {'if-match': `"${mzxid}"`} : {'if-none-match': '*'}; // the root begins with 0
 }
 
 /** The methods that a Client and a Lease have in common. */
@@ -1067,13 +1123,13 @@ class Writer {
 	}
 
 	/**
-	 * Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed.
+	 * Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed; 0: absent.
 	 * @param {string} path @param {Data} data @param {{mzxid?: number}} [options]
 	 */
 	async put(path, data, options = {}) {
-		const {mzxid} = only(options, 'mzxid'), bytes = toBytes(data);
+		const headers = condition(path, only(options, 'mzxid')), bytes = toBytes(data);
 		const target = `/v1/znodes${encodePath(path)}?parents`;
-		const {stat} = await this.request('PUT', target, bytes, {headers: condition(mzxid)});
+		const {stat} = await this.request('PUT', target, bytes, {headers});
 		return new Znode(path, bytes, stat);
 	}
 
@@ -1093,10 +1149,10 @@ class Writer {
 	 * @param {string} path @param {{mzxid?: number, recursive?: boolean}} [options]
 	 */
 	async delete(path, options = {}) {
-		const {mzxid, recursive} = only(options, 'mzxid', 'recursive');
+		const {recursive} = only(options, 'mzxid', 'recursive'), headers = condition(path, options);
 		const target = `/v1/znodes${encodePath(path)}${recursive ? '?recursive' : ''}`;
 		try {
-			await this.request('DELETE', target, null, {headers: condition(mzxid)});
+			await this.request('DELETE', target, null, {headers});
 			return true;
 		} catch (error) {
 			if (hasType(error, 'no-node')) return false;
@@ -1112,6 +1168,9 @@ class Writer {
 		if (!Array.isArray(ops)) throw new TypeError('a transaction takes an array of operations');
 		const values = ops.map(op => {
 			encodePath(op.path);
+			condition(op.path, op);
+			if ('version' in op && typeof op.version !== 'number')
+				throw new TypeError('version must be a number; a Znode has none, so compare its mzxid');
 			if (op.op === 'children') throw new TypeError(
 				'a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)');
 			if (!['put', 'create', 'set'].includes(op.op)) return null;
@@ -2102,18 +2161,23 @@ export class Client extends Writer {
 	 * @param {Token} [options.token] a function is called for each attempt; by default CURLEW_TOKEN_FILE is read
 	 * @param {number} [options.timeoutMs] limits a call with all its retries, and is the timeout of leases
 	 * @param {boolean} [options.linger] false frees a lease as soon as its connection closes
+	 * @param {Fetch} [options.fetch] sends the requests; by default Node uses node:http
 	 */
 	constructor(urls = null, options = {}) {
-		const {token = readTokenFile, timeoutMs = 10000, linger = true} = only(options, 'token', 'timeoutMs', 'linger');
+		const {token = readTokenFile, timeoutMs = 10000, linger = true, fetch} =
+			only(options, 'token', 'timeoutMs', 'linger', 'fetch');
 		const given = urls ?? (environment.CURLEW_URL || home || '127.0.0.1');
 		if (typeof given !== 'string' && !Array.isArray(given))
 			throw new TypeError('give addresses first: new Client(null, options) uses the default');
 		const words = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/)).filter(Boolean);
 		const addresses = words.map(toUrl);
-		const tlsFirst = environment.NODE_EXTRA_CA_CERTS ? addresses.filter((_, i) => !words[i].includes('://')) : [];
+		const hasAuthority = !IN_A_BROWSER && environment.NODE_EXTRA_CA_CERTS;
+		const tlsFirst = addresses.filter((_, i) => hasAuthority && !words[i].includes('://'));
+		if (fetch && tlsFirst.length > 0) throw new TypeError(
+			'`fetch` cannot try TLS first; with NODE_EXTRA_CA_CERTS, begin each address with https:// or http://');
 		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
 		checkRange('timeoutMs', timeoutMs, 500, 86400000);
-		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs), tlsFirst);
+		const nodes = new Nodes([...new Set(addresses)], token, Math.round(timeoutMs), tlsFirst, fetch);
 		const closed = new AbortController();
 		super(() => closed.signal.throwIfAborted(),
 			(request, turn) => nodes.call(request, turn));

@@ -10,7 +10,7 @@ export type Token = Secret | (() => Secret | Promise<Secret>);
 /** A value, as it was at one moment. */
 export interface Znode {
 	readonly path: string;
-	readonly data: Uint8Array;
+	readonly data: ReturnType<Uint8Array['slice']>; // Uint8Array<ArrayBuffer>, which older compilers cannot read
 	/** The value. U+FFFD replaces bytes that are not UTF-8. */
 	readonly text: string;
 	/** The zxid of the last change of the value. */
@@ -24,7 +24,7 @@ export interface Znode {
 }
 
 declare class Writer {
-	/** Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed. */
+	/** Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed; 0: absent. */
 	put(path: string, data: Data, options?: {mzxid?: number}): Promise<Znode>;
 	/** Creates a znode and its parents. Only a session can create an ephemeral one. */
 	create(path: string, data?: Data, options?: {sequential?: boolean, ephemeral?: boolean}): Promise<Znode>;
@@ -39,7 +39,11 @@ declare class Writer {
 
 export class Client extends Writer {
 	/** Sends nothing yet. `urls` defaults to CURLEW_URL, or to where this module came from. A page can give a path. */
-	constructor(urls?: string | string[] | null, options?: {token?: Token, timeoutMs?: number, linger?: boolean});
+	constructor(urls?: string | string[] | null, options?: {
+		token?: Token, timeoutMs?: number, linger?: boolean,
+		/** Sends the requests. By default Node uses node:http. */
+		fetch?: (url: string, init: any) => Promise<any>,
+	});
 	/** Returns null if the znode is absent. */
 	get(path: string): Promise<Znode | null>;
 	children(path: string): Promise<string[]>;

@@ -92,7 +92,7 @@ election.subscribe(({members}) => noteLeader(members.slice(0, 1)));
 // ---- The configuration --------------------------------------------------------------------------
 
 const inputs = [...byId('config').querySelectorAll('input')];
-/** @type {Map<HTMLInputElement, number | undefined>} the edited fields, with the mzxid at which the edit began */
+/** @type {Map<HTMLInputElement, number>} the edited fields, with the mzxid at which the edit began */
 const edits = new Map();
 
 /** @param {HTMLInputElement} input */
@@ -121,7 +121,7 @@ async function save() {
 config.subscribe(showConfig);
 for (const input of inputs) {
 	input.addEventListener('input', () => {
-		if (!edits.has(input)) edits.set(input, config.getSnapshot().znodes.get(pathOf(input))?.mzxid);
+		if (!edits.has(input)) edits.set(input, config.getSnapshot().znodes.get(pathOf(input))?.mzxid ?? 0);
 		byId('saved').textContent = 'Not saved yet';
 	});
 }

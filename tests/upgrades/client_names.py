@@ -47,7 +47,7 @@ def js_members(text, kind):
                 yield member[1]
             for names in re.findall(r'only\(options, (.*?)\)', member[0]):
                 yield from (f'{member[1]}({{{name}}})' for name in re.findall(r'\w+', names))
-            for names in re.findall(r'\{([^{}]*)\} = only\(', member[0]):
+            for names in re.findall(r'\{([^{}]*)\} =\s+only\(', member[0]):
                 yield from (f'{member[1]}({{{name}}})' for name in re.findall(r"\w+ = (?:\d+|true|false|Infinity|'.*?')", names))
 
 

@@ -197,7 +197,7 @@ static enum error parse_next_sequence(struct json_object *object, const char *wh
 }
 
 // "mzxid" is the same condition as If-Match. Unlike a version, it never matches a znode that was
-// deleted and created again.
+// deleted and created again. 0 means "absent", except for the root, which begins with that mzxid.
 static enum error parse_mzxid(struct json_object *object, const char *where, struct op *op,
                               struct problem *problem)
 {
@@ -209,8 +209,10 @@ static enum error parse_mzxid(struct json_object *object, const char *where, str
         return error;
     if (mzxid < 0)
         return problem_set(problem, ERROR_BAD_JSON, "\"mzxid\" of %s is negative", where);
-    op->match_count = 1;
-    op->match[0] = (uint64_t)mzxid;
+    if (mzxid == 0 && op->path_length > 1)
+        op->flags |= OP_MUST_NOT_EXIST;
+    else
+        op->match[op->match_count++] = (uint64_t)mzxid;
     return ERROR_OK;
 }
 

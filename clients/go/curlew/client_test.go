@@ -27,7 +27,8 @@ func TestBadArgumentsAreRefusedBeforeAnythingIsSent(t *testing.T) {
 		second(c.Create(ctx, "/a", nil, IfMzxid(1))), c.Delete(ctx, "/a", Ephemeral),
 		second(c.Transaction(ctx)), second(c.Transaction(ctx, Op{Path: "/a"})),
 		second(c.Transaction(ctx, Op{Op: "check", Path: "/a", Data: []byte("a")})),
-		second(c.Transaction(ctx, Op{Op: "create", Path: "/a", Mzxid: 1})),
+		second(c.Transaction(ctx, Op{Op: "create", Path: "/a", If: IfMzxid(0)})),
+		second(c.Transaction(ctx, Op{Op: "put", Path: "/a", If: Recursive})),
 		second(c.Do(ctx, "get", "/", nil, nil)), second(c.Do(ctx, "GET", "/", []byte("a"), nil)),
 		header("a", "b\r\nc: d"), header("a b", "c"), header("Content-Length", "1"),
 	} {

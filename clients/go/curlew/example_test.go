@@ -55,19 +55,19 @@ func ExampleClient_Get() {
 func ExampleIfMzxid() {
 	ctx, client := connect()
 	defer client.Close()
-	_, err := client.Put(ctx, "/hosts", []byte("a"))
-	check(err)
 
 	for {
 		old, err := client.Get(ctx, "/hosts")
-		check(err)
-		changed, err := client.Put(ctx, "/hosts", append(old.Data, ",b"...), curlew.IfMzxid(old.Mzxid))
+		if !errors.Is(err, curlew.ErrNoNode) { // an absent znode has no Data, and the Mzxid 0
+			check(err)
+		}
+		changed, err := client.Put(ctx, "/hosts", append(old.Data, "a,"...), curlew.IfMzxid(old.Mzxid))
 		if !errors.Is(err, curlew.ErrPreconditionFailed) {
 			fmt.Println(string(changed.Data), err)
 			break
 		}
 	}
-	// Output: a,b <nil>
+	// Output: a, <nil>
 }
 
 func ExampleClient_Transaction() {
@@ -80,6 +80,29 @@ func ExampleClient_Transaction() {
 	check(err)
 	fmt.Println(znodes[0].Mzxid == znodes[1].Mzxid)
 	// Output: true
+}
+
+// This writes a znode only while another one is absent.
+func ExampleOp() {
+	ctx, client := connect()
+	defer client.Close()
+
+	for range 2 {
+		znodes, err := client.Transaction(ctx,
+			curlew.Op{Op: "check", Path: "/jobs/paused", If: curlew.IfMzxid(0)},
+			curlew.Op{Op: "put", Path: "/jobs/next", Data: []byte("report")})
+		if errors.Is(err, curlew.ErrPreconditionFailed) {
+			fmt.Println("paused")
+			break
+		}
+		check(err)
+		fmt.Println(znodes[1].Path)
+		_, err = client.Create(ctx, "/jobs/paused", nil)
+		check(err)
+	}
+	// Output:
+	// /jobs/next
+	// paused
 }
 
 func ExampleClient_Do() {

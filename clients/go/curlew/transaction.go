@@ -4,6 +4,7 @@ package curlew
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -23,8 +24,11 @@ type Op struct {
 	Path string
 	// Data is the value for put, create and set.
 	Data []byte
-	// Mzxid is the one that the znode must have, for put, set, delete and check. 0 means any.
-	Mzxid int64
+	// If takes [IfMzxid], for put, set, delete and check. Without it, any Mzxid will do.
+	//
+	// A check with IfMzxid(0) demands that the znode is absent. It does so by creating and deleting
+	// the znode within the transaction, so it needs the right to write, and makes missing parents.
+	If Option
 }
 
 // opRules says which fields of an Op each operation takes.
@@ -39,11 +43,14 @@ func (w *writer) Transaction(ctx context.Context, ops ...Op) ([]Znode, error) {
 	if len(ops) == 0 {
 		return nil, badArguments("a transaction needs at least one operation")
 	}
-	encoded := make([]map[string]any, len(ops))
-	for i, op := range ops {
-		var err error
-		if encoded[i], err = op.encode(); err != nil {
-			return nil, err
+	var encoded []map[string]any
+	for _, op := range ops {
+		for _, step := range op.steps() {
+			members, err := step.encode()
+			if err != nil {
+				return nil, err
+			}
+			encoded = append(encoded, members)
 		}
 	}
 	body, _ := json.Marshal(map[string]any{"ops": encoded}) // texts and numbers cannot fail
@@ -59,6 +66,14 @@ func (w *writer) Transaction(ctx context.Context, ops ...Op) ([]Znode, error) {
 	return znodes, nil
 }
 
+// steps returns what the node executes for op. Its check cannot succeed for an absent znode.
+func (op Op) steps() []Op {
+	if op.Op == "check" && op.If == IfMzxid(0) && op.Path != "/" && len(op.Data) == 0 {
+		return []Op{{Op: "put", Path: op.Path, If: op.If}, {Op: "delete", Path: op.Path}}
+	}
+	return []Op{op}
+}
+
 func (op Op) encode() (map[string]any, error) {
 	if _, err := encodePath(op.Path); err != nil {
 		return nil, err
@@ -69,8 +84,10 @@ func (op Op) encode() (map[string]any, error) {
 		return nil, badArguments("Op must be put, create, set, delete, check or get, not %q", op.Op)
 	case len(op.Data) > 0 && !takes.data:
 		return nil, badArguments("the operation %s takes no Data", op.Op)
-	case op.Mzxid < 0 || op.Mzxid > 0 && !takes.mzxid:
-		return nil, badArguments("the operation %s cannot have the Mzxid %d", op.Op, op.Mzxid)
+	case op.If != Option{} && !takes.mzxid:
+		return nil, badArguments("the operation %s takes no If", op.Op)
+	case op.If != Option{} && (op.If != IfMzxid(op.If.mzxid) || op.If.mzxid < 0):
+		return nil, badArguments("If takes only IfMzxid, with the Mzxid of a znode or 0")
 	}
 	members := map[string]any{"op": op.Op, "path": op.Path}
 	if takes.data {
@@ -79,8 +96,8 @@ func (op Op) encode() (map[string]any, error) {
 	if takes.data && op.Op != "set" {
 		members["parents"] = true
 	}
-	if op.Mzxid > 0 {
-		members["mzxid"] = op.Mzxid
+	if op.If != (Option{}) {
+		members["mzxid"] = op.If.mzxid
 	}
 	return members, nil
 }
@@ -98,7 +115,10 @@ func decodeResults(body []byte, ops []Op) ([]Znode, error) {
 	znodes := make([]Znode, len(ops))
 	for i, op := range ops {
 		var result record
-		err := results.Decode(&result)
+		var err error
+		for range op.steps() {
+			err = cmp.Or(err, results.Decode(&result))
+		}
 		if err == nil && opRules[op.Op].data {
 			znodes[i], err = result.znode(op.Data)
 		} else if err == nil && op.Op == "get" && result.Stat != nil {

@@ -36,8 +36,9 @@ var (
 	Recursive = Option{name: "Recursive"}
 )
 
-// IfMzxid makes Put or Delete fail with [ErrPreconditionFailed], unless the znode exists and has
-// this Mzxid. Pass the one that you have read, so that you overwrite no change of another client.
+// IfMzxid makes Put, Delete or an [Op] fail with [ErrPreconditionFailed], unless the znode has this
+// Mzxid. Pass the one that you have read, so that you overwrite no change of another client.
+// 0, the Mzxid that a read of an absent znode gives, demands that the znode does not exist.
 func IfMzxid(mzxid int64) Option {
 	return Option{"IfMzxid", mzxid}
 }
@@ -96,6 +97,8 @@ func znodeRequest(method, path, query string, options []Option, allowed ...Optio
 			return nil, badArguments("the option %q does not fit this call, or is given twice", option.name)
 		case option.mzxid < 0:
 			return nil, badArguments("IfMzxid needs the Mzxid of a znode, not %d", option.mzxid)
+		case option == IfMzxid(0) && path != "/": // the root begins with the Mzxid 0
+			r.header["if-none-match"] = "*"
 		case option.name == "IfMzxid":
 			r.header["if-match"] = fmt.Sprintf(`"%d"`, option.mzxid)
 		default:

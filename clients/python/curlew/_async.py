@@ -20,7 +20,7 @@ from ._lease import Lease, Member
 from ._process import T, now
 from ._values import Data, Json, Znode, check_seconds
 from ._watch import Snapshot, Watch
-from ._writer import Writer, wait_of
+from ._writer import ANY_MZXID, Writer, wait_of
 
 A = TypeVar("A", bound="AsyncClosable")
 
@@ -79,8 +79,8 @@ class AsyncWriter(AsyncClosable):
         self._writer = writer
         self._queue = Queue()
 
-    async def put(self, path: str, data: Data, *, mzxid: int | None = None) -> Znode:
-        """Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed."""
+    async def put(self, path: str, data: Data, *, mzxid: int = ANY_MZXID) -> Znode:
+        """Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed; 0: absent."""
         return await self._queue.call(lambda: self._writer.put(path, data, mzxid=mzxid))
 
     async def create(self, path: str, data: Data = b"", *, sequential: bool = False, ephemeral: bool = False) -> Znode:
@@ -88,7 +88,7 @@ class AsyncWriter(AsyncClosable):
         return await self._queue.call(
             lambda: self._writer.create(path, data, sequential=sequential, ephemeral=ephemeral))
 
-    async def delete(self, path: str, *, mzxid: int | None = None, recursive: bool = False) -> bool:
+    async def delete(self, path: str, *, mzxid: int = ANY_MZXID, recursive: bool = False) -> bool:
         """Deletes a znode. Returns False if it was absent."""
         return await self._queue.call(lambda: self._writer.delete(path, mzxid=mzxid, recursive=recursive))
 

@@ -19,18 +19,24 @@ TAKES_NO_KEY = re.compile(r"POST /v1/(tokens|sessions)/?(\?|\Z)|PUT /v1/users/")
 # An entry is renewed and freed even if the enclosing locks are lost.
 NAMES_ENTRY = re.compile("(PUT|DELETE) /v1/locks/")
 BAD_TARGET = re.compile(r"\A(?!/)|[#\t\n\r]|\A[^?]*/(\.|%2e){1,2}([/?]|\Z)", re.I)
+ANY_MZXID: Any = ...
 
 
 def new_key() -> str:
     return os.urandom(16).hex()
 
 
-def _condition(mzxid: int | None) -> dict[str, str]:
-    if mzxid is None:
-        return {}
+def _check_mzxid(mzxid: object) -> None:
+    """None must not mean "any", because it is what a program derives from an absent znode."""
     if isinstance(mzxid, bool) or not isinstance(mzxid, int) or mzxid < 0:
-        raise TypeError("mzxid must be the mzxid of a znode")
-    return {"if-match": f'"{mzxid}"'}
+        raise TypeError("mzxid must be the mzxid of a znode, or 0 for an absent one; for no condition, leave it out")
+
+
+def _condition(path: str, mzxid: int) -> dict[str, str]:
+    if mzxid is ANY_MZXID:
+        return {}
+    _check_mzxid(mzxid)
+    return {"if-match": f'"{mzxid}"'} if mzxid or path == "/" else {"if-none-match": "*"}  # the root begins with 0
 
 
 def _value_of(op: Json) -> bytes | None:
@@ -38,6 +44,7 @@ def _value_of(op: Json) -> bytes | None:
     if not isinstance(op, Mapping):
         raise TypeError("a transaction takes a list of dicts")
     encode_path(op.get("path"))
+    _check_mzxid(op.get("mzxid", 0))
     if op.get("op") == "children":
         raise TypeError('a transaction returns only znodes; for "children", use request("POST", "/v1/multi", ...)')
     if op.get("op") not in ("put", "create", "set"):
@@ -71,10 +78,10 @@ class Writer(Closable):
     @abc.abstractmethod
     def _send(self, request: Request) -> Any: ...
 
-    def put(self, path: str, data: Data, *, mzxid: int | None = None) -> Znode:
-        """Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed."""
+    def put(self, path: str, data: Data, *, mzxid: int = ANY_MZXID) -> Znode:
+        """Sets a value, or creates the znode and its parents. With `mzxid`, only if it has not changed; 0: absent."""
         value = to_bytes(data)
-        reply = self.request("PUT", f"/v1/znodes{encode_path(path)}?parents", value, headers=_condition(mzxid))
+        reply = self.request("PUT", f"/v1/znodes{encode_path(path)}?parents", value, headers=_condition(path, mzxid))
         return make_znode(path, value, reply["stat"])
 
     def create(self, path: str, data: Data = b"", *, sequential: bool = False, ephemeral: bool = False) -> Znode:
@@ -84,11 +91,11 @@ class Writer(Closable):
         reply = self.request("POST", f"/v1/znodes{encode_path(path)}{query}", value)
         return make_znode(reply["path"], value, reply["stat"])
 
-    def delete(self, path: str, *, mzxid: int | None = None, recursive: bool = False) -> bool:
+    def delete(self, path: str, *, mzxid: int = ANY_MZXID, recursive: bool = False) -> bool:
         """Deletes a znode. Returns False if it was absent."""
         try:
             query = "?recursive" if recursive else ""
-            self.request("DELETE", f"/v1/znodes{encode_path(path)}{query}", headers=_condition(mzxid))
+            self.request("DELETE", f"/v1/znodes{encode_path(path)}{query}", headers=_condition(path, mzxid))
         except NoNode:
             return False
         return True

@@ -75,11 +75,14 @@ func decodeOps(value json.RawMessage) (ops []curlew.Op) {
 	var given []struct {
 		Op, Path string
 		Data     json.RawMessage
-		Mzxid    int64
+		Mzxid    *int64
 	}
 	must(json.Unmarshal(value, &given))
 	for _, op := range given {
-		ops = append(ops, curlew.Op{Op: op.Op, Path: op.Path, Data: decodeData(op.Data), Mzxid: op.Mzxid})
+		ops = append(ops, curlew.Op{Op: op.Op, Path: op.Path, Data: decodeData(op.Data)})
+		if op.Mzxid != nil {
+			ops[len(ops)-1].If = curlew.IfMzxid(*op.Mzxid)
+		}
 	}
 	return ops
 }
