@@ -25,6 +25,7 @@ api_libapi_a_SOURCES = \
 	api/turns.c api/turns.h \
 	api/denied.c api/denied.h \
 	api/visible.c api/visible.h \
+	api/jwt/customers.c api/jwt/customers.h \
 	api/jwt/fetch.c api/jwt/fetch.h \
 	api/jwt/issuer_file.c api/jwt/issuer_file.h \
 	api/jwt/jwt.c api/jwt/jwt.h \

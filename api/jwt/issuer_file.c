@@ -36,13 +36,15 @@ static enum error read_texts(struct json_object *entry, const char *where, struc
     return ERROR_OK;
 }
 
-static enum error check_rules(struct json_object *rules, const char *where, struct problem *problem)
+static enum error check_rules(const struct issuer *issuer, const char *where,
+                              struct problem *problem)
 {
+    struct json_object *rules = issuer->rules;
     char rule[WHERE_MAX + 32];
 
     for (size_t i = 0; i < value_count(rules); i++) {
         snprintf(rule, sizeof rule, "rule %zu of %s", i + 1, where);
-        if (rule_check(json_array_at(rules, i), rule, problem) != ERROR_OK)
+        if (rule_check(json_array_at(rules, i), issuer->place.issuer, rule, problem) != ERROR_OK)
             return problem->error;
     }
     return ERROR_OK;
@@ -78,7 +80,7 @@ static enum error add_entry(struct issuer_file *file, struct json_object *entry,
     if (json_check_object(entry, members, where, problem) != ERROR_OK ||
         read_texts(entry, where, &issuer, problem) != ERROR_OK ||
         json_get_array(entry, "rules", where, &issuer.rules, problem) != ERROR_OK ||
-        check_rules(issuer.rules, where, problem) != ERROR_OK ||
+        check_rules(&issuer, where, problem) != ERROR_OK ||
         check_is_new(file, &issuer, where, problem) != ERROR_OK)
         return problem->error;
     const char *wrong = fetch_check_place(&issuer.place);
@@ -86,6 +88,33 @@ static enum error add_entry(struct issuer_file *file, struct json_object *entry,
         return problem_set(problem, ERROR_BAD_JSON, "%s %s", where, wrong);
     file->issuers[file->count++] = issuer;
     return ERROR_OK;
+}
+
+// Each rule may be safe by itself, while one holder can still become the user of another.
+static enum error check_users(const struct issuer_file *file, struct problem *problem)
+{
+    struct buffer list = {0};
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < file->count; i++) {
+        for (size_t k = 0; k < value_count(file->issuers[i].rules); k++) {
+            const char *user = value_member_text(json_array_at(file->issuers[i].rules, k), "user");
+            if (strchr(user, '*') != NULL)
+                buffer_append(&list, (const void *)&user, sizeof user);
+        }
+    }
+    const char *const *users = (const char *const *)(const void *)list.data;
+    for (size_t i = 0; i < list.length / sizeof *users; i++) {
+        for (size_t k = 0; k < i && error == ERROR_OK; k++) {
+            if (rule_users_overlap(users[k], users[i]))
+                error = problem_set(problem, ERROR_BAD_JSON,
+                                    "the rules for \"%s\" and \"%s\" can give two holders the same "
+                                    "user; choose prefixes of which none begins another",
+                                    users[k], users[i]);
+        }
+    }
+    buffer_deinit(&list);
+    return error;
 }
 
 static enum error add_entries(struct issuer_file *file, struct problem *problem)
@@ -101,7 +130,7 @@ static enum error add_entries(struct issuer_file *file, struct problem *problem)
         if (add_entry(file, json_array_at(list, i), problem) != ERROR_OK)
             return problem->error;
     }
-    return ERROR_OK;
+    return check_users(file, problem);
 }
 
 enum error issuer_file_parse(const char *text, size_t length, struct issuer_file *file,

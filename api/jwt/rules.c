@@ -6,6 +6,9 @@
 #include <json.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+
+#include "api/jwt/customers.h"
 
 enum { DIGITS_MAX = 24 };
 
@@ -109,7 +112,8 @@ static const char *check_user(const char *pattern, unsigned stars)
     return NULL;
 }
 
-enum error rule_check(struct json_object *rule, const char *where, struct problem *problem)
+enum error rule_check(struct json_object *rule, const char *issuer, const char *where,
+                      struct problem *problem)
 {
     static const char *const members[] = {"user", "claims", NULL};
     struct check check = {.top = value_member(rule, "claims")};
@@ -126,7 +130,25 @@ enum error rule_check(struct json_object *rule, const char *where, struct proble
     wrong = check.narrows ? check_user(value_member_text(rule, "user"), check.stars)
                           : "needs a claim with fixed text, besides iss, aud, true and false, "
                             "because others can get JWTs of this issuer too";
-    return wrong == NULL ? ERROR_OK : problem_set(problem, ERROR_BAD_JSON, "%s %s", where, wrong);
+    if (wrong != NULL)
+        return problem_set(problem, ERROR_BAD_JSON, "%s %s", where, wrong);
+    wrong = customers_missing_claim(issuer, check.top,
+                                    strchr(value_member_text(rule, "user"), '*') != NULL);
+    if (wrong != NULL)
+        return problem_set(problem, ERROR_BAD_JSON,
+                           "%s fits other customers of this issuer too; add the claim %s", where,
+                           wrong);
+    return ERROR_OK;
+}
+
+bool rule_users_overlap(const char *one, const char *other)
+{
+    const char *end = strchr(one, '*') + 1, *other_end = strchr(other, '*') + 1;
+    size_t before = MIN((size_t)(end - one), (size_t)(other_end - other)) - 1;
+    size_t after = MIN(strlen(end), strlen(other_end));
+
+    return strcmp(one, other) != 0 && strncmp(one, other, before) == 0 &&
+           strcmp(end + strlen(end) - after, other_end + strlen(other_end) - after) == 0;
 }
 
 // ---- Matching -----------------------------------------------------------------------------------
@@ -166,15 +188,48 @@ static bool matches(struct json_object *wanted, struct json_object *claim, struc
     return true;
 }
 
+// People can often choose their address, so an unverified one counts only for a rule that asks for
+// that. An issuer that does not send email_verified is trusted.
+static bool needs_verified_email(struct json_object *wanted)
+{
+    struct json_object *verified = value_member(wanted, "email_verified");
+    char digits[DIGITS_MAX];
+
+    return verified != NULL ? strcmp(claim_text(verified, digits), "true") == 0
+                            : value_member(wanted, "email") != NULL;
+}
+
+static bool matches_once_verified(struct json_object *wanted, struct json_object *claims)
+{
+    struct match ignored;
+
+    json_object_object_foreach(wanted, name, inner)
+    {
+        if (strcmp(name, "email_verified") != 0 &&
+            !matches(inner, value_member(claims, name), &ignored))
+            return false;
+    }
+    return true;
+}
+
 enum error rules_find_user(struct json_object *rules, struct json_object *claims,
                            const char *holder, char user[USER_NAME_MAX + 1],
                            struct problem *problem)
 {
+    char digits[DIGITS_MAX];
+    bool unverified =
+        strcmp(claim_text(value_member(claims, "email_verified"), digits), "false") == 0;
+    bool would_match = false;
+
     for (size_t i = 0; i < value_count(rules); i++) {
-        struct json_object *rule = json_array_at(rules, i);
+        struct json_object *rule = json_array_at(rules, i), *wanted = value_member(rule, "claims");
         struct match match = {.text = ""};
 
-        if (!matches(value_member(rule, "claims"), claims, &match))
+        if (unverified && needs_verified_email(wanted)) {
+            would_match |= matches_once_verified(wanted, claims);
+            continue;
+        }
+        if (!matches(wanted, claims, &match))
             continue;
         if (write_user(value_member_text(rule, "user"), &match, user))
             return ERROR_OK;
@@ -183,6 +238,11 @@ enum error rules_find_user(struct json_object *rules, struct json_object *claims
                            "which no user of a JWT can have",
                            i + 1, holder, user);
     }
+    if (would_match)
+        return problem_set(problem, ERROR_UNAUTHENTICATED,
+                           "the JWT of \"%s\" says that its email address is not verified; verify "
+                           "it at the issuer, or ask its administrator to",
+                           holder);
     return problem_set(problem, ERROR_UNAUTHENTICATED,
                        "no rule in --jwt-issuers matches the claims of the JWT of \"%s\"", holder);
 }

@@ -25,10 +25,13 @@ RULES = [
     ('admin', {'sub': 'boss'}),
     ('shop.*', {'sub': 'account:shop:*'}),
     ('web', {'sub': 'account:*'}),
-    ('shop.*.ci', {'project': 28, 'protected': True, 'path': 'shop/*/ci'}),
+    ('ci.*.job', {'project': 28, 'protected': True, 'path': 'shop/*/ci'}),
     ('web', {'access': {'curlew': {'roles': 'writer'}}, 'https://a.example/b': '7'}),
     ('shop.*', {'teams': {'name': 'shop-*', 'active': 'true'}}),
     ('anon*', {'sub': 'guest-*'}),
+    ('web', {'email': '*@shop.example'}),
+    ('web', {'email': '*@bank.example', 'email_verified': True}),
+    ('web', {'email': '*@ldap.example', 'email_verified': False}),
 ]
 
 
@@ -45,7 +48,7 @@ class Site(Closed):
         self.audit = directory / 'audit.log'
         super().__init__(Daemon(directory / 'data', '--access', 'closed', '--jwt-issuers', file, '--audit', self.audit,
                                 '--request-timeout', '5m').start())
-        for name, grants in {'web': {'/web': 'write'}, 'admin': {'/': 'admin'}, 'shop.cart': {}, 'shop.cart.ci': {}, 'anonymous': {}}.items():
+        for name, grants in {'web': {'/web': 'write'}, 'admin': {'/': 'admin'}, 'shop.cart': {}, 'ci.cart.job': {}, 'anonymous': {}}.items():
             self.user(name, grants)
         expect(self.root.put('/web'), 201)
         wait_until(lambda: self.server.log().count('the keys of an issuer are in use') == 3, details=self.server.log)
@@ -158,8 +161,8 @@ def test_times(site, times, reason):
     ({'sub': 'job\0'}, 'no rule'),
     ({'sub': 'jobs'}, 'no rule'),
     ({'sub': ['x', 'account:shop:cart', 'account:shop:till']}, 'shop.cart'),
-    ({'project': '28', 'protected': 'true', 'path': 'shop/cart/ci'}, 'shop.cart.ci'),
-    ({'project': 28, 'protected': True, 'path': 'shop/cart/ci'}, 'shop.cart.ci'),
+    ({'project': '28', 'protected': 'true', 'path': 'shop/cart/ci'}, 'ci.cart.job'),
+    ({'project': 28, 'protected': True, 'path': 'shop/cart/ci'}, 'ci.cart.job'),
     ({'project': 28, 'protected': False, 'path': 'shop/cart/ci'}, 'no rule'),
     ({'project': 28, 'path': 'shop/cart/ci'}, 'no rule'),
     ({'project': 28, 'protected': True, 'path': 'shop/ci'}, 'no rule'),
@@ -168,6 +171,14 @@ def test_times(site, times, reason):
     ({'access': 'writer', 'https://a.example/b': 7}, 'no rule'),
     ({'teams': [{'name': 'shop-till', 'active': False}, {'name': 'shop-cart', 'active': True}]}, 'shop.cart'),
     ({'teams': [{'name': 'shop-cart'}, {'active': True}]}, 'no rule'),
+    ({'email': 'a@shop.example'}, 'web'),
+    ({'email': 'a@shop.example', 'email_verified': True}, 'web'),
+    ({'email': 'a@shop.example', 'email_verified': False}, 'is not verified'),
+    ({'email': 'a@shop.example', 'email_verified': 'false'}, 'is not verified'),
+    ({'email': 'a@bank.example', 'email_verified': False}, 'is not verified'),
+    ({'email': 'a@else.example', 'email_verified': False}, 'no rule'),
+    ({'email': 'a@ldap.example', 'email_verified': False}, 'web'),
+    ({'sub': 'job', 'email': 'a@shop.example', 'email_verified': False}, 'web'),
 ], ids=lambda value: str(value)[:50])
 def test_the_first_rule_that_matches_decides(site, claims, result):
     token = site.issuer.token(**{'sub': 'other', **claims})

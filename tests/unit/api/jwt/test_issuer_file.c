@@ -124,10 +124,119 @@ static void a_rule_names_some_holders_and_a_user(void **state)
         check("[{'issuer': 'https://a', 'audience': 'x', 'rules': [{", &rows[i], "}]}]");
 }
 
+static void check_claims(const char *issuer, const char *const *claims, const char *reason)
+{
+    char *before = memory_format(
+        "[{'issuer': '%s', 'audience': 'x', 'keys': '/k', 'rules': [{'user': 'a', 'claims': {",
+        issuer);
+
+    for (; *claims != NULL; claims++)
+        check(before, &(struct row){*claims, reason}, "}}]}]");
+    free(before);
+}
+
+static void a_rule_for_github_names_a_customer(void **state)
+{
+    static const char github[] = "https://token.actions.githubusercontent.com";
+    static const char *const safe[] = {"'repository_id': 7",
+                                       "'repository_owner_id': '7', 'ref': '*'",
+                                       "'enterprise_id': '7'",
+                                       "'enterprise': 'acme'",
+                                       "'repository_owner': 'acme'",
+                                       "'repository': 'acme/*'",
+                                       "'workflow_ref': 'acme/shop/.github/workflows/a.yml@*'",
+                                       "'sub': 'repo:acme/shop:*'",
+                                       "'sub': 'repo:acme@100/*'",
+                                       "'sub': 'repository_owner_id:100:*'",
+                                       "'sub': 'environment:prod:repository_id:7'",
+                                       NULL};
+    static const char *const unsafe[] = {"'ref': 'refs/heads/main'",
+                                         "'environment': 'prod', 'actor_id': 7",
+                                         "'repository_id': '7*'",
+                                         "'repository': '*/shop'",
+                                         "'repository': 'acme*'",
+                                         "'repository_owner': '*', 'ref': 'a'",
+                                         "'job_workflow_ref': 'acme/shop/a.yml@refs/heads/main'",
+                                         "'sub': 'environment:prod'",
+                                         "'sub': 'ref:refs/heads/*'",
+                                         "'sub': 'job_workflow_ref:acme/*'",
+                                         "'sub': 'repo:acme*'",
+                                         "'sub': 'repo:*:ref:refs/heads/main'",
+                                         "'sub': 'environment:repo:*'",
+                                         "'sub': '*:prod'",
+                                         "'sub': 'repository_owner_id:100*'",
+                                         NULL};
+
+    (void)state;
+    check_claims(github, safe, NULL);
+    check_claims(github, unsafe, "fits other customers of this issuer too; add the claim repo");
+    check_claims("https://token.actions.githubusercontent.com/acme", unsafe, NULL);
+    check("[{'issuer': 'https://token.actions.githubusercontent.com', 'audience': 'x', 'rules': [",
+          &(struct row){"{'user': 'ci.*', 'claims': {'repository_id': '*', 'ref': 'a'}}", NULL},
+          "]}]");
+}
+
+static void a_rule_for_gitlab_or_google_names_a_customer(void **state)
+{
+    static const char *const safe[] = {"'email': 'ann@shop.example'", "'sub': '1234'",
+                                       "'email': '*@shop.example', 'email_verified': true", NULL};
+    static const char *const unsafe[] = {"'ref': 'main'",
+                                         "'email': 'ann@*'",
+                                         "'email': '*@gmail.com'",
+                                         "'email': '*shop.example'",
+                                         "'sub': '1*'",
+                                         "'email': '*@shop.example', 'email_verified': false",
+                                         "'azp': 'ours'",
+                                         "'hd': '*.com'",
+                                         "'ci_config_ref_uri': 'gitlab.com/acme/a//b.yml@main'",
+                                         "'sub': 'project_path:*'",
+                                         NULL};
+    static const char *const gitlab[] = {"'project_id': 28",
+                                         "'job_project_id': '28'",
+                                         "'source_project_path': 'acme/*'",
+                                         "'sub': 'project_id:28:*'",
+                                         "'sub': 'project_path:acme/*'",
+                                         "'groups_direct': 'acme'",
+                                         NULL};
+    static const char *const google[] = {"'hd': 'shop.example'", "'hd': '*.shop.example'",
+                                         "'google': {'compute_engine': {'project_id': 'shop'}}",
+                                         NULL};
+    static const char *const issuers[] = {"https://gitlab.com", "https://accounts.google.com",
+                                          "accounts.google.com"};
+
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(issuers); i++) {
+        check_claims(issuers[i], safe, NULL);
+        check_claims(issuers[i], i == 0 ? gitlab : google, NULL);
+        check_claims(issuers[i], unsafe, "fits other customers");
+    }
+}
+
+static void two_holders_never_get_one_user_from_stars(void **state)
+{
+    static const struct row users[] = {
+        {"shop-*", NULL},
+        {"shop.*", NULL},
+        {"shop-eu-*", "same user"},
+        {"sh*", "same user"},
+        {"shop-*-admin", "\"shop-*\" and \"shop-*-admin\""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(users); i++)
+        check(
+            "[{'issuer': 'https://a', 'audience': 'x', 'rules': [{'user': 'shop-*', 'claims': "
+            "{'a': 'x*'}}]}, {'issuer': 'https://b', 'audience': 'x', 'rules': [{'user': '",
+            &users[i], "', 'claims': {'a': 'y*'}}]}]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_is_a_list),
+        cmocka_unit_test(a_rule_for_github_names_a_customer),
+        cmocka_unit_test(a_rule_for_gitlab_or_google_names_a_customer),
+        cmocka_unit_test(two_holders_never_get_one_user_from_stars),
         cmocka_unit_test(an_entry_says_where_its_keys_are),
         cmocka_unit_test(a_rule_names_some_holders_and_a_user),
     };
