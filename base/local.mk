@@ -15,6 +15,7 @@ base_libbase_a_SOURCES = \
 	base/hash_bytes.c base/hash_bytes.h \
 	base/host_port.c base/host_port.h \
 	base/jute.c base/jute.h \
+	base/libcurl.h \
 	base/line_queue.c base/line_queue.h \
 	base/log.c base/log.h \
 	base/log_json.c base/log_json.h \

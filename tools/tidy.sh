@@ -42,7 +42,7 @@ report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.h' |
 report "$(grep -rln '<lmdb.h>' --include='*.[ch]' $folders | grep -v 'storage/db/tables')" '<lmdb.h> outside storage/db/tables'
 report "$(grep -rln '<microhttpd.h>' --include='*.[ch]' $folders | grep -v '^api/http/')" '<microhttpd.h> outside api/http/'
 report "$(grep -rln '<nghttp2/' --include='*.[ch]' $folders | grep -v -e '^paxos/net/' -e '^api/http/')" '<nghttp2/> outside paxos/net/ and api/http/'
-report "$(grep -rln '<curl/' --include='*.[ch]' $folders | grep -v -e '^cli/client/' -e '^api/jwt/fetch.c')" '<curl/> outside cli/client/ and api/jwt/fetch.c'
+report "$(grep -rln '<curl/' --include='*.[ch]' $folders | grep -v -e '^cli/client/' -e '^api/jwt/fetch.c' -e '^base/libcurl.h')" '<curl/> outside cli/client/, api/jwt/fetch.c and base/libcurl.h'
 report "$(grep -nE '#include (<(time|pthread|unistd|stdio|uv|sys/.*)\.h>|"paxos/net/)' paxos/*.[ch])" 'the core is pure: no clock, thread, file or socket'
 
 # Forbidden calls, unfinished work, sizes, and files that the build would miss.

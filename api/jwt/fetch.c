@@ -10,6 +10,7 @@
 #include "base/credentials/secret_text.h"
 #include "base/credentials/small_file.h"
 #include "base/host_port.h"
+#include "base/libcurl.h"
 #include "base/memory.h"
 #include "config.h"
 
@@ -143,10 +144,9 @@ static void set_options(CURL *curl, const struct fetch *fetch, const char *url)
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, fetch);
     if (kind_of(url) == URL_LOOPBACK)
         curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    if (fetch->place->authority[0] != '\0') {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, fetch->place->authority);
-        curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
-    }
+    libcurl_ask_for_plain_bodies(curl);
+    if (fetch->place->authority[0] != '\0')
+        libcurl_trust_only(curl, fetch->place->authority);
     if (fetch->token != NULL) {
         curl_easy_setopt(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BEARER);
         curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, fetch->token);
@@ -178,7 +178,7 @@ static struct json_document *download(const struct fetch *fetch, const char *url
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_cleanup(curl);
     if (code != CURLE_OK && body.length <= BYTES_MAX)
-        fail(fetch, url, reason[0] != '\0' ? reason : curl_easy_strerror(code));
+        fail(fetch, url, reason[0] != '\0' ? libcurl_safe_error(reason) : curl_easy_strerror(code));
     else if (status != 200)
         problem_set(fetch->problem, ERROR_IO, "%.200s: it replies with status %ld%s", url, status,
                     advice_for(status));

@@ -16,6 +16,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/libcurl.h"
 #include "base/memory.h"
 #include "cli/client/reply_check.h"
 #include "cli/client/route.h"
@@ -259,18 +260,14 @@ static void set_policy(CURL *curl)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         curl_easy_setopt(curl, rows[i].option, rows[i].value);
-    // Without this header, a proxy may compress. With it, libcurl also unpacks if one still does.
-    curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "identity");
+    libcurl_ask_for_plain_bodies(curl);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "curlew/" PACKAGE_VERSION);
 }
 
 static void set_certificates(CURL *curl, const struct settings *settings)
 {
-    if (settings->authority != NULL) {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, settings->authority);
-        // Otherwise libcurl also trusts the system's directory of authorities.
-        curl_easy_setopt(curl, CURLOPT_CAPATH, (const char *)NULL);
-    }
+    if (settings->authority != NULL)
+        libcurl_trust_only(curl, settings->authority);
     if (settings->certificate != NULL)
         curl_easy_setopt(curl, CURLOPT_SSLCERT, settings->certificate);
     if (settings->key != NULL)
@@ -421,7 +418,8 @@ static void note_end(struct transfer *transfer, CURLcode code)
             exchange->error);
     else if (code != CURLE_OK)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",
-                 exchange->error[0] != '\0' ? exchange->error : curl_easy_strerror(code));
+                 exchange->error[0] != '\0' ? libcurl_safe_error(exchange->error)
+                                            : curl_easy_strerror(code));
     if (code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM ||
         code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION)
         settings_explain_tls(exchange->settings, reply->trouble, TROUBLE_MAX);
@@ -437,7 +435,6 @@ static void note_end(struct transfer *transfer, CURLcode code)
 // Corrects what libcurl reports about a proxy.
 static void note_proxy(const struct exchange *exchange, struct reply *reply)
 {
-    static const char invalid[] = "Unsupported proxy";
     long tunnel_status = 0;
     curl_off_t secured_us = 0;
 
@@ -446,10 +443,6 @@ static void note_proxy(const struct exchange *exchange, struct reply *reply)
     curl_easy_getinfo(exchange->curl, CURLINFO_APPCONNECT_TIME_T, &secured_us);
     if (tunnel_status != 0 && secured_us == 0 && !exchange->resent && reply->status == 0)
         reply->arrived = false;
-    // This message quotes the proxy's URL, including its password.
-    if (strncmp(exchange->error, invalid, strlen(invalid)) == 0)
-        snprintf(reply->trouble, TROUBLE_MAX,
-                 "the proxy's URL is not valid; write it as http://HOST:PORT");
 }
 
 // What all transfers of one attempt share.

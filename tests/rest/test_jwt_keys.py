@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logins with a JWT: how a node gets the keys, and what it does when issuers, keys and rules change or fail."""
+import gzip
 import json
 import ssl
 import time
@@ -150,6 +151,16 @@ def test_a_file_of_keys_is_read_again(issuers, node_with):
     issuer.remove_key('key1')
     wait_until(lambda: node.whoami(token).status == 401)
     assert node.server.wait_line(f'{FAILED}.*known_keys=0')
+
+
+def test_the_log_has_no_password_of_a_proxy_and_keys_may_be_compressed(issuers, node_with):
+    remote, packed = issuers(), issuers().serve()
+    packed.replies['/keys'] = (200, gzip.compress(packed.keys_file.read_bytes()), {'Content-Encoding': 'gzip'})
+    node = node_with(remote.entry(RULE, keys='https://keys.invalid/'), packed.entry(RULE),
+                     environ={'https_proxy': 'http://svc:hush#hush@127.0.0.1:1', 'no_proxy': ''})
+    assert "the proxy's URL is not valid" in node.failure_of(remote)
+    assert 'hush' not in node.server.log() + node.root.request('GET', '/v1/cluster').body.decode()
+    expect(node.settled(packed.token()), 200)
 
 
 def test_bad_replies_give_no_keys(issuers, node_with):
