@@ -94,6 +94,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_LAST_EVENT_ID] = {.name = "lastEventId", .kind = TEXT},
     [QUERY_OPS] = {.name = "ops", .kind = FLAG},
     [QUERY_LEASES] = {.name = "leases", .kind = FLAG},
+    [QUERY_WIDEN] = {.name = "widen", .kind = FLAG},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,

@@ -59,6 +59,7 @@ enum query_name {
     QUERY_LAST_EVENT_ID,
     QUERY_OPS,
     QUERY_LEASES,
+    QUERY_WIDEN,
     QUERY_COUNT
 };
 

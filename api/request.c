@@ -58,7 +58,6 @@ static void reset_reply(struct reply *reply)
     reply->content_type = NULL;
     reply->policy = NULL;
     reply->not_kept = NULL;
-    reply->wider_rights = NULL;
     reply->fixed = NULL;
     reply->has_zxid = false;
     reply->etag[0] = '\0';

@@ -113,7 +113,6 @@ struct reply {
     bool replayed;             // Idempotency-Replayed
     bool denied;               // Curlew-Denied
     const char *not_kept;      // Curlew-Not-Kept; static text; usually NULL
-    const char *wider_rights;  // Curlew-Wider-Rights, sent only with a success; as `not_kept`
     struct stream *stream;     // replaces `body`; owned; usually NULL
     struct download *download; // a file to send instead of `body`; holds one reference
     uint64_t download_offset;  // start of the range to send

@@ -128,8 +128,9 @@
     X(DELETE, "/v1/login", "login_delete", login_delete, QUERIES_NONE, false, ANYBODY, SERVICE)    \
     X(GET, "/v1/users", "users_get", users_get, QUERIES_LIST, false, ADMIN, SERVICE)               \
     X(GET, "/v1/users/{name}", "user_get", user_get, QUERIES_STATE, false, USER, SERVICE)          \
-    X(PUT, "/v1/users/{name}", "user_put", user_put, QUERIES_NONE, true, ADMIN, SERVICE)           \
-    X(DELETE, "/v1/users/{name}", "user_delete", user_delete, QUERIES_NONE, false, ADMIN, SERVICE) \
+    X(PUT, "/v1/users/{name}", "user_put", user_put, QUERY_BIT(WIDEN), true, ADMIN, SERVICE)       \
+    X(DELETE, "/v1/users/{name}", "user_delete", user_delete, QUERY_BIT(WIDEN), false, ADMIN,      \
+      SERVICE)                                                                                     \
     X(GET, "/v1/tokens", "tokens_get", tokens_get, QUERIES_STATE | QUERY_BIT(USER), false, USER,   \
       SERVICE)                                                                                     \
     X(POST, "/v1/tokens", "tokens_post", tokens_post, QUERIES_NONE, true, USER, SERVICE)           \

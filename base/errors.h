@@ -149,7 +149,9 @@ enum outcome {
     X(65, USAGE, 0, "USAGE", "usage", 500, NOT_APPLIED, false,                                     \
       "An option is unknown or out of range")                                                      \
     X(66, UPGRADE_UNFINISHED, 0, "UPGRADE-UNFINISHED", "upgrade-unfinished", 409, NOT_APPLIED,     \
-      true, "The cluster has not switched to the format that this request needs")
+      true, "The cluster has not switched to the format that this request needs")                  \
+    X(67, WIDER_RIGHTS, 0, "WIDER-RIGHTS", "wider-rights", 409, NOT_APPLIED, false,                \
+      "The change would give the clients of a user more rights")
 
 enum error {
 #define ERROR_ENUM(number, name, ...) ERROR_##name = (number),

@@ -150,7 +150,7 @@ static void add_cors(struct reply_head head, const struct request *request)
     add(head, "Access-Control-Expose-Headers",
         "ETag, X-Zxid, X-Node, X-Request-Id, X-Staleness-Ms, Location, Retry-After, Curlew-Stat, "
         "Idempotency-Replayed, Server-Timing, Curlew-Not-Kept, Curlew-Route, "
-        "Curlew-Denied, Curlew-Wider-Rights");
+        "Curlew-Denied");
     if (request->method != METHOD_OPTIONS ||
         request->headers.value[HEADER_REQUEST_METHOD] == NULL || request->reply.allow == 0)
         return;
@@ -209,8 +209,6 @@ static void add_rare(struct reply_head head, const struct request *request)
         add(head, "Curlew-Denied", "true");
     if (reply->not_kept != NULL)
         add(head, "Curlew-Not-Kept", reply->not_kept);
-    if (reply->wider_rights != NULL && reply->status < 300)
-        add(head, "Curlew-Wider-Rights", reply->wider_rights);
 }
 
 static void add_for_download(struct reply_head head, const struct reply *reply)
@@ -254,8 +252,8 @@ bool reply_head_is_usual(const struct request *request)
     return reply->status != 401 && reply->set_cookie.length == 0 && request->cookie.length == 0 &&
            reply->location.length == 0 && reply->retry_after_s == 0 && reply->allow == 0 &&
            !reply->replayed && !reply->denied && reply->not_kept == NULL &&
-           reply->wider_rights == NULL && !is_never_stored(request) &&
-           origin_of(request) == ORIGIN_UNNAMED && atomic_load(&request->service->node) != 0;
+           !is_never_stored(request) && origin_of(request) == ORIGIN_UNNAMED &&
+           atomic_load(&request->service->node) != 0;
 }
 
 // A 304 has the length 0, although RFC 9110 wants none or that of the omitted body. libmicrohttpd

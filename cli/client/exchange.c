@@ -170,8 +170,6 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     take_value(line, size * count, "x-zxid:", reply->zxid, sizeof reply->zxid);
     take_value(line, size * count, "curlew-not-kept:", reply->not_kept, sizeof reply->not_kept);
     take_value(line, size * count, "curlew-denied:", reply->denied, sizeof reply->denied);
-    take_value(line, size * count, "curlew-wider-rights:", reply->wider_rights,
-               sizeof reply->wider_rights);
     return has_other_form(transfer) ? 0 : size * count;
 }
 

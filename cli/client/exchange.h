@@ -49,7 +49,6 @@ struct reply {
     char zxid[ZXID_MAX];    // the header X-Zxid; "": none
     char not_kept[16];      // the header Curlew-Not-Kept; "": none
     char denied[8];         // the header Curlew-Denied; "": none
-    char wider_rights[16];  // the header Curlew-Wider-Rights; "": none
     unsigned retry_after_s; // the header Retry-After; 0: none
     bool arrived;           // the node may have received the request
     bool resent;        // libcurl sent it again, because a reused connection ended without a reply

@@ -54,9 +54,12 @@ struct found {
     char condition[ETAG_MAX + 16]; // a precondition header: the user is unchanged
 };
 
-static enum status find(struct call *call, const char *target, struct found *found)
+static enum status find(struct call *call, struct found *found)
 {
-    const struct request request = {.method = "GET", .target = target};
+    struct buffer target = {0};
+
+    target_path(&target, "/v1/users", call->operands.at[0]);
+    const struct request request = {.method = "GET", .target = target_text(&target)};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
 
@@ -68,6 +71,7 @@ static enum status find(struct call *call, const char *target, struct found *fou
         status = call_fail(call, &request, &reply);
     }
     reply_deinit(&reply);
+    buffer_deinit(&target);
     return status;
 }
 
@@ -94,42 +98,6 @@ static bool has_login(struct json_object *logins, const char *login)
             return true;
     }
     return false;
-}
-
-static void add_option(struct buffer *line, const char *option, const char *value)
-{
-    buffer_printf(line, " %s '", option);
-    for (; *value != '\0'; value++)
-        buffer_append(line, *value == '\'' ? "'\\''" : value, *value == '\'' ? 4 : 1);
-    buffer_u8(line, '\'');
-}
-
-// Passes on the node's warning, with a command that locks out the clients that `user` has lost.
-// `body` is NULL if the user was deleted.
-static void report_wider_rights(const struct reply *reply, struct json_object *user,
-                                struct json_object *body)
-{
-    struct json_object *old = json_member(user, "logins"), *logins = json_member(body, "logins");
-    const char *source = reply->wider_rights, *subject = json_text(user, "certificate");
-    struct buffer line = {0};
-
-    if (source[0] == '\0')
-        return;
-    for (size_t i = 0; (body == NULL || logins != NULL) && i < json_length(old); i++) {
-        if (!has_login(logins, login_at(old, i)))
-            add_option(&line, "--login", login_at(old, i));
-    }
-    if (subject[0] != '\0' && strcmp(subject, json_text(body, "certificate")) != 0)
-        add_option(&line, "--certificate", subject);
-    buffer_u8(&line, '\0');
-    notify("warning: former clients of user %s have more rights than before: those of %s",
-           json_text(user, "user"),
-           strcmp(source, "login-user") == 0  ? "--zookeeper-login-user"
-           : strcmp(source, "anonymous") == 0 ? "the user anonymous"
-                                              : "an open node");
-    notify("to lock them out, create a user without rights for them: curlew user %s /=none%s",
-           body == NULL ? json_text(user, "user") : "NEW-NAME", (const char *)line.data);
-    buffer_deinit(&line);
 }
 
 // A PUT removes the members that it omits, so the body repeats them. With If-Match, logins stay
@@ -201,7 +169,7 @@ static enum status set(struct call *call, const char *target, struct json_object
     bool done = client_send(&call->client, &request, &reply);
     if (!done && strcmp(problem_slug(&reply).text, "precondition-failed") != 0) {
         status = call_fail(call, &request, &reply);
-    } else if (!done && find(call, target, &now) != STATUS_DONE) {
+    } else if (!done && find(call, &now) != STATUS_DONE) {
         status = STATUS_UNKNOWN;
     } else if (!done && !is_as_wanted(now.user, body)) {
         status = complain(STATUS_CONFLICT,
@@ -210,7 +178,6 @@ static enum status set(struct call *call, const char *target, struct json_object
     } else if (!done && !json_is_null(body, "token")) {
         status = confirm_token(call, body);
     }
-    report_wider_rights(&reply, before->user, body);
     json_object_put(now.user);
     reply_deinit(&reply);
     return status;
@@ -304,7 +271,7 @@ static enum status change(struct call *call, const char *target, const struct us
 
     if (grants == NULL)
         return STATUS_USAGE;
-    enum status status = find(call, target, &found);
+    enum status status = find(call, &found);
     struct json_object *body =
         new_body(has_grants ? grants : json_member(found.user, "grants"), found.user, options);
     if (status == STATUS_DONE && found.user == NULL && !has_grants)
@@ -343,11 +310,11 @@ static void print_user(const struct call *call, struct json_object *user)
     }
 }
 
-static enum status show(struct call *call, const char *target, const char *name)
+static enum status show(struct call *call, const char *name)
 {
     struct found found;
 
-    enum status status = find(call, target, &found);
+    enum status status = find(call, &found);
     struct json_object *user = found.user;
     if (status != STATUS_DONE)
         return status;
@@ -365,15 +332,10 @@ static enum status delete_user(struct call *call, const char *target, const char
 {
     const struct request request = {.method = "DELETE", .target = target};
     struct reply reply = {0};
-    struct found found;
 
     if (!call_permits(call, false, "delete user %s and its tokens", name))
         return call_declined(call);
-    enum status status = find(call, target, &found);
-    if (status == STATUS_DONE)
-        status = call_send(call, &request, &reply);
-    report_wider_rights(&reply, found.user, NULL);
-    json_object_put(found.user);
+    enum status status = call_send(call, &request, &reply);
     reply_deinit(&reply);
     return status;
 }
@@ -405,6 +367,7 @@ static void report_open_node(struct call *call)
 enum status subcommand_user(struct call *call)
 {
     struct user_options options = {0};
+    bool widen = false;
     const struct argument rows[] = {
         {0, "delete", ARGUMENT_FLAG, &options.gone, NULL, "delete the user and its tokens"},
         {0, "token-file", ARGUMENT_TEXT, &options.token_file, "FILE",
@@ -414,6 +377,8 @@ enum status subcommand_user(struct call *call)
         {0, "no-logins", ARGUMENT_FLAG, &options.no_logins, NULL, "remove the user's logins"},
         {0, "certificate", ARGUMENT_TEXT, &options.certificate, "SUBJECT",
          "replace the subject of the user's certificate, such as CN=web"},
+        {0, "widen", ARGUMENT_FLAG, &widen, NULL,
+         "go on if clients that lose this user get more rights without one"},
         {0},
     };
     struct buffer target = {0};
@@ -450,10 +415,11 @@ enum status subcommand_user(struct call *call)
     if (call->operands.count == 0)
         return pages_print(call, "/v1/users", "users", headings, add_user);
     target_path(&target, "/v1/users", at[0]);
+    buffer_text(&target, widen ? "?widen" : "");
     if (gone)
         status = delete_user(call, target_text(&target), at[0]);
     else if (!changes)
-        status = show(call, target_text(&target), at[0]);
+        status = show(call, at[0]);
     else
         status = change(call, target_text(&target), &options);
     if (status == STATUS_DONE && (gone || changes))

@@ -43,12 +43,12 @@ def web(site):
 class Users(Closed):
     def put(self, name, **fields):
         self.root.put(f'/{name}', '')
-        reply = self.root.request('PUT', f'/v1/users/{name}', json.dumps({'grants': {f'/{name}': 'write'}, **fields}).encode())
+        reply = self.root.request('PUT', f'/v1/users/{name}?widen', json.dumps({'grants': {f'/{name}': 'write'}, **fields}).encode())
         assert reply.status in (200, 201), reply
         return reply.json.get('token')
 
     def delete(self, name):
-        return self.root.request('DELETE', f'/v1/users/{name}')
+        return self.root.request('DELETE', f'/v1/users/{name}?widen')
 
 
 @pytest.fixture

@@ -73,7 +73,7 @@ def test_withdrawal_on_an_open_connection_leads_to_the_login_user(start, site, w
     client = site.connect(node.port, ANN | web)
     with pytest.raises(NoAuthError):
         client.create('/a')
-    assert put_user(node, 'own', grants={'/': 'none'}).headers['Curlew-Wider-Rights'] == 'login-user'
+    put_user(node, 'own?widen', grants={'/': 'none'})
     assert client.create('/a')
     client.stop()
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""If a change to a user gives its clients more rights, the reply, the command and the log say so."""
+"""A change to a user that would give its clients more rights is refused, unless it says `widen`."""
 import json
-import shlex
 
 import pytest
 
@@ -15,7 +14,6 @@ from .logins import NO_AUTH, Login
 
 WEB, ALL = {'/web': 'write'}, {'/': 'write'}
 CERTIFICATE, LOGIN = {'certificate': 'CN=web'}, {'logins': ['sasl:ann']}
-LOGGED = 'level=warning msg="former clients of a user have more rights than before"'
 DELETED = None
 
 
@@ -32,20 +30,20 @@ def nodes(module_path):
         yield made
 
 
-def change(node, name, body, headers=None):
+def change(node, name, body, headers=None, query=''):
     if body is DELETED:
-        return node.root.request('DELETE', f'/v1/users/{name}')
-    return node.root.request('PUT', f'/v1/users/{name}', json.dumps(body).encode(), headers)
+        return node.root.request('DELETE', f'/v1/users/{name}{query}')
+    return node.root.request('PUT', f'/v1/users/{name}{query}', json.dumps(body).encode(), headers)
 
 
 def set_users(node, **users):
     for name in 'web', 'proven', 'anonymous', 'locked':
-        change(node, name, DELETED)
+        change(node, name, DELETED, query='?widen')
     for name, body in users.items():
         expect(change(node, name, body), 201)
 
 
-@pytest.mark.parametrize('node, others, before, after, warning', [
+@pytest.mark.parametrize('node, others, before, after, source', [
     ('secured', {'proven': ALL}, CERTIFICATE, {}, 'login-user'),
     ('secured', {'proven': ALL}, CERTIFICATE, {'certificate': 'CN=new'}, 'login-user'),
     ('secured', {'proven': ALL}, LOGIN, {}, 'login-user'),
@@ -64,29 +62,30 @@ def set_users(node, **users):
     ('open', {}, {**CERTIFICATE, 'grants': ALL}, DELETED, None),
     ('tokens', {}, {**LOGIN, **CERTIFICATE}, DELETED, None),
 ])
-def test_reply_warns_only_of_wider_rights(nodes, node, others, before, after, warning):
-    node = nodes[node]
+def test_only_wider_rights_are_refused(nodes, node, others, before, after, source):
+    node, body = nodes[node], after if after is DELETED else {'grants': WEB, **after}
     set_users(node, web={'grants': WEB, **before}, **{name: {'grants': grants} for name, grants in others.items()})
-    reply = expect(change(node, 'web', after if after is DELETED else {'grants': WEB, **after}), 204 if after is DELETED else 200)
-    assert reply.headers.get('Curlew-Wider-Rights') == warning
-    assert after is DELETED or ('warning' in reply.json) == bool(warning)
+    if source:
+        user = node.root.request('GET', '/v1/users/web').json
+        assert source in expect(change(node, 'web', body), 409, 'wider-rights').json['detail']
+        assert node.root.request('GET', '/v1/users/web').json == user
+    expect(change(node, 'web', body, query='?widen' if source else ''), 204 if after is DELETED else 200)
 
 
-def test_change_that_fails_or_keeps_the_logins_has_no_warning(nodes):
+def test_a_change_that_only_creates_or_keeps_the_logins_is_not_refused_for_wider_rights(nodes):
     node = nodes['secured']
     set_users(node, web={'grants': WEB, **LOGIN}, proven={'grants': ALL})
-    assert 'Curlew-Wider-Rights' not in expect(change(node, 'web', {}, {'If-None-Match': '*'}), 412).headers
-    tag = node.root.request('GET', '/v1/users/web').etag
-    assert 'Curlew-Wider-Rights' not in expect(change(node, 'web', {}, {'If-Match': tag}), 200).headers
+    expect(change(node, 'web', {}, {'If-None-Match': '*'}), 412)
+    expect(change(node, 'web', {}, {'If-Match': node.root.request('GET', '/v1/users/web').etag}), 200)
 
 
 def test_deleting_the_login_user_can_widen_rights(nodes):
     set_users(nodes['secured'], proven={'grants': WEB}, anonymous={'grants': ALL})
-    assert change(nodes['secured'], 'proven', DELETED).headers['Curlew-Wider-Rights'] == 'anonymous'
+    assert 'anonymous' in expect(change(nodes['secured'], 'proven', DELETED), 409, 'wider-rights').json['detail']
 
 
 @pytest.mark.parametrize('option', ['--delete', '--no-logins'])
-def test_command_warns_and_its_advice_locks_the_client_out(nodes, tmp_path, option):
+def test_the_command_leaves_a_client_locked_out_unless_it_has_widen(nodes, tmp_path, option):
     node, subject = nodes['secured'], "CN=web,O=Ann's shop"
     curlew = Curlew(f'http://127.0.0.1:{node.port}', home=tmp_path)
     (tmp_path / 'token').touch(0o600)
@@ -101,11 +100,8 @@ def test_command_warns_and_its_advice_locks_the_client_out(nodes, tmp_path, opti
         error = ann.ask(SET, put('/secret', b'')).error
         ann.close()
         return error != NO_AUTH
-    assert 'warning' not in curlew.run('user', 'web', '/=none').stderr and not may_write()
+    curlew('user', 'web', '/=none')
     ended = curlew.run('user', 'web', option)
-    assert (ended.returncode, ended.stdout) == (0, b'') and may_write()
-    warning, advice = ended.stderr.splitlines()[:2]
-    assert 'more rights than before: those of --zookeeper-login-user' in warning
-    assert node.wait_line(f'{LOGGED} user=web rights_of=--zookeeper-login-user')
-    curlew(*shlex.split(advice.rpartition(': curlew ')[2].replace('NEW-NAME', 'locked')))
-    assert not may_write() and node.root.request('GET', '/v1/users/web').json['certificate'] == subject
+    assert ended.returncode == 2 and '--widen' in ended.stderr and not may_write()
+    curlew('user', 'web', option, '--widen')
+    assert may_write()

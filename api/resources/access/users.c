@@ -68,9 +68,6 @@ static void finish_put(struct request *request)
     write_logins(&json, access.logins);
     if (created && !access.chosen && outcome.access.token != 0)
         json_member_string(&json, "token", request->secret);
-    const char *warning = wider_rights_report(request);
-    if (warning != NULL)
-        json_member_string(&json, "warning", warning);
     json_close(&json, '}');
     json_end(&json);
     request->reply.no_store = true;
@@ -210,13 +207,6 @@ void user_put(struct request *request)
     wider_rights_read(request, submit_put);
 }
 
-static void finish_delete(struct request *request)
-{
-    access_finish_delete(request);
-    if (request->reply.status == 204)
-        wider_rights_report(request);
-}
-
 static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_USER_DELETE,
@@ -229,7 +219,7 @@ static void submit_delete(struct request *request, struct view *view)
         wider_rights_check(request, view, &op, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, finish_delete);
+        submit_op(request, &op, access_finish_delete);
 }
 
 void user_delete(struct request *request)

@@ -6,19 +6,14 @@
 
 #include "api/reply.h"
 #include "api/resources/revision.h"
-#include "base/log.h"
 #include "storage/view/access.h"
-
-#define LOCK_OUT "give their certificate or login to a user with the grant /=none"
-
-static const char *const of_login_user = "login-user";
 
 void wider_rights_read(struct request *request, read_answer answer)
 {
     const struct access_mode *mode = request->service->access_mode;
     struct problem problem = {0};
 
-    if (!mode->takes_logins && !mode->takes_certificates)
+    if (request->query.value[QUERY_WIDEN] || (!mode->takes_logins && !mode->takes_certificates))
         answer(request, NULL);
     else if (revision_begin(request, &problem) == ERROR_OK)
         revision_read(request, answer);
@@ -50,20 +45,20 @@ static enum error compare(const struct access_mode *mode, struct view *view,
                           const struct user *user, bool is_proven, const char **source)
 {
     enum error error = ERROR_NOT_FOUND;
-    const char *found = of_login_user;
+    const char *found = "--zookeeper-login-user";
     struct user other;
 
     if (is_proven && mode->login_user != NULL)
         error = view_user(view, mode->login_user, strlen(mode->login_user), &other);
     if (error == ERROR_NOT_FOUND && mode->closed) {
-        found = USER_ANONYMOUS;
+        found = "the user " USER_ANONYMOUS;
         error = view_user(view, USER_ANONYMOUS, strlen(USER_ANONYMOUS), &other);
     }
     if (error == ERROR_OK && allows_more(other.grants, user->grants))
         *source = found;
     if (error == ERROR_NOT_FOUND && !mode->closed &&
         grants_lowest(user->grants, "/", 1, NULL) < LEVEL_WRITE)
-        *source = "open";
+        *source = "an open node";
     return error == ERROR_NOT_FOUND ? ERROR_OK : error;
 }
 
@@ -93,11 +88,11 @@ enum error wider_rights_check(struct request *request, struct view *view, const 
                               struct problem *problem)
 {
     const struct access_mode *mode = request->service->access_mode;
-    const char **source = &request->reply.wider_rights;
+    const char *source = NULL;
     struct logins logins;
     struct user user;
 
-    if (view == NULL)
+    if (view == NULL || (op->flags & OP_MUST_NOT_EXIST) != 0)
         return ERROR_OK;
     enum error error = view_user(view, op->access.user, op->access.user_length, &user);
     if (error == ERROR_OK)
@@ -109,21 +104,15 @@ enum error wider_rights_check(struct request *request, struct view *view, const 
     bool deletes_login_user = op->type == OP_USER_DELETE && mode->login_user != NULL &&
                               strcmp(mode->login_user, user.name) == 0;
     if (certificate || deletes_login_user)
-        error = compare(mode, view, &user, false, source);
+        error = compare(mode, view, &user, false, &source);
     if (error == ERROR_OK && (login || (certificate && mode->certifies_logins)))
-        error = compare(mode, view, &user, true, source);
-    return problem->error = error;
-}
-
-const char *wider_rights_report(const struct request *request)
-{
-    const char *source = request->reply.wider_rights;
-
-    if (source == NULL)
-        return NULL;
-    log_write(LOG_WARNING, "former clients of a user have more rights than before",
-              "user=%s rights_of=%s action=\"to lock them out, " LOCK_OUT "\"",
-              request_path(request), source == of_login_user ? "--zookeeper-login-user" : source);
-    return "former clients of this user have more rights than before, because clients without a "
-           "user have them (see the header Curlew-Wider-Rights); to lock them out, " LOCK_OUT;
+        error = compare(mode, view, &user, true, &source);
+    if (error != ERROR_OK || source == NULL)
+        return problem->error = error;
+    return problem_set(
+        problem, ERROR_WIDER_RIGHTS,
+        "the clients of user %s would get the wider rights of %s; to lock them out, "
+        "keep the user's certificate and logins, and give it the grant /=none. If no "
+        "such client is left, add ?widen, or --widen to `curlew user`",
+        user.name, source);
 }
