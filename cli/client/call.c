@@ -105,6 +105,27 @@ static void report_slip(struct call *call)
     call->slip.text[0] = '\0';
 }
 
+// A background job would be stopped by a prompt, and a script with other input expects none.
+static bool asks_for_slip(const struct call *call)
+{
+    return call->slip.text[0] != '\0' && tcgetpgrp(STDIN_FILENO) == getpgrp() &&
+           isatty(STDERR_FILENO) == 1 && !call->common.yes;
+}
+
+// --yes does not permit a slip, because a script has it in any case.
+static bool check_slip(struct call *call)
+{
+    call->slip =
+        slips_find(call->subcommand->name, &call->operands, call->after_dashes, &call->client);
+    if (call->only_lists && call->slip.kind != SLIP_CERTAIN)
+        return true;
+    bool refused =
+        call->slip.kind == SLIP_CERTAIN || (call->slip.kind == SLIP_LIKELY && !asks_for_slip(call));
+    if (refused || call->common.dry_run)
+        report_slip(call);
+    return !refused;
+}
+
 bool call_prepare(struct call *call)
 {
     const struct common *common = &call->common;
@@ -123,11 +144,7 @@ bool call_prepare(struct call *call)
     client_init(&call->client, &call->settings, &options);
     if (options.agent || strcmp(call->subcommand->name, "lock") == 0)
         client_spread(&call->client);
-    call->slip =
-        slips_find(call->subcommand->name, &call->operands, call->after_dashes, &call->client);
-    if (call->slip.refused || common->dry_run)
-        report_slip(call);
-    return !call->slip.refused;
+    return check_slip(call);
 }
 
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
@@ -183,12 +200,6 @@ enum status call_fetch(struct call *call, const char *method, const char *target
     return status;
 }
 
-// A background job would be stopped by a prompt, and a script with other input expects none.
-static bool asks_for_slip(const struct call *call)
-{
-    return call->slip.text[0] != '\0' && !call->slip.usual && tcgetpgrp(STDIN_FILENO) == getpgrp();
-}
-
 // Opens the terminal for a prompt; returns NULL if there is to be no prompt. Prompts do not use
 // standard input, which may be a pipe with data. If standard error is not a terminal, as in scripts
 // that capture it, only the setting `confirm` causes a prompt.
@@ -213,6 +224,13 @@ bool call_asks(const struct call *call, bool ask)
     if (asks)
         fclose(terminal);
     return call->common.dry_run || asks;
+}
+
+enum status call_check_doubt(const struct call *call)
+{
+    if (call->common.yes || call_asks(call, true))
+        return STATUS_DONE;
+    return complain(STATUS_NO, "nothing was changed; if you mean that, add --yes");
 }
 
 enum status call_declined(const struct call *call)

@@ -23,6 +23,7 @@ struct call {
     int after_dashes;      // how many of the operands follow `--`
     uint64_t began_ns;     // when the program started, or the user last answered a prompt
     int64_t start_most_ms; // a subcommand's own limit for call_start_left_ms
+    bool only_lists;       // set it before call_prepare if a slip could only list too much
     struct slip slip;      // found by call_prepare, and not reported yet
 };
 
@@ -57,10 +58,14 @@ enum status call_fail(const struct call *call, const struct request *request,
 
 // Returns whether to make the change that `format` describes, such as "delete /a". A dry run prints
 // it and returns false. Prompts at a terminal if `ask` or the setting `confirm` is set, unless
-// --yes was given. A slip causes a warning and, if a person waits at the terminal, a prompt.
+// --yes was given. A slip that call_prepare has let pass causes a warning, and at a terminal a
+// prompt.
 bool call_permits(struct call *call, bool ask, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 // Returns whether call_permits would print or prompt.
 bool call_asks(const struct call *call, bool ask);
+// Call it after a warning that a change may do harm, and before call_permits with `ask`. Refuses
+// the change if there is no --yes, and no person sees the warning first.
+enum status call_check_doubt(const struct call *call);
 // Returns the exit status for a change that call_permits has declined.
 enum status call_declined(const struct call *call);

@@ -364,8 +364,10 @@ static char *find_file(char *value, bool beside)
 
 // ---- The environment ----------------------------------------------------------------------------
 
-// Warns of the first variable that was probably meant as the row's, which is not set.
-static void warn_of_guess(const struct row *row)
+// Checks for a variable that was probably meant as the row's, which is not set. A missing
+// credential only gets a request refused, but a missing URL or authority would send it to the wrong
+// place.
+static enum error check_guesses(const struct row *row, struct failure *failure)
 {
     static bool warned[ROW_COUNT];
     char word[32];
@@ -376,11 +378,16 @@ static void warn_of_guess(const struct row *row)
             strlen(*entry) <= length + 1)
             continue;
         snprintf(word, sizeof word, " %.*s ", (int)length - 7, *entry + 7);
-        warned[row - rows] = strstr(row->guesses, word) != NULL;
-        if (warned[row - rows])
-            notify("%.*s has no effect; set %s%s", (int)length, *entry, row->variable,
-                   row->is_file ? " to the name of a file" : "");
+        if (strstr(row->guesses, word) == NULL)
+            continue;
+        failure_set(failure, ERROR_USAGE, "%.*s has no effect; set %s%s", (int)length, *entry,
+                    row->variable, row->is_file ? " to the name of a file" : "");
+        if (row->set == set_nodes || row->set == set_authority)
+            return ERROR_USAGE;
+        notify("%s", failure->text);
+        warned[row - rows] = true;
     }
+    return ERROR_OK;
 }
 
 static enum error set_variable(const struct row *row, struct settings *settings,
@@ -394,7 +401,7 @@ static enum error set_variable(const struct row *row, struct settings *settings,
     if (text[0] != '\0')
         error = row->set(settings, text, failure);
     else
-        warn_of_guess(row);
+        error = check_guesses(row, failure);
     free(text);
     free(value);
     return error;
@@ -528,15 +535,15 @@ static enum error set_line(struct config *config, char *line, struct settings *s
     for (size_t i = 0; i < ROW_COUNT; i++) {
         if (strcmp(rows[i].name, name) != 0)
             continue;
-        if (config->set[i] != 0)
-            notify("%s sets %s in lines %u and %u, so %s; keep one line", config->path, name,
-                   config->set[i], config->line,
-                   rows[i].set == set_nodes ? "the nodes of both are used" : "the last counts");
-        config->set[i] = config->line;
         value = strip(value, BLANKS);
+        if (config->set[i] != 0)
+            return failure_set(failure, ERROR_USAGE, "lines %u and %u both set %s; keep one line",
+                               config->set[i], config->line, name);
         if (value[0] == '\0')
-            notify("%s has no value for %s in line %u; fill it in, or remove the line",
-                   config->path, name, config->line);
+            return failure_set(failure, ERROR_USAGE,
+                               "line %u has no value for %s; fill it in, or remove the line",
+                               config->line, name);
+        config->set[i] = config->line;
         return set_row(&rows[i], value, settings, failure);
     }
     return refuse_line(config, name, failure);
@@ -553,8 +560,9 @@ static enum error read_section(struct config *config, const char *name, struct s
             const char *section = section_of(line);
             inside = section != NULL && strcmp(section, name) == 0;
             if (inside && found)
-                notify("%s has [%s] again in line %u, and both count; rename or remove one",
-                       config->path, name, config->line);
+                error = failure_set(failure, ERROR_USAGE,
+                                    "line %u has [%s] again; rename or remove one of the two",
+                                    config->line, name);
             found |= inside;
         } else if (inside && strchr("#;", line[0]) == NULL) {
             error = set_line(config, line, settings, failure);

@@ -35,9 +35,10 @@ static const struct row *find_row(const char *subcommand)
     return NULL;
 }
 
-__attribute__((format(printf, 2, 3))) static struct slip make(bool refused, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static struct slip make(enum slip_kind kind,
+                                                              const char *format, ...)
 {
-    struct slip slip = {.refused = refused};
+    struct slip slip = {.kind = kind};
     va_list arguments;
 
     va_start(arguments, format);
@@ -80,7 +81,8 @@ static struct slip check_cluster(const char *subcommand, const char *path, struc
     struct slip slip = {0};
 
     if (has_colon || (is_cluster && path[length] == '\0'))
-        slip = make(has_colon && (is_cluster || is_missing(client, top)),
+        slip = make(has_colon && (is_cluster || is_missing(client, top)) ? SLIP_CERTAIN
+                                                                         : SLIP_POSSIBLE,
                     "%s does not select a cluster here; write `curlew @%s %s ...` for that "
                     "cluster, or begin the path with / for a znode of this name",
                     brief(path).text, brief(name).text, subcommand);
@@ -107,19 +109,19 @@ static struct slip check_rest(const struct row *row, const struct operands *oper
 
     if (row->rest == REST_COMMAND && after_dashes == operands->count &&
         (is_bare || is_program(path)))
-        return make(false,
+        return make(SLIP_LIKELY,
                     "PATH is missing before `--`, so %s is the lock and not the command: is a "
                     "variable not set? If you mean that lock, write it before `--`",
                     brief(path).text);
     // The word is not shown, because it may be a secret value.
     if (row->rest == REST_VALUE && operands->count == 1 && is_bare)
-        return make(false,
+        return make(SLIP_LIKELY,
                     "the only argument is taken as the path, not as the value: is a variable not "
                     "set? If it is the path, begin it with /");
     if (row->rest == REST_VALUE && operands->count == 2 && ends_with(operands->at[1], '\r'))
-        return make(false,
+        return make(SLIP_LIKELY,
                     "the value ends with a carriage return; if the script has CRLF line ends, "
-                    "save it with LF");
+                    "save it with LF. If you mean it, pipe the value to `curlew put PATH -`");
     return (struct slip){0};
 }
 
@@ -132,11 +134,10 @@ static struct slip check_end(const char *path)
     while (length > 1 && path[length - 1] == '/')
         length--;
     char *meant = memory_format("%.*s", length, path);
-    struct slip slip = make(false,
+    struct slip slip = make(SLIP_LIKELY,
                             "%s ends with a slash, and means %s itself: is a variable not set? If "
                             "you mean that, leave out the slash",
                             brief(path).text, brief(meant).text);
-    slip.usual = true;
     free(meant);
     return slip;
 }
@@ -161,16 +162,19 @@ struct slip slips_find(const char *subcommand, const struct operands *operands, 
         return slip;
     const char *path = operands->at[row->path];
     if (ends_with(path, '\r'))
-        return make(true,
+        return make(SLIP_CERTAIN,
                     "the path ends with a carriage return; if the script has CRLF line ends, save "
                     "it with LF");
     if (path[0] == '@')
         slip = check_cluster(subcommand, path, client);
     else if (is_url(path)) // it is not shown, because it may contain a password
-        slip = make(true,
+        slip = make(SLIP_CERTAIN,
                     "the path is a URL; set CURLEW_URL=HOST:PORT to name the nodes, and give only "
                     "the znode's path, such as /app");
-    if (slip.text[0] == '\0')
-        slip = check_rest(row, operands, after_dashes);
-    return slip.text[0] != '\0' ? slip : check_end(path);
+    if (slip.kind == SLIP_CERTAIN)
+        return slip;
+    struct slip likely = check_rest(row, operands, after_dashes);
+    if (likely.text[0] == '\0')
+        likely = check_end(path);
+    return likely.text[0] != '\0' ? likely : slip;
 }

@@ -8,9 +8,14 @@
 
 enum { SLIP_MAX = 512 };
 
+enum slip_kind {
+    SLIP_POSSIBLE, // a znode may well have this name: a script goes on
+    SLIP_LIKELY,   // only a person at the terminal may go on
+    SLIP_CERTAIN,  // the operands have no sensible meaning
+};
+
 struct slip {
-    bool refused;        // the operands have no sensible meaning; otherwise they may be intended
-    bool usual;          // at a terminal: completion ends paths with a slash
+    enum slip_kind kind;
     char text[SLIP_MAX]; // what is wrong, and what to write instead; "": there is no slip
 };
 

@@ -12,7 +12,7 @@ bool subtree_check_path(const char *path)
         return complain(false, "a PATH is empty: is a variable not set?");
     if (path[1] != '\0' && path[strlen(path) - 1] == '/')
         return complain(false,
-                        "%s ends with a slash: is a variable not set? If you mean that subtree, "
+                        "%s ends with a slash: is a variable not set? If you mean that path, "
                         "leave out the slash",
                         brief(path).text);
     return true;

@@ -47,6 +47,7 @@ struct copy {
     size_t capacity;
     bool has_lists;       // the source has access lists
     bool all_lists;       // an item without a list is open to all; if false, its list is unknown
+    bool doubtful;        // a warning has said that it may not be what its author meant
     char *lack;           // why the copy is incomplete; NULL: nothing is known to be missing. Owned
     const char *last;     // path after which the input may be truncated unnoticed; NULL: none
     struct stray *strays; // owned

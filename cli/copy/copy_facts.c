@@ -215,7 +215,7 @@ static const char *take_record(void *context, struct json_object *line, struct j
     reading->complete = json_flag(line, "complete");
     if (json_is_null(line, "path") || !copy_is_safe_path(own))
         return json_is_null(line, "complete") ? NO_LINE : NULL;
-    const char *wrong = members_check(line, place);
+    const char *wrong = members_check(line, false, place);
     char *path = wrong == NULL ? item_path(reading, own) : NULL;
     if (path == NULL)
         return wrong;
@@ -252,7 +252,7 @@ static const char *take_list(void *context, struct json_object *line, struct jso
     const char *own = json_text(line, "path"), *file = reading->facts->lists;
     struct json_object *acl = json_member(line, "acl");
     const char *wrong =
-        json_object_is_type(line, json_type_object) ? members_check(line, place) : NULL;
+        json_object_is_type(line, json_type_object) ? members_check(line, false, place) : NULL;
 
     if (wrong != NULL || acl == NULL || json_is_null(line, "path"))
         return wrong != NULL ? wrong : NO_LIST;
@@ -263,10 +263,10 @@ static const char *take_list(void *context, struct json_object *line, struct jso
     else if (item != NULL && item->acl == NULL)
         item->acl = json_object_get(acl);
     else if (item != NULL && !acl_same(item->acl, acl))
-        notify("%s: a second access list for \"%s\" is not used. Remove one of the two",
-               brief(file).text, brief(own).text);
+        wrong = json_fault(place, "has a second access list for \"%s\". Remove one of the two",
+                           brief(own).text);
     free(path);
-    return NULL;
+    return wrong;
 }
 
 enum status facts_apply(const struct facts *facts, struct copy *copy, const char *path)

@@ -129,7 +129,7 @@ static const char *check_line(struct json_object *line, struct json_place *place
         return NO_ZNODE;
     if (!json_is_null(line, "value") && json_is_null(line, "data"))
         return "is not a znode: it has the unknown member \"value\". Write \"data\"";
-    return members_check(line, place);
+    return members_check(line, true, place);
 }
 
 // A later line for the same znode replaces the value of an earlier one.
@@ -158,9 +158,11 @@ static const char *take_znode(struct reading *reading, struct json_object *line,
         reading->top = memory_string(path);
         reading->counted = !json_is_null(json_member(line, "stat"), "numChildren");
         if (reading->target[0] != '\0' && copy_is_below(path, reading->target) &&
-            strcmp(path, reading->target) != 0)
+            strcmp(path, reading->target) != 0) {
             notify("the first line is the top of the copy, so %s becomes %s", brief(path).text,
                    reading->target);
+            reading->copy->doubtful |= !reading->counted; // an export has chosen its top
+        }
     }
     if (!copy_is_below(path, reading->top))
         return "is not below the znode of the first line, which is the top of the copy. Begin "

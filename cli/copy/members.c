@@ -181,26 +181,54 @@ static const char *check_meaning(struct json_object *line)
     return NULL;
 }
 
-const char *members_check(struct json_object *line, struct json_place *place)
+static bool is_unknown(const char *name, struct json_object *value)
 {
-    const char *wrong = NULL, *data = json_text(line, "data");
+    size_t i = 0;
 
-    for (size_t i = 0; i < MEMBERS && wrong == NULL; i++)
-        wrong = check_known(line, &members[i], place);
-    wrong = wrong != NULL ? wrong : check_meaning(line);
-    if (wrong != NULL)
-        return wrong;
+    while (i < MEMBERS && strcmp(members[i].name, name) != 0)
+        i++;
+    return i == MEMBERS && value != NULL && !is_among(name, OF_REPLIES);
+}
+
+// Settings in one object, as `get --object` prints them, may have a "path" too.
+static const char *check_is_znode(struct json_object *line, struct json_place *place)
+{
     json_object_object_foreach(line, name, value)
     {
-        size_t i = 0;
-        while (i < MEMBERS && strcmp(members[i].name, name) != 0)
-            i++;
-        if (i == MEMBERS && value != NULL && !is_among(name, OF_REPLIES))
+        if (is_unknown(name, value) && !json_object_object_get_ex(line, "data", NULL))
+            return json_fault(place,
+                              "is not a znode: it has the unknown member \"%s\", and no \"data\". "
+                              "Write each znode as {\"path\":\"/app/port\",\"data\":\"9090\"}",
+                              brief(name).text);
+    }
+    return NULL;
+}
+
+static void warn(struct json_object *line, struct json_place *place)
+{
+    const char *data = json_text(line, "data");
+
+    json_object_object_foreach(line, name, value)
+    {
+        if (is_unknown(name, value))
             json_warn(place, "has the unknown member \"%s\", which is ignored", brief(name).text);
     }
     if (!is_among(json_text(line, "encoding"), "utf8 base64 ") && !utf8_valid(data, strlen(data)))
         json_warn(place,
                   "has a value that is not UTF-8, and is imported byte for byte. If it is text, "
                   "convert the input with iconv");
-    return NULL;
+}
+
+const char *members_check(struct json_object *line, bool has_values, struct json_place *place)
+{
+    const char *wrong = NULL;
+
+    for (size_t i = 0; i < MEMBERS && wrong == NULL; i++)
+        wrong = check_known(line, &members[i], place);
+    wrong = wrong != NULL ? wrong : check_meaning(line);
+    if (wrong == NULL && has_values)
+        wrong = check_is_znode(line, place);
+    if (wrong == NULL)
+        warn(line, place);
+    return wrong;
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks the members of JSON lines that people may have written. A member that would be misread is
-// an error. Another unknown member gets a warning, because it may be a comment, or come from the
-// export of a later release.
+// an error. In a line with "data", another unknown member gets a warning, because it may be a
+// comment, or come from the export of a later release.
 #pragma once
 
 #include "cli/text/json_input.h"
 
 // Returns NULL, or what is wrong with the line of a znode. The line must be an object.
-const char *members_check(struct json_object *line, struct json_place *place);
+// `has_values`: the values are in the lines, and not in files beside them.
+const char *members_check(struct json_object *line, bool has_values, struct json_place *place);
 // Returns the name of a member that seems to be meant as the member `known`, or NULL. In the
 // object, `known` itself must be absent or null.
 const char *members_find_misnamed(struct json_object *object, const char *known);

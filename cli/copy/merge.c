@@ -308,9 +308,8 @@ static enum status compare(struct merge *merge)
     if (wanted->count == 0 || (wanted->count == 1 && wanted->items[0].live))
         return complain(STATUS_NO, "%s has no znodes", merge->source);
     if (wanted->lack != NULL)
-        notify("the copy is incomplete: %s. %s", wanted->lack,
-               merge->deletes ? UNCHANGED "; omit --delete to import the partial copy"
-                              : "Importing the partial copy");
+        notify("the copy is incomplete: %s%s", wanted->lack,
+               merge->deletes ? ". " UNCHANGED "; --delete needs a complete copy" : "");
     if (wanted->lack != NULL && merge->deletes)
         return STATUS_OUTPUT;
     if (merge->drops_lists) {
@@ -361,7 +360,9 @@ static enum status check_plan(struct merge *merge)
     enum status status = openings_check(merge);
     if (status == STATUS_DONE && merge->ensemble == NULL)
         status = sizes_check(merge);
-    return status == STATUS_DONE ? slips_check(merge) : status;
+    if (status == STATUS_DONE)
+        merge->wanted.doubtful |= slips_report(merge) || merge->wanted.lack != NULL;
+    return status;
 }
 
 // Prints at most `most` differences: values, then deletions, then access lists. Returns their total
@@ -420,8 +421,11 @@ static enum status carry_out(struct merge *merge)
     char opening[64] = "";
     if (opened > 0)
         snprintf(opening, sizeof opening, " and opening %zu to all clients", opened);
+    bool doubtful = opened > 0 || (merge->wanted.doubtful && plan->count > 0);
+    if (doubtful && call_check_doubt(merge->call) != STATUS_DONE)
+        return STATUS_NO;
     if (!call_permits(
-            merge->call, plan->deletions + opened > 0, "import into %s, deleting %zu znodes%s",
+            merge->call, plan->deletions > 0 || doubtful, "import into %s, deleting %zu znodes%s",
             merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions, opening))
         return STATUS_NO;
     enum status status = try_plan(merge);

@@ -117,8 +117,10 @@ static bool explain(const struct step *step, const struct traces *traces, struct
                       brief(stray->own).text);
         return true;
     }
-    if (creates_without_list(step) && copy_is_denied(wanted))
+    if (creates_without_list(step) && copy_is_denied(wanted)) {
         buffer_text(why, "it gets no access list, because the export could not read it");
+        return true;
+    }
     if (!sets_list || !acl_widens(wanted->acl, there->acl, NULL))
         return false;
     if (acl_is_open(wanted->acl)) {

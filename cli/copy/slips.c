@@ -2,58 +2,44 @@
 // See the header. Each of these plans can also be intended, so --yes permits it.
 #include "cli/copy/slips.h"
 
-// A dry run shows the plan, and at a terminal every deletion needs an answer.
-static bool is_unattended(const struct merge *merge)
-{
-    return !merge->call->common.yes && !call_asks(merge->call, true);
-}
-
 // The keys of Consul and etcd are whole paths, so an export of /e that is imported to /e lands in
 // /e/e.
-static enum status check_nesting(struct merge *merge)
+static bool warn_of_nesting(struct merge *merge)
 {
     const struct copy *wanted = &merge->wanted;
     const char *top = merge->top;
-    size_t outside = 0;
 
     if (!wanted->whole_keys || top[0] == '\0')
-        return STATUS_DONE;
+        return false;
     for (size_t i = 0; i < wanted->count; i++) {
         if (copy_is_named(&wanted->items[i]) && !copy_is_below(wanted->items[i].path, top))
-            return STATUS_DONE;
+            return false;
     }
     struct brief shown = brief(top);
     notify(
         "all keys begin with %s, so they land in %s%s. To import them to %s itself, add "
         "`--strip-prefix %s`",
         shown.text, shown.text, shown.text, shown.text, shown.text);
-    for (size_t i = 0; i < merge->plan.deletions; i++)
-        outside += !copy_is_below(merge->plan.steps[i].path, top);
-    if (outside == 0 || !is_unattended(merge))
-        return STATUS_DONE;
-    return complain(STATUS_NO,
-                    "--delete would delete %zu other znodes below %s. Nothing was changed; if you "
-                    "mean that, add --yes",
-                    outside, shown.text);
+    return true;
 }
 
-// "/apps/$NAME" with an unset variable names all applications. A script may also mean to replace a
-// whole subtree, so this is only a warning.
-static void warn_of_overlap(struct merge *merge)
+// "/apps/$NAME" with an unset variable names all applications.
+static bool warn_of_overlap(struct merge *merge)
 {
     if (merge->plan.deletions == 0)
-        return;
+        return false;
     for (size_t i = 1; i < merge->wanted.count; i++) {
         if (copy_find(&merge->there, merge->wanted.items[i].path) != NULL)
-            return;
+            return false;
     }
     notify("%s has nothing in common with %s, so --delete replaces all that is below it",
            brief(merge_path(merge, "")).text, brief(merge->source).text);
+    return true;
 }
 
 // In an export, a directory without a value file is an empty znode, and a znode without a line in
 // the record is persistent. A directory that a person made below an export may not mean that.
-static void warn_of_record(struct merge *merge)
+static bool warn_of_record(struct merge *merge)
 {
     const struct copy *wanted = &merge->wanted;
 
@@ -70,16 +56,24 @@ static void warn_of_record(struct merge *merge)
             "out of that export",
             brief(merge_path(merge, step->path)).text, empties ? "value" : "ttl or container flag",
             brief(wanted->above).text, brief(merge->source).text);
-        return;
+        return true;
     }
+    return false;
 }
 
-enum status slips_check(struct merge *merge)
+// "/$NAME" with an unset variable is the root, and one common name hides that. A copy from or to a
+// ZooKeeper is usually meant to be whole.
+static bool warn_of_root(const struct merge *merge)
 {
-    enum status status = check_nesting(merge);
+    if (merge->top[0] != '\0' || merge->checks || merge->plan.deletions == 0)
+        return false;
+    notify("PATH is the root, so --delete applies to all znodes: is a variable not set?");
+    return true;
+}
 
-    warn_of_record(merge);
-    if (status == STATUS_DONE)
-        warn_of_overlap(merge);
-    return status;
+bool slips_report(struct merge *merge)
+{
+    bool loses = warn_of_record(merge);
+
+    return warn_of_nesting(merge) || warn_of_overlap(merge) || warn_of_root(merge) || loses;
 }

@@ -4,6 +4,5 @@
 
 #include "cli/copy/merge.h"
 
-// Warns of such a plan. Refuses it if it deletes znodes, the slip is likely, and no person can be
-// asked.
-enum status slips_check(struct merge *merge);
+// Warns of such a plan, and returns true for it.
+bool slips_report(struct merge *merge);

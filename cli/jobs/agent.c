@@ -241,14 +241,16 @@ static const struct buffer *make_text(const struct agent *agent, struct buffer *
     if (filter == NULL)
         return &agent->value;
     int status = process_shell(filter, NULL, &agent->value, filtered);
+    // A pipeline has the status of its last command, so a failure may show only as no output.
+    bool is_mute = filtered->length == 0 && agent->value.length > 0 && agent->options.into != NULL;
     if (status != 0)
         notify("the filter `%s` exited with status %d", filter, status);
-    else if (filtered->length == 0 && agent->value.length > 0 && agent->options.into != NULL &&
-             !memo_is(&agent->done, filtered))
+    else if (is_mute)
         notify(
-            "the filter printed nothing; to keep %s in that case, end the filter with `| grep .`",
+            "the filter printed nothing, so %s stays; if it may be empty, end the filter with "
+            "`&& echo`",
             agent->options.into);
-    return status == 0 ? filtered : NULL;
+    return status == 0 && !is_mute ? filtered : NULL;
 }
 
 static void try_text(struct agent *agent, const struct buffer *text, bool is_new)
@@ -531,7 +533,6 @@ enum status agent_run(struct call *call, const struct agent_options *options)
     // The first value is due immediately: change_at and latest_at are 0.
     struct agent agent = {.call = call, .options = *options, .retry_at = NEVER};
     struct reply reply = {0};
-    bool refused = false;
 
     catch_signals();
     for (int64_t pause_ms = 0; pause_ms >= 0;) {
@@ -547,19 +548,13 @@ enum status agent_run(struct call *call, const struct agent_options *options)
                 "%s has children, but its own value is empty; use --group for the members of a "
                 "group, and --object or `curlew export` for a subtree",
                 options->path);
-        refused = empty_parent && options->recursive;
-        if (refused)
-            break;
         take_answer(&agent, &reply);
         if (now_ms() >= due_at(&agent))
             update(&agent);
         pause_ms = agent.pause_next ? RUN_PAUSE_MS : 0;
     }
-    if (refused)
-        notify("-r cannot follow the children; nothing was changed");
-    enum status status = refused           ? STATUS_USAGE
-                         : options->object ? subtree_fail(call, &reply)
-                                           : call_fail(call, &request, &reply);
+    enum status status =
+        options->object ? subtree_fail(call, &reply) : call_fail(call, &request, &reply);
     reply_deinit(&reply);
     buffer_deinit(&agent.value);
     buffer_deinit(&agent.done.text);

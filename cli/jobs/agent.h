@@ -8,7 +8,7 @@ struct agent_options {
     const char *path;
     bool group;           // the value is the group's members, one per line
     bool object;          // the value is the subtree as one JSON object
-    bool recursive;       // -r was given: refuse a parent whose first value is empty
+    bool recursive;       // -r, which is only for a watch that prints changes
     const char *filter;   // shell command that turns the value into the text; NULL: none
     const char *into;     // file that stores the text; NULL: none
     char *const *command; // command[0] is NULL if there is no command
@@ -18,7 +18,7 @@ struct agent_options {
     bool apply_old;       // after a failed command, run it again for the restored text
 };
 
-// Runs the loop. Returns only after a failure that retrying cannot fix (see cli/client/outage.h),
-// or if it refuses `recursive`. SIGTERM, SIGINT and SIGHUP end the process, but the first such
+// Runs the loop. Returns only after a failure that retrying cannot fix (see cli/client/outage.h).
+// SIGTERM, SIGINT and SIGHUP end the process, but the first such
 // signal lets a running command finish.
 enum status agent_run(struct call *call, const struct agent_options *options);

@@ -94,6 +94,17 @@ static enum status write_files(struct call *call, const struct copy *copy, const
     return STATUS_DONE;
 }
 
+static enum status require_whole(const struct copy *copy)
+{
+    for (size_t i = 0; i < copy->count; i++) {
+        if (copy_is_denied(&copy->items[i]))
+            return complain(STATUS_DENIED,
+                            "the export is incomplete; use a token that may read all of it, or if "
+                            "the rest is enough, accept status 77");
+    }
+    return STATUS_DONE;
+}
+
 static enum status export_copy(const struct merge *merge, const char *where, bool all)
 {
     struct copy copy = {0};
@@ -114,6 +125,8 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
     else if (status == STATUS_DONE)
         status = write_files(merge->call, &copy, where, merge->deletes);
     progress_end();
+    if (status == STATUS_DONE)
+        status = require_whole(&copy);
     copy_deinit(&copy);
     return status;
 }

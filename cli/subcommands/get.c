@@ -37,7 +37,8 @@ enum status subcommand_get(struct call *call)
 
     if (!call_begin(call, rows, 1, 1, &status))
         return status;
-    if (object && !subtree_check_path(call->operands.at[0]))
+    // Completion adds a slash, but a script would take the value of the parent.
+    if ((object || !call->output.terminal) && !subtree_check_path(call->operands.at[0]))
         return STATUS_USAGE;
     if (object)
         subtree_target(&target, call->operands.at[0]);

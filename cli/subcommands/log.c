@@ -129,8 +129,11 @@ enum status subcommand_log(struct call *call)
     };
     enum status status;
 
-    if (!call_begin(call, rows, 0, 1, &status))
+    if (!call_parse(call, rows, 0, 1, &status))
         return status;
+    call->only_lists = !values && !all;
+    if (!call_prepare(call))
+        return STATUS_USAGE;
     const char *path = call->operands.count > 0 ? call->operands.at[0] : NULL;
     if (!values && !all)
         return list(call, path != NULL ? path : "/", since_ms < 0 ? DAY_MS : since_ms);

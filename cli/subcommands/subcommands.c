@@ -26,8 +26,7 @@ const struct subcommand subcommands[] = {
      subcommand_find},
     {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
      "CMD gets the value on standard input. It runs at the start, and again whenever\n"
-     "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
-     "refused for a znode that has children and an empty value. Use --object then.\n"
+     "the value changes. To follow a subtree in this way, use --object instead of -r.\n"
      "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
      "If CMD fails, FILE is restored. If CMD restarts a service, add --apply-old.\n"
      "At its start, watch waits for the cluster without a limit, unless you give\n"

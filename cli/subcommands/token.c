@@ -62,16 +62,15 @@ static enum status revoke(struct call *call, const char *id, const char *user)
     return status;
 }
 
-// With `token $UNSET >web.token`, an administrator gets a token for themselves.
+// With `token -t 1h $UNSET >web.token`, an administrator gets a token for themselves.
 static void report_owner(const struct reply *reply, int64_t ttl_ms)
 {
     struct json_object *made = json_read(reply->body.data, reply->body.length);
     char time[CELL_MAX] = "";
 
-    if (ttl_ms >= 0)
-        output_duration(ttl_ms, time);
-    notify("no USER is named, so this token is for you, user %s; it %s%s", json_text(made, "user"),
-           ttl_ms >= 0 ? "expires in " : "never expires", time);
+    output_duration(ttl_ms, time);
+    notify("no USER is named, so this token is for you, user %s; it expires in %s",
+           json_text(made, "user"), time);
     json_object_put(made);
 }
 
@@ -133,6 +132,10 @@ enum status subcommand_token(struct call *call)
     if (revoked != NULL && revoked[0] == '\0')
         return complain(STATUS_USAGE,
                         "the ID after --revoke is empty; `curlew token -l` lists them");
+    if (revoked == NULL && !listed && user == NULL && ttl_ms < 0)
+        return complain(STATUS_USAGE,
+                        "USER is missing: is a variable not set? For a token of your own, name "
+                        "yourself, or give --ttl");
     if (revoked == NULL && !listed)
         return make(call, user, label, ttl_ms);
     status = revoked != NULL ? revoke(call, revoked, user) : STATUS_DONE;

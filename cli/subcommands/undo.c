@@ -213,6 +213,8 @@ static enum status follow_plan(struct undo *undo, struct json_object *plan)
         warn_of_parts(undo->call, plan);
     if (is_zxid(undo->to))
         tell_age(undo, plan);
+    if (!json_is_null(plan, "opened") && call_check_doubt(undo->call) != STATUS_DONE)
+        return STATUS_NO;
     if (!is_confirmed(undo, plan, "undo"))
         return call_declined(undo->call);
     return tell_end(undo, apply(undo, plan));

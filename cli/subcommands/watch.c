@@ -77,6 +77,8 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
         return "--object excludes --group, -r and --least";
     if (options->object && into == NULL && options->command[0] == NULL)
         return "--object needs --into or a command; `-- cat` prints each object";
+    if (is_agent && options->recursive)
+        return "-r excludes a command, --into and --filter; --object follows a subtree";
     if (!is_agent && (options->settle_ms != 0 || options->spread_ms != 0 || options->least != 0))
         return "--settle, --spread and --least need --into or a command";
     if (options->apply_old && (into == NULL || options->command[0] == NULL))
@@ -127,7 +129,7 @@ enum status subcommand_watch(struct call *call)
     const char *mistake = find_mistake(&options, is_agent);
     if (mistake != NULL)
         return complain(STATUS_USAGE, "%s", mistake);
-    if ((options.object && !subtree_check_path(options.path)) || !call_prepare(call))
+    if ((is_agent && !subtree_check_path(options.path)) || !call_prepare(call))
         return STATUS_USAGE;
     // Only at a terminal, because a script may read standard error together with the changes.
     if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
@@ -137,10 +139,6 @@ enum status subcommand_watch(struct call *call)
                              : changes_follow(call, options.path, options.recursive);
     if (options.into == NULL && options.command[0] == NULL)
         notify("the output of --filter is not used; add --into FILE, or `-- cat` to print it");
-    if (options.recursive)
-        notify(
-            "-r has no effect with a command, --into or --filter; "
-            "--object follows a subtree, and `curlew export` writes one to files");
     if (options.into != NULL && !output_may_replace(options.into))
         return STATUS_OUTPUT;
     if (call->common.dry_run) {

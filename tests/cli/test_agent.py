@@ -192,13 +192,6 @@ def test_invalid_agent_options_are_refused(curlew, top, words):
     assert ended.returncode == 64 and ended.stderr.startswith('curlew: --')
 
 
-def test_recursive_with_a_file_prints_a_warning(curlew, top, service):
-    curlew('put', top, 'text')
-    service.agent('-r', top)
-    service.await_running('text')
-    assert '-r has no effect' in service.errors() and '--object' in service.errors()
-
-
 # ---- Mistakes and missing values
 
 @pytest.mark.deep
@@ -217,31 +210,6 @@ def test_an_empty_leaf_causes_no_warning(curlew, top, service):
     service.agent(top)
     service.await_running('')
     assert service.errors() == ''
-
-
-@pytest.mark.parametrize('moment', ['before', 'later', 'after a failure'])
-def test_recursive_does_not_empty_the_file_for_a_parent(curlew, top, service, relay, moment):
-    service.file.write_text('precious', encoding='utf-8')
-    if moment != 'later':
-        curlew('put', f'{top}/a', 'text')
-    if moment == 'after a failure':
-        relay.refusal, relay.refuses = 500, f'GET /v1/znodes{top}?view=stat'.encode()
-    agent = service.agent('-r', top, by=Curlew(relay.url, home=service.home))
-    if moment == 'later':
-        service.await_error('does not exist')
-        curlew('put', f'{top}/a', 'text')
-    assert agent.wait(patience(20)) == 64 and relay.refuses is None
-    assert service.text() == 'precious' and service.begun() == [] and not service.mark.exists()
-
-
-@pytest.mark.parametrize('words, text', [([], 'own'), (['--group'], 'a')])
-def test_recursive_follows_a_parent_with_a_value_and_a_group(curlew, top, service, words, text):
-    if not words:
-        curlew('put', top, text)
-    join(curlew, top, 'a')
-    service.agent('-r', *words, top)
-    service.await_running(text)
-    assert 'has children' not in service.errors()
 
 
 def test_absence_and_return_of_a_znode_are_reported(curlew, top, service):

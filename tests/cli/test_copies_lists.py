@@ -61,7 +61,7 @@ def test_a_subdirectory_is_read_as_with_the_whole_export(curlew, api, top, tmp_p
         api.multi({'op': 'create', 'path': f'{top}-{name}/stays', 'parents': True, 'ttl_ms': 3600000},
                   {'op': 'create', 'path': f'{top}-{name}/ends'}, {'op': 'set', 'path': f'{top}-{name}', 'data': 'wrong'})
     curlew('import', tmp_path / 'out', f'{top}-whole')
-    curlew('import', tmp_path / 'out/%2Egit', f'{top}-part')
+    curlew('import', '--yes', tmp_path / 'out/%2Egit', f'{top}-part')
     assert curlew('export', f'{top}-part', '-') == curlew('export', f'{top}-whole/.git', '-').replace('-whole/.git', '-part')
 
 
@@ -114,9 +114,10 @@ def test_a_moved_file_is_named_if_the_target_lacks_its_znode(curlew, api, top, c
     words = f'{conf}{part}', top + part
     ended, shown = at_terminal(curlew.environ, 'import', *words, answers=[('[y/N]', 'n\n')])
     assert ended == 1 and 'opening 1 to all clients?' in shown
-    for options, verb in ((['--dry-run'], 'would open'), ([], 'opening')):
+    for options, verb, status in ((['--dry-run'], 'would open', 0), ([], 'opening', 1), (['--yes'], 'opening', 0)):
+        assert api.stat(f'{top}/database/pw') is None
         ended = curlew.run('import', *options, *words)
-        assert ended.returncode == 0 and '"/db/pw" matches no file' in ended.stderr and f'{verb} {top}/database/pw:' in ended.stderr
+        assert ended.returncode == status and '"/db/pw" matches no file' in ended.stderr and f'{verb} {top}/database/pw:' in ended.stderr
 
 
 def test_a_deleted_file_is_named_and_stops_nothing(curlew, api, top, conf):
@@ -129,10 +130,11 @@ def test_a_deleted_file_is_named_and_stops_nothing(curlew, api, top, conf):
     assert api.children(f'{top}/db') == ['host', 'user']
 
 
-def test_a_second_list_for_a_file_is_named(curlew, top, conf):
+def test_a_second_list_for_a_file_is_refused(curlew, top, conf):
     with (conf / '.acl').open('ab') as file:
         file.write(lines({'path': '/db/pw', 'acl': ['ip:127.0.0.1:r']}))
-    assert 'a second access list for "/db/pw" is not used' in curlew.run('import', conf, top).stderr
+    ended = curlew.run('import', conf, top)
+    assert ended.returncode == 74 and 'has a second access list for "/db/pw"' in ended.stderr
 
 
 def test_an_outer_export_does_not_remove_the_list_of_an_inner_one(curlew, api, top, tmp_path):
@@ -154,21 +156,22 @@ def test_an_outer_export_does_not_remove_the_list_of_an_inner_one(curlew, api, t
 def test_import_names_each_wider_list(curlew, api, top, acl, why, more):
     api.put(top)
     protect(api, top, [*MINE, 'sasl:web:r'])
-    for options, verb in ((['--dry-run'], 'would open'), ([], 'opening')):
+    for options, verb in ((['--dry-run'], 'would open'), (['--yes'] * (acl == OPEN), 'opening')):
         ended = curlew.run('import', *options, '-', top, stdin=lines({'path': '/a', 'data': '', 'acl': acl, **more}))
         assert (ended.returncode, ended.stderr) == (0, f'curlew: {verb} {top}: {why}\n' if why else '')
     assert list_of(api, top) == acl
 
 
 @pytest.mark.parametrize('verb', ['import', 'export'])
-def test_copies_with_zookeeper_name_removed_lists_in_a_script(curlew, daemon, api, top, verb):
+def test_copies_with_zookeeper_remove_lists_in_a_script_only_with_yes(curlew, daemon, api, top, verb):
     plant(api, top, {f'/{side}/{i:02}': b'' for side in ('from', 'to') for i in range(22)})
     for i in range(22):
         protect(api, f'{top}/to/{i:02}', MINE)
     url = f'zookeeper://127.0.0.1:{daemon.port}'
     words = (f'{url}{top}/from', f'{top}/to') if verb == 'import' else (f'{top}/from', f'{url}{top}/to')
     assert curlew.run(verb, '--dry-run', *words).stderr.count('would open') == 22
-    ended = curlew.run(verb, *words)
+    assert curlew.run(verb, *words).returncode == 1 and list_of(api, f'{top}/to/00') == MINE
+    ended = curlew.run(verb, '--yes', *words)
     assert ended.returncode == 0 and ended.stderr.count('its access list is removed') == 20 and 'opening 2 more' in ended.stderr
 
 
@@ -249,7 +252,8 @@ def test_import_compares_the_znodes_that_it_names_below_a_denied_one(users, tmp_
 def test_export_deletes_nothing_below_a_denied_znode(users, tmp_path):
     api, root, web = users
     root('export', '/conf', tmp_path / 'out')
-    web('export', '--delete', '/conf', tmp_path / 'out')
-    ended = root.run('import', tmp_path / 'out', '/copy')
+    assert web.run('export', '--delete', '/conf', tmp_path / 'out').returncode == 77
+    assert root.run('import', tmp_path / 'out', '/copy').returncode == 1
+    ended = root.run('import', '--yes', tmp_path / 'out', '/copy')
     assert ended.returncode == 0 and read(api, '/copy') == read(api, '/conf')
     assert 'opening /copy/closed: it gets no access list, because the export could not read it' in ended.stderr

@@ -81,7 +81,7 @@ def test_a_copy_that_lacks_any_line_deletes_nothing(curlew, api, top, chance, ex
             for damaged in (lines[:at], lines[:at] + lines[at + 1:], [*lines[:at], lines[at][:chance.randrange(1, len(lines[at]) - 2)]]):
                 assert curlew.run('import', '--delete', '--yes', '-', f'{top}/to', stdin=b''.join(damaged)).returncode == 74
         assert read(api, f'{top}/to') == there
-        curlew('import', '--delete', '-', f'{top}/to', stdin=text)
+        curlew('import', '--delete', '--yes', '-', f'{top}/to', stdin=text)
         assert read(api, f'{top}/to') == merged(there, wanted, lambda path: path in living)
 
 
@@ -93,7 +93,11 @@ def test_lines_without_counts_delete_nothing_after_their_end(curlew, api, top, c
     for count in range(1, len(lines) + 1):
         with inhabited(api, f'{top}/{count}', random_tree(chance), chance) as living:
             there, came = read(api, f'{top}/{count}'), {path: wanted[path] for path in paths[:count]}
-            curlew('import', '--delete', '-', f'{top}/{count}', stdin=b''.join(lines[:count]))
+            ended = curlew.run('import', '--delete', '-', f'{top}/{count}', stdin=b''.join(lines[:count]))
+            if 'nothing in common' in ended.stderr:
+                assert ended.returncode == 1 and read(api, f'{top}/{count}') == there and set(came) & set(there) == {''}
+                continue
+            assert ended.returncode == 0, ended
             spared = living | {path for path in there if order(path) > order(paths[count - 1])}
             assert read(api, f'{top}/{count}') == merged(there, came, spared.__contains__)
 
@@ -125,7 +129,7 @@ def test_changes_between_comparing_and_sending_are_not_overwritten(daemon, curle
             with inhabited(api, to, tree, chance) as living:
                 free = {''} | tree.keys() - living
                 relay.before = {b'POST /v1/multi': lambda: work.extend([interfere(api, to, free, chance), read(api, to)])}
-                ended = Curlew(relay.url, home=tmp_path).run('import', '--delete', tmp_path / 'copy', to)
+                ended = Curlew(relay.url, home=tmp_path).run('import', '--delete', '--yes', tmp_path / 'copy', to)
                 (path, value), there = work
                 after = read(api, to)
             statuses.add(ended.returncode)

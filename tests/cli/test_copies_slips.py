@@ -5,13 +5,15 @@ import json
 
 import pytest
 
+from harness.client import Client
+from harness.command import Curlew
 from harness.trees import plant, read, write_files
 from .terminal import at_terminal
 
 APPS = {'': b'', '/shop': b'', '/shop/port': b'80'}
 
 
-def test_keys_that_begin_with_the_target_delete_nothing_in_a_script(curlew, api, top):
+def test_keys_that_begin_with_the_target_need_yes_in_a_script(curlew, api, top):
     text = json.dumps({'kvs': [{'key': base64.b64encode(f'{top}/db'.encode()).decode(), 'value': 'Mg=='}]}).encode()
     plant(api, top, {'': b'', '/db': b'1'})
     ended = curlew.run('import', '--delete', '-', top, stdin=text)
@@ -19,24 +21,39 @@ def test_keys_that_begin_with_the_target_delete_nothing_in_a_script(curlew, api,
     ended = curlew.run('import', '--delete', '--strip-prefix', top, '-', top, stdin=text)
     assert (ended.returncode, ended.stderr) == (0, '') and read(api, top) == {'': b'', '/db': b'2'}
     ended = curlew.run('import', '-', top, stdin=text)
-    assert ended.returncode == 0 and f'land in {top}{top}' in ended.stderr and api.data(f'{top}{top}/db') == b'2'
+    assert ended.returncode == 1 and f'land in {top}{top}' in ended.stderr and api.stat(f'{top}{top}') is None
     curlew('import', '--delete', '--yes', '-', top, stdin=text)
     api.put(f'{top}{top}/old')
-    curlew('import', '--delete', '-', top, stdin=text)
+    curlew('import', '--delete', '--yes', '-', top, stdin=text)
     assert read(api, top) == {'': b'', top: b'', f'{top}/db': b'2'}
 
 
-@pytest.mark.parametrize('end, options, replaced', [('/', [], True), ('/', ['--dry-run'], False), ('', [], True)])
-def test_a_script_is_warned_of_a_target_with_nothing_in_common(curlew, api, top, tmp_path, end, options, replaced):
+@pytest.mark.parametrize('options, status, replaced', [([], 1, False), (['--dry-run'], 0, False), (['--yes'], 0, True)])
+def test_a_script_needs_yes_for_a_target_with_nothing_in_common(curlew, api, top, tmp_path, options, status, replaced):
     plant(api, top, APPS)
-    ended = curlew.run('import', '--delete', *options, write_files(tmp_path / 'conf', {'port': b'81'}), top + end)
-    assert ended.returncode == 0 and f'{top} has nothing in common with' in ended.stderr
+    ended = curlew.run('import', '--delete', *options, write_files(tmp_path / 'conf', {'port': b'81'}), top)
+    assert ended.returncode == status and f'{top} has nothing in common with' in ended.stderr
     assert read(api, top) == ({'': b'', '/port': b'81'} if replaced else APPS)
+
+
+def test_a_script_needs_yes_to_delete_below_the_root(start, tmp_path):
+    api = Client(start().port)
+    plant(api, '', {'/db': b'1', '/shop': b'2'})
+    curlew, files = Curlew(f'127.0.0.1:{api.port}', home=tmp_path), write_files(tmp_path / 'conf', {'db': b'3'})
+    ended = curlew.run('import', '--delete', files, '/')
+    assert ended.returncode == 1 and 'PATH is the root' in ended.stderr and api.data('/shop') == b'2'
+    curlew('import', '--delete', '--yes', files, '/')
+    assert api.stat('/shop') is None
+
+
+def test_a_line_for_a_child_does_not_become_the_value_of_its_parent(curlew, api, top):
+    ended = curlew.run('import', '-', top, stdin=json.dumps({'path': f'{top}/port', 'data': '80'}).encode())
+    assert ended.returncode == 1 and 'the first line is the top' in ended.stderr and api.stat(top) is None
 
 
 def test_a_person_is_asked_about_a_target_with_nothing_in_common(curlew, api, top, tmp_path):
     plant(api, top, APPS)
-    words = 'import', '--delete', write_files(tmp_path / 'conf', {'port': b'81'}), f'{top}/'
+    words = 'import', '--delete', write_files(tmp_path / 'conf', {'port': b'81'}), top
     for answer, status, children in (('n\n', 1, ['shop']), ('y\n', 0, ['port'])):
         ended, shown = at_terminal(curlew.environ, *words, answers=[('[y/N]', answer)])
         assert ended == status and 'nothing in common' in shown and api.children(top) == children
@@ -75,8 +92,8 @@ def test_an_export_beside_a_directory_does_not_change_its_meaning(curlew, api, t
         assert '"ttl_ms":3600000' in curlew('export', f'{top}/copy{len(part)}{part}/a', '-')
 
 
-@pytest.mark.parametrize('record, value, says', [(b'url = a.example\n', b'stays', ''), (b'{"complete":true}\n', b'', 'loses its value, because')])
-def test_a_stray_record_above_a_directory_changes_nothing_silently(curlew, api, top, tmp_path, record, value, says):
+@pytest.mark.parametrize('record, port, says', [(b'url = a.example\n', b'81', ''), (b'{"complete":true}\n', b'80', 'loses its value, because')])
+def test_a_stray_record_above_a_directory_empties_no_value(curlew, api, top, tmp_path, record, port, says):
     plant(api, top, {'': b'stays', '/port': b'80'})
     ended = curlew.run('import', write_files(tmp_path / 'home', {'.curlew': record, 'conf/port': b'81'}) / 'conf', top)
-    assert ended.returncode == 0 and says in ended.stderr and read(api, top) == {'': value, '/port': b'81'}
+    assert ended.returncode == bool(says) and says in ended.stderr and read(api, top) == {'': b'stays', '/port': port}

@@ -16,13 +16,14 @@ from .relay import Relay
 NINE = {'': b'', **{f'/k{i}': b'%d' % i for i in range(1, 10)}}
 
 
-def test_a_truncated_copy_is_reported_and_imported_only_without_delete(curlew, api, top):
+def test_a_truncated_copy_is_imported_only_with_yes_and_without_delete(curlew, api, top):
     plant(api, top, NINE)
     head = b''.join(curlew('export', top, '-').encode().splitlines(keepends=True)[:4])
     for options in (['--delete'], ['--delete', '--dry-run']):
         ended = curlew.run('import', *options, '-', top, stdin=head)
         assert ended.returncode == 74 and f'{top} has 9 children, but the input has 3. Nothing was changed' in ended.stderr
-    ended = curlew.run('import', '-', f'{top}-part', stdin=head)
+    assert curlew.run('import', '-', f'{top}-part', stdin=head).returncode == 1 and api.stat(f'{top}-part') is None
+    ended = curlew.run('import', '--yes', '-', f'{top}-part', stdin=head)
     assert ended.returncode == 0 and 'is incomplete' in ended.stderr and sorted(read(api, f'{top}-part')) == ['', '/k1', '/k2', '/k3']
 
 
@@ -34,7 +35,7 @@ def test_completeness_check_of_the_root_allows_for_the_zookeeper_znode(start, tm
         ended = curlew.run('import', '--delete', '-', '/', stdin=b''.join(lines.splitlines(keepends=True)[:-1]))
         assert ended.returncode == 74 and '/ has 2 children, but the input has 1' in ended.stderr
         api.put('/surplus')
-        curlew('import', '--delete', '-', '/', stdin=lines)
+        curlew('import', '--delete', '--yes', '-', '/', stdin=lines)
         assert api.children('/') == ['a', 'z', 'zookeeper']
 
 
@@ -72,7 +73,7 @@ def test_import_keeps_znodes_that_the_export_could_not_read(closed, tmp_path, fo
     api, root, web = closed
     where, before = '-' if form == 'lines' else tmp_path / 'out', read(api, '/conf')
     exported = web.run('export', '/conf', where)
-    assert exported.returncode == 0 and '/conf/secrets' in exported.stderr and '/conf/listed' in exported.stderr
+    assert exported.returncode == 77 and '/conf/secrets' in exported.stderr and '/conf/listed' in exported.stderr
     for importer in (root, web):
         api.put('/conf/surplus')
         ended = importer.run('import', '--delete', where, '/conf', stdin=exported.stdout)
@@ -86,7 +87,7 @@ def test_import_of_a_subdirectory_keeps_znodes_that_the_export_could_not_read(cl
     api, root, web = closed
     api.put('/conf/' + 'x' * 300, 'too long for a file')
     before = read(api, '/conf')
-    web('export', '/', tmp_path / 'out')
+    assert web.run('export', '/', tmp_path / 'out').returncode == 77
     api.put('/conf/surplus')
     root('import', '--delete', tmp_path / 'out/conf', '/conf')
     assert read(api, '/conf') == before
@@ -132,7 +133,7 @@ def test_import_restores_the_ttl_of_existing_znodes(curlew, api, top, tmp_path, 
 def test_import_deletes_first_to_stay_within_a_quota(curlew, api, top, tmp_path):
     plant(api, top, dict.fromkeys(['', '/old1', '/old2', '/old3'], b''))
     expect(api.request('PUT', f'/v1/quotas{top}', b'{"max_nodes":5}'), 201)
-    curlew('import', '--delete', write_files(tmp_path / 'in', dict.fromkeys(['new1', 'new2', 'new3'], b'x')), top)
+    curlew('import', '--delete', '--yes', write_files(tmp_path / 'in', dict.fromkeys(['new1', 'new2', 'new3'], b'x')), top)
     assert api.children(top) == ['new1', 'new2', 'new3']
 
 

@@ -54,7 +54,8 @@ def test_every_list_warns_once_of_a_private_znode_and_fails_if_that_is_its_top(s
     hide(api, '/app/svc')
     for words in LISTS + [['import', '--delete', '--dry-run', '-', '/app']]:
         ended = curlew.run(*words, stdin=b'{"path":"/app"}\n{"path":"/app/a"}\n')
-        assert (ended.returncode, ended.stderr.count(WARNING.format('/app/svc'))) == (0, 1) and b'/svc/' not in ended.stdout, ended
+        status = 77 if words[0] == 'export' else 0
+        assert (ended.returncode, ended.stderr.count(WARNING.format('/app/svc'))) == (status, 1) and b'/svc/' not in ended.stdout, ended
     assert first_warning(curlew, 'watch', '-r', '/app') == WARNING.format('/app/svc')
     assert 'and nothing below it' in curlew.run('tree', '/app').stderr
     assert 'at least 2 below it' in curlew('rm', '-r', '--dry-run', '/app')
@@ -126,9 +127,9 @@ def test_export_updates_the_files_below_a_private_znode(site, tmp_path, options)
     files = {str(file.relative_to(out / 'svc')): file.read_bytes() for file in (out / 'svc').rglob('*') if file.is_file()}
     assert files == {'.value': b'own', 'sealed': b'only copy', 'db': b'new', 'secret/key': b'new', 'deep/new': b'new',
                      **({} if options else {'gone': b'x', 'deep/gone': b'x'})}
-    assert ended.returncode == 0 and ended.stderr.count('left out') == 1 and ('not part of this copy: 2' in ended.stderr) != bool(options)
+    assert ended.returncode == 77 and ended.stderr.count('left out') == 1 and ('not part of this copy: 2' in ended.stderr) != bool(options)
     assert [line.split()[1] for line in ended.stderr.splitlines() if 'old value' in line] == [f'{out}/svc/.value', f'{out}/svc/sealed']
-    curlew('import', out, '/copy')
+    curlew('import', '--yes', out, '/copy')
     assert read(api, '/copy')['/svc/sealed'] == b'only copy'
 
 

@@ -117,10 +117,15 @@ def test_a_path_that_an_unset_variable_has_shortened_is_refused(curlew, words):
     assert ended.returncode == 64 and 'is a variable not set' in ended.stderr
 
 
-def test_a_filter_that_prints_nothing_is_reported(service, curlew, top):
+def test_a_filter_that_prints_nothing_leaves_the_file_unless_it_says_so(service, curlew, top):
     curlew('put', f'{top}/a', '1')
+    service.file.write_text('precious')
     service.watch('--object', top, '--into', service.file, '--filter', 'no-such-program | cat')
     service.await_error('the filter printed nothing')
+    service.await_error('trying again')
+    assert service.text() == 'precious'
+    service.watch('--object', top, '--into', service.file, '--filter', 'sed d && echo')
+    wait_until(lambda: service.file.read_text() == '\n')
 
 
 def test_a_command_without_dashes_keeps_its_option_object(service, curlew, top):

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Operands that name another target than the user means: refused, or a warning in a script and a prompt at a
-terminal."""
+"""Operands that name another target than the user means: a script gets a refusal, and a person a prompt."""
 import pytest
 
 from .terminal import at_terminal
@@ -19,7 +18,7 @@ DOUBTFUL = [
     ('elect {top}/ -- true', SLASH, False), ('join {top}/ a:1 -- true', SLASH, False),
     ('lock -- {bare} true', DASHES, False), ('elect -- {bare} true', DASHES, False),
     ('lock -n -- {files}/a true', DASHES, False), ('put {bare}/b', 'the only argument', False),
-    ('put {top} new\r', 'carriage return', False), ('put @prod {top}', CLUSTER, False)]
+    ('put {top} new\r', 'carriage return', False), ('log --erase {top}/', SLASH, True)]
 
 REFUSED = [
     *((line.format('@other:/x'), CLUSTER) for line in (
@@ -28,10 +27,12 @@ REFUSED = [
     ('put @prod:{top} 1', '`curlew @prod put ...`'), ('put http://me:secret@n1:2181/x 1', 'CURLEW_URL'),
     ('rm -r {top}\r', 'CRLF'), ('rm -r ', 'empty'), ('import {files} ', 'empty'), ('put {top}//a 1', 'empty'),
     ('join -- a:1 true', 'usage'), ('put {top}/a', 'the value is missing'), ('user --delete', 'one user'),
-    ('members remove', 'usage'), ('sessions ', 'empty'), ('token --revoke  web', 'empty')]
+    ('members remove', 'usage'), ('sessions ', 'empty'), ('token --revoke  web', 'empty'),
+    ('token', 'USER is missing'), ('get {top}/', SLASH), ('watch {top}/ --into {files}/a', SLASH), ('rm -r @prod/', SLASH),
+    ('watch -r {top}/a --into {files}/a', '--object')]
 
 PLAIN = ['put {top} 1', 'put / ', 'put {bare} 1', 'put /@prod:{top} 1', 'put @scope{top} 1', 'lock -- {top} true',
-         'lock {bare} -- true', 'ls {top}/']
+         'lock {bare} -- true', 'ls {top}/', 'log {top}/']
 
 
 class Scene:
@@ -59,33 +60,23 @@ def scene(curlew, api, top, tmp_path):
     return Scene(curlew, api, top, tmp_path)
 
 
-@pytest.mark.parametrize('line', [line for line, warning, prompts in DOUBTFUL if warning == SLASH and not prompts])
-@pytest.mark.parametrize('terminal', [True, False])
-def test_a_slash_alone_causes_only_a_warning_because_completion_adds_it(scene, line, terminal):
-    if terminal:
-        status, shown = at_terminal(scene.curlew.environ, *scene.words(line))
-    else:
-        ended = scene.curlew.run(*scene.words(line))
-        status, shown = ended.returncode, ended.stderr
-    assert (status, shown.count(SLASH), PROMPT in shown) == (0, 1, False), shown
-
-
-@pytest.mark.parametrize('line, warning, prompts', [row for row in DOUBTFUL if row[1] != SLASH or row[2]])
-def test_a_doubtful_target_causes_a_prompt_at_a_terminal_and_a_warning_in_a_script(scene, line, warning, prompts):
+@pytest.mark.parametrize('line, warning, prompts', DOUBTFUL)
+def test_a_doubtful_target_causes_a_prompt_at_a_terminal_and_is_refused_in_a_script(scene, line, warning, prompts):
     words, before = scene.words(line), scene.state()
     status, shown = at_terminal(scene.curlew.environ, *words, answers=[(PROMPT, 'n\n')])
     assert (status, shown.count(PROMPT), warning in shown) == (1, 1, not prompts), shown
-    assert scene.state() == before
     ended = scene.curlew.run(*words)
-    assert (ended.returncode, ended.stderr.count(warning)) == (0, 1), ended
+    assert (ended.returncode, ended.stderr.count(warning)) == (64, 1), ended
+    assert scene.state() == before
 
 
-def test_a_slip_is_carried_out_after_yes_and_never_stops_a_job_with_other_input(scene):
+def test_only_an_answer_permits_a_slip(scene):
+    """A script that a person has started has the terminal too."""
     environ, path = scene.curlew.environ, scene.top
-    for value, options, more in (('1\r', [], {'answers': [(PROMPT, 'y\n')]}), ('2\r', ['--yes'], {}),
-                                 ('3\r', [], {'prefix': ['sh', '-c', '"$@" </dev/null', 'sh']})):
-        status, shown = at_terminal(environ, 'put', *options, path, value, **more)
-        assert (status, 'carriage return' in shown, scene.curlew('get', path)) == (0, True, value)
+    assert at_terminal(environ, 'put', path, '1\r', answers=[(PROMPT, 'y\n')])[0] == 0
+    for options, more in (['--yes'], {}), (['--dry-run', '--yes'], {}), ([], {'prefix': ['sh', '-c', '"$@" </dev/null', 'sh']}):
+        status, shown = at_terminal(environ, 'put', *options, path, '2\r', **more)
+        assert (status, 'carriage return' in shown, scene.curlew('get', path)) == (64, True, '1\r')
 
 
 @pytest.mark.deep
@@ -102,6 +93,8 @@ def test_an_existing_znode_that_looks_like_a_cluster_stays_usable(scene):
     scene.curlew('put', '/@exists:', '')
     ended = scene.curlew.run('put', '@exists:/new', '1')
     assert ended.returncode == 0 and CLUSTER in ended.stderr and scene.curlew('get', '/@exists:/new') == '1'
+    status, shown = at_terminal(scene.curlew.environ, 'put', '@prod', scene.top, answers=[(PROMPT, 'n\n')])
+    assert status == 1 and CLUSTER in shown
 
 
 def test_an_ordinary_target_causes_no_warning(scene):
@@ -112,9 +105,8 @@ def test_an_ordinary_target_causes_no_warning(scene):
 
 def test_a_token_without_a_user_names_its_owner_and_its_end(site):
     site.root('user', 'web', '/=admin')
-    for words, said in (([], 'user web; it never expires'), (['--ttl', '1h'], 'user web; it expires in')):
-        ended = site.curlew.run('token', *words)
-        assert said in ended.stderr and ended.stdout.startswith(b'clw_') and ended.stdout.count(b'\n') == 1 and 'clw_' not in ended.stderr
+    ended = site.curlew.run('token', '--ttl', '1h')
+    assert 'user web; it expires in' in ended.stderr and ended.stdout.startswith(b'clw_') and ended.stdout.count(b'\n') == 1 and 'clw_' not in ended.stderr
     assert site.root.run('token', 'web').stderr == ''
 
 

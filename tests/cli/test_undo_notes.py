@@ -52,3 +52,6 @@ def test_undo_warns_if_it_restores_a_znode_below_one_that_was_opened(curlew, api
     set_list(f'{top}/v', 'world:anyone:cdrwa')
     for path in (top, f'{top}/v/key'):
         assert f'{top}/v has got more readers' in curlew.run('undo', '--dry-run', path, '--to', good).stderr
+    assert curlew.run('undo', top, '--to', good).returncode == 1 and api.stat(f'{top}/v/key') is None
+    curlew('undo', '--yes', top, '--to', good)
+    assert api.data(f'{top}/v/key') == b'secret'
