@@ -99,10 +99,7 @@ static enum error refuse_unauthenticated(const struct request *request, struct p
                        "this node needs a token; send one (%s). `curlewd token` on "
                        "the node's machine prints the root token%s",
                        how_to_send(request),
-                       access_mode->opens_if_local
-                           ? ". If this is a container that is published only on 127.0.0.1, it "
-                             "needs no tokens with -e CURLEW_PUBLISHED=127.0.0.1:2181"
-                           : "");
+                       access_mode->how_to_open != NULL ? access_mode->how_to_open : "");
 }
 
 static const char *verb_of(enum level level)
@@ -223,13 +220,34 @@ static enum error check_writer(const struct request *request, struct problem *pr
         principal_of(request)->name);
 }
 
+static bool is_address_of_network(const char *host)
+{
+    struct in6_addr address;
+
+    return !host_is_loopback(host) && strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0 &&
+           (inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1);
+}
+
+// A request that arrives over loopback and has a network address in Host has been forwarded too.
+// X-Forwarded-Host may say localhost for any client, because proxies copy it from the request.
+static bool seems_forwarded(const struct request *request)
+{
+    const struct headers *headers = &request->headers;
+    const char *host = headers->value[HEADER_HOST];
+    struct host_port asked;
+
+    return headers_hint_at_proxy(headers) ||
+           (host != NULL && client_address_is_local(request->client) &&
+            host_port_parse(host, strlen(host), 1, &asked) && is_address_of_network(asked.host));
+}
+
 // A proxy on this machine makes every remote client look local.
 static enum error refuse_forwarded(const struct request *request, struct problem *problem)
 {
     const struct access_mode *access_mode = request->service->access_mode;
 
     if (!request->auth.anonymous || request->auth.closed || !access_mode->by_default ||
-        !headers_of_proxy(&request->headers))
+        !seems_forwarded(request))
         return ERROR_OK;
     return problem_set(problem, ERROR_UNAUTHENTICATED,
                        "this request came through a proxy, but the node needs no tokens only "
@@ -295,47 +313,6 @@ static enum error check_needs(struct request *request, struct problem *problem)
 
 // ---- Checking a request -------------------------------------------------------------------------
 
-static bool is_address_of_network(const char *host)
-{
-    struct in6_addr address;
-
-    return !host_is_loopback(host) &&
-           (inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1);
-}
-
-// Not every proxy announces itself. Some send another header. And a request that arrives over
-// loopback and has a network address in Host has been forwarded too.
-static bool seems_forwarded(const struct request *request)
-{
-    const struct headers *headers = &request->headers;
-    const char *host = headers->value[HEADER_HOST];
-    struct host_port asked;
-
-    return headers_hint_at_proxy(headers) ||
-           (host != NULL && client_address_is_local(request->client) &&
-            host_port_parse(host, strlen(host), 1, &asked) && is_address_of_network(asked.host));
-}
-
-// Such requests are admitted, because they may come from a container or a development server on
-// this machine. The first one logs a warning.
-static void warn_of_proxy(struct request *request)
-{
-    const struct access_mode *access_mode = request->service->access_mode;
-    const char *const *value = request->headers.value;
-    const char *host = value[value[HEADER_FORWARDED_HOST] ? HEADER_FORWARDED_HOST : HEADER_HOST];
-    struct host_port asked = {.host = "unknown"};
-
-    if (access_mode->closed || !access_mode->by_default || !seems_forwarded(request) ||
-        atomic_exchange(&request->service->warned_of_proxy, true))
-        return;
-    if (host != NULL)
-        host_port_parse(host, strcspn(host, ", "), 1, &asked);
-    log_write(
-        LOG_WARNING,
-        "the node is open, and a proxy or tunnel passes on requests: all its clients may write",
-        "asked_for=%s action=\"give --access closed\"", asked.host);
-}
-
 static enum error find(struct request *request, struct view *view, struct problem *problem)
 {
     const struct access_mode *access_mode = request->service->access_mode;
@@ -346,7 +323,6 @@ static enum error find(struct request *request, struct view *view, struct proble
     requester->address_length = client_address_bytes(request->client, requester->address);
     if (auth_matches(auth, access_mode, authorization) && view != NULL)
         return auth_renew(auth, access_mode, view, problem);
-    warn_of_proxy(request);
     return auth_find(auth, access_mode, authorization, request->client, view, problem);
 }
 

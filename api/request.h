@@ -56,8 +56,7 @@ struct service {
     atomic_int exports; // large exports in progress, which use a file
     struct long_reads *long_reads;
     struct api_metrics metrics;
-    struct log_pace slow; // limits the log lines about slow requests
-    atomic_bool warned_of_proxy;
+    struct log_pace slow;                        // limits the log lines about slow requests
     atomic_uint_fast64_t next_origin_warning_ns; // no origin is logged before this time
     struct turns semaphores;                     // the streams that wait for a slot
     struct turns merges;                         // the merges that have a value to write

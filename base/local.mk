@@ -32,6 +32,7 @@ base_libbase_a_SOURCES = \
 	base/credentials/java_subject.c base/credentials/java_subject.h \
 	base/credentials/loader.c base/credentials/loader.h \
 	base/credentials/name_limits.c base/credentials/name_limits.h \
+	base/credentials/reloads.c base/credentials/reloads.h \
 	base/credentials/secret_text.c base/credentials/secret_text.h \
 	base/credentials/small_file.c base/credentials/small_file.h \
 	base/credentials/subject.c base/credentials/subject.h \

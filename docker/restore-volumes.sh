@@ -87,8 +87,10 @@ mkdir -p $scratch
 TMPDIR=$scratch curlewd restore "$@" --data-dir $scratch/data | sed "s,$scratch/data,/data," || refuse 'the restore was refused'
 lock_all || refuse 'stop all nodes first'
 rm -rf $scratch/data/live $scratch/data/lock
-# A backup lacks this file, without which the restored node would start even if the settings for TLS are lost.
-for directory in /data "${others[@]}"; do [ ! -e "$directory/needs-tls" ] || cp "$directory/needs-tls" $scratch/data; done
+# A backup lacks these files, without which the restored node would be open if its settings were lost.
+for directory in /data "${others[@]}"; do
+    for mark in needs-tls needs-tokens; do [ ! -e "$directory/$mark" ] || cp "$directory/$mark" $scratch/data; done
+done
 mv $scratch/data $restored
 rm -rf $scratch
 replace_data

@@ -66,6 +66,7 @@ struct member_status {
     // Time until a spare replaces it as a voter, if it stays silent; UINT64_MAX: no spare will.
     uint64_t replaced_in_ms;
     enum member_access access;
+    bool reload_failed; // see base/credentials/reloads.h
     uint8_t logins;     // enum member_logins
     uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: never heard
     struct release release;
@@ -106,9 +107,8 @@ struct node_status {
     char reason[NODE_REASON_MAX]; // why it does not serve, for people; empty when serving
     size_t tolerates;             // how many more voters may fail without stopping the cluster
     size_t voters;
-    char secret_warning[2 * NODE_REASON_MAX]; // about this node's --peer-secret; empty: none
-    char rival_warning[2 * NODE_REASON_MAX];  // about another cluster with its --peers; as above
-    size_t member_count;                      // spares included
+    char rival_warning[2 * NODE_REASON_MAX]; // about another cluster with its --peers; empty: none
+    size_t member_count;                     // spares included
     struct member_status members[PAXOS_NODES_MAX];
     size_t missing_link_count;
     struct missing_link missing_links[MISSING_LINKS_MAX]; // in ascending order

@@ -15,7 +15,7 @@
 #include "base/memory.h"
 #include "admin/backup/check.h"
 #include "server/directory/new_cluster.h"
-#include "server/directory/tls_mark.h"
+#include "server/directory/marks.h"
 #include "admin/backup/source.h"
 #include "admin/backup/survivors.h"
 #include "storage/state/restart.h"
@@ -153,13 +153,19 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
-// A backup does not show whether its cluster had a key, but a data directory does.
-static void inherit_tls_mark(const struct restore *restore)
+// Only a data directory shows how its node was protected. Users are a sign of a closed cluster too.
+static void inherit_marks(const struct restore *restore)
 {
+    bool had_key = false, was_closed = restore->position.user_count > 0;
+
     for (size_t i = 0; i < restore->source->count && restore->directories; i++) {
-        if (tls_mark_is_in(restore->source->names[i]))
-            tls_mark_set(restore->cluster.disk, restore->options->data_dir);
+        had_key |= mark_is_in(restore->source->names[i], MARK_TLS);
+        was_closed |= mark_is_in(restore->source->names[i], MARK_TOKENS);
     }
+    if (had_key)
+        mark_set(restore->cluster.disk, restore->options->data_dir, MARK_TLS);
+    if (was_closed)
+        mark_set(restore->cluster.disk, restore->options->data_dir, MARK_TOKENS);
 }
 
 // If a step before new_cluster_write fails, removes what this restore has created. A failure in
@@ -174,7 +180,7 @@ static enum error run(struct restore *restore)
         error = load(restore);
     bool refused = error != ERROR_OK;
     if (error == ERROR_OK) {
-        inherit_tls_mark(restore);
+        inherit_marks(restore);
         error = new_cluster_write(&restore->cluster);
     }
     new_cluster_close(&restore->cluster, refused);

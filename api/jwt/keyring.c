@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/credentials/reloads.h"
 #include "base/log.h"
 #include "base/memory.h"
 
@@ -22,6 +23,7 @@ enum {
     FILE_PAUSE_S = 1,
     WARNING_PAUSE_S = 60,
     CLOSE_S = 2,
+    HANG_MS = 12000, // two downloads end sooner, so only a file takes that long
 };
 
 struct key_source {
@@ -97,6 +99,15 @@ static void take_keys(struct key_source *source, struct key_set *keys)
     }
 }
 
+static void note_failure(const struct key_source *source, const void *owner, const char *reason,
+                         uint64_t after_ms)
+{
+    char *text = memory_format("cannot get the keys of %s: %s", source->place.issuer, reason);
+
+    reloads_fail(owner, text, after_ms);
+    free(text);
+}
+
 // Releases the lock while it waits for the keys.
 static void refresh(struct key_source *source)
 {
@@ -104,18 +115,22 @@ static void refresh(struct key_source *source)
     struct problem problem = {0};
 
     source->hurries = false;
+    note_failure(source, &source->place, "a file does not answer", HANG_MS);
     pthread_mutex_unlock(&source->keyring->lock);
     struct key_set *keys = fetch_keys(&source->place, &source->dropped, &problem);
+    reloads_clear(&source->place);
     pthread_mutex_lock(&source->keyring->lock);
     if (source->dropped) {
         key_set_release(keys);
     } else if (keys == NULL) {
         source->hurries = true;
         warn(source, problem.detail);
+        note_failure(source, source, problem.detail, 0);
     } else {
         source->fetched_ns = clock_monotonic_ns();
         source->asked_s = asked_s;
         take_keys(source, keys);
+        reloads_clear(source);
     }
 }
 
@@ -239,6 +254,8 @@ void keyring_drop(struct key_source *source)
     if (--source->users == 0) {
         LIST_REMOVE(source, link);
         source->dropped = true;
+        reloads_clear(source);
+        reloads_clear(&source->place);
         pthread_cond_broadcast(&keyring->changed);
     }
     pthread_mutex_unlock(&keyring->lock);

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/condition.h"
+#include "base/credentials/reloads.h"
 #include "base/log.h"
 #include "base/memory.h"
 
@@ -68,6 +69,7 @@ static void leave(struct loader *loader)
     }
     for (struct user *user = LIST_FIRST(&loader->users), *next; user != NULL; user = next) {
         next = LIST_NEXT(user, link);
+        reloads_clear(user);
         free(user);
     }
     pthread_cond_destroy(&loader->read);
@@ -104,6 +106,7 @@ static void refresh(struct file *file)
     pthread_mutex_lock(&loader->lock);
     if (file->busy_rounds >= SILENT_ROUNDS && !loader->stopping)
         log_write(LOG_INFO, "a file answers again", "file=%s", log_quote(quoted, file->path));
+    reloads_clear(file);
     file->busy = false;
     file->busy_rounds = 0;
     if (!is_stale || (copy.problem != NULL && copy.problem == file->copy.problem))
@@ -160,17 +163,25 @@ static void serve(struct user *user)
     user->refused_rounds = refused ? user->refused_rounds + 1 : 0;
     if (user->refused_rounds == REFUSED_ROUNDS)
         log_write(LOG_ERROR, user->use.refusal, "reason=%s", log_quote(quoted, user->failure.text));
+    if (user->refused_rounds >= REFUSED_ROUNDS)
+        reloads_fail(user, user->failure.text, 0);
+    else
+        reloads_clear(user);
 }
 
 static void watch(struct file *file)
 {
     char quoted[LOG_QUOTED_MAX];
 
-    if (file->busy && ++file->busy_rounds == SILENT_ROUNDS)
-        log_write(LOG_WARNING, "a file does not answer", "file=%s effect=\"%s\" action=\"%s\"",
-                  log_quote(quoted, file->path),
-                  file->version == 0 ? "the start waits for it" : "its last content stays in use",
-                  "repair its file system");
+    if (!file->busy || ++file->busy_rounds != SILENT_ROUNDS)
+        return;
+    log_write(LOG_WARNING, "a file does not answer", "file=%s effect=\"%s\" action=\"%s\"",
+              log_quote(quoted, file->path),
+              file->version == 0 ? "the start waits for it" : "its last content stays in use",
+              "repair its file system");
+    char *reason = memory_format("%s does not answer", file->path);
+    reloads_fail(file, reason, 0);
+    free(reason);
 }
 
 static void *run(void *argument)

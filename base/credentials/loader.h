@@ -4,7 +4,7 @@
 // Any call on a file can block for ever, for example on a dead NFS mount. So each file has a thread
 // of its own, which does nothing else. The loader's thread passes their copies to the users of the
 // files, within a second of a change, and logs a warning if a file does not answer. Its users keep
-// the last copy until it does.
+// the last copy until it does. Such a file, and one that its user refuses, count in reloads.h.
 #pragma once
 
 #include "base/failure.h"

@@ -112,7 +112,7 @@ static struct secret_span without_quotes(struct secret_span line)
 
 static bool is_placeholder(struct secret_span value)
 {
-    static const char *const pairs[][2] = {{"{{", "}"}, {"${", "}"}, {"$(", ")"}, {"<%", ">"}};
+    static const char *const pairs[][2] = {{"{{", "}"}, {"${", "}"}, {"$(", ")"}, {"<", ">"}};
 
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         if (begins(value, pairs[i][0]) && value.text[value.length - 1] == pairs[i][1][0])
@@ -173,6 +173,11 @@ struct secret_span secret_text_setting(const char *text, size_t length, const ch
             return without(rest, "=");
     }
     return (struct secret_span){0};
+}
+
+bool secret_text_is_placeholder(const char *text)
+{
+    return is_placeholder(without_quotes(trim((struct secret_span){text, strlen(text)})));
 }
 
 bool secret_text_is_wide(const char *text, size_t length)

@@ -37,6 +37,8 @@ struct secret_reader {
 bool secret_text_next(struct secret_reader *reader, struct secret_line *line);
 // Returns the value of the first line "NAME = VALUE", or a span without text if there is none.
 struct secret_span secret_text_setting(const char *text, size_t length, const char *name);
+// Returns whether the text is blank, or a template that was not filled in.
+bool secret_text_is_placeholder(const char *text);
 // Returns whether the text is UTF-16 or UTF-32, with or without a byte order mark.
 bool secret_text_is_wide(const char *text, size_t length);
 // Returns whether the line is a full line of base64 as `openssl` or `base64` wrap it.

@@ -24,6 +24,9 @@ static const char *trouble_of(struct json_object *member)
         return json_text(member, "reason");
     if (json_flag(member, "disk_full"))
         return "its disk is nearly full, or it has reached --map-size";
+    if (json_flag(member, "reload_failed"))
+        return "it cannot read a file or key set again, and keeps the old content; its log says "
+               "why";
     return json_flag(member, "certificate_expired") ? "a certificate has expired" : NULL;
 }
 

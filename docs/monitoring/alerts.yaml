@@ -116,6 +116,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: some nodes require tokens and others do not: clients can bypass access control"
+      - alert: CurlewReloadFails
+        expr: curlew_reloads_failing > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} cannot read a file or key set again: what was removed from it is still accepted"
       - alert: CurlewCertificateEnds
         # Nodes of the first release have only the second metric.
         expr: (curlew_tls_chain_end_seconds > 0 or curlew_tls_certificate_end_seconds > 0) - time() < 14 * 86400

@@ -20,8 +20,7 @@ struct access_mode {
     // still lets in other machines on the same network. They arrive with their own addresses,
     // whereas clients on this machine arrive with the gateway's.
     bool only_near;
-    // The node is closed by default, and would be open if it were published only for this machine.
-    bool opens_if_local;
+    const char *how_to_open; // ends the refusal of a node that is closed by default; NULL: nothing
     bool takes_logins;       // SASL identifies ZooKeeper clients
     bool takes_certificates; // certificates identify HTTP clients
     bool certifies_logins;   // they also identify ZooKeeper clients

@@ -15,6 +15,12 @@ static bool fits_number(const struct peers *peers, const struct tls *tls, uint16
     return peer != NULL && tls_peer_is(tls, peer->host);
 }
 
+static bool may_move(const struct peers *peers, const struct hello *hello)
+{
+    return !peers->shared_authority || (peers->ports.is_invited != NULL &&
+                                        peers->ports.is_invited(peers->ports.context, hello));
+}
+
 bool claim_holds(const struct inbound *inbound, const struct hello *hello, bool is_unknown,
                  char sentence[SENTENCE_MAX])
 {
@@ -38,6 +44,13 @@ bool claim_holds(const struct inbound *inbound, const struct hello *hello, bool 
                  "%s still answers at %.60s, so a certificate for %.60s cannot take its number: "
                  "stop a node before you move it",
                  name, peer->host, hello->address.host);
+    else if (!is_unknown && !may_move(inbound->peers, hello))
+        snprintf(
+            sentence, SENTENCE_MAX,
+            "%s is not invited to move to %.60s: run `curlew members add` with its address. If "
+            "only this node has missed the move, put that into its --peers, or move the "
+            "leadership",
+            name, hello->address.host);
     else
         return true;
     return false;

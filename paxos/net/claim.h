@@ -5,7 +5,8 @@
 // - Any other node needs one for an address of its number: the one that is dialled, or the listed
 //   one.
 // - A node that has moved may have a certificate only for its new address. That suffices unless the
-//   peer with its number still answers at the former one.
+//   peer with its number still answers at the former one. With an authority that may sign for other
+//   machines too, the new address also needs an invitation.
 #pragma once
 
 #include "paxos/net/table.h"

@@ -108,6 +108,7 @@ enum error peers_open(uv_loop_t *loop, const struct peers_settings *settings,
     made->hello = settings->hello;
     made->tls = settings->tls;
     made->secret = settings->secret;
+    made->shared_authority = settings->shared_authority;
     ASSERT(settings->listed_count <= PAXOS_VOTERS_MAX);
     for (; made->listed_count < settings->listed_count; made->listed_count++)
         made->listed[made->listed_count] = settings->listed[made->listed_count];

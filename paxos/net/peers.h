@@ -56,6 +56,7 @@ struct peers_settings {
     // the host under which it was dialled.
     struct tls_context *tls;     // NULL: plain TCP
     const struct secret *secret; // NULL: none; see secret.h
+    bool shared_authority;       // a certificate does not show that a machine is a node: claim.h
     uint64_t silence_ms;         // a connection is dead if sent bytes stay unacknowledged this long
 };
 

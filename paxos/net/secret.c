@@ -22,7 +22,6 @@ struct secret {
     char text[SECRET_FILE_MAX]; // the content of the file
     size_t count;
     struct secret_span lines[SECRET_LINES_MAX];
-    unsigned guessable; // number of the first accepted line that is no secret; 0: none
     unsigned decorated; // number of the first line with more than its secret in it; 0: none
 };
 
@@ -44,19 +43,6 @@ static struct secret_span without_mark(struct secret_span line)
     return has ? (struct secret_span){line.text + 3, line.length - 3} : line;
 }
 
-// Releases up to 0.3.0 take each whole line as a secret, even a comment, and present the first. If
-// they accept all lines, so must this node, because its cluster may depend on any of them.
-static bool comments_count(struct secret_reader reader)
-{
-    struct secret_line line;
-
-    while (secret_text_next(&reader, &line)) {
-        if (has_control(line.whole) || line.whole.length < SECRET_BYTES_MIN)
-            return false;
-    }
-    return true;
-}
-
 // Returns an error message, or NULL if the line is a secret.
 static const char *check_line(const struct secret_line *line, bool after_wrapped)
 {
@@ -75,11 +61,16 @@ static const char *check_line(const struct secret_line *line, bool after_wrapped
     return NULL;
 }
 
+// A comment needs no blank after its sign, because one that counts as a secret admits strangers.
 static bool is_comment(const struct secret_line *line)
 {
+    struct secret_span text = without_mark(line->whole);
+    size_t at = 0;
+
+    while (at < text.length && (text.text[at] == ' ' || text.text[at] == '\t'))
+        at++;
     return line->kind == SECRET_COMMENT ||
-           (line->kind == SECRET_VALUE && line->whole.length < SECRET_BYTES_MIN &&
-            strchr("#;", line->value.text[0]) != NULL);
+           (at < text.length && (text.text[at] == '#' || text.text[at] == ';'));
 }
 
 // A secret is its whole line in every file, so that a new comment does not change it. Returns an
@@ -87,22 +78,20 @@ static bool is_comment(const struct secret_line *line)
 static const char *add_lines(struct secret *secret, size_t length)
 {
     struct secret_reader reader = {.rest = {secret->text, length}};
-    bool all_count = comments_count(reader), after_wrapped = false;
+    bool after_wrapped = false;
     struct secret_line line;
 
     while (secret_text_next(&reader, &line)) {
-        if (!all_count && is_comment(&line))
+        if (is_comment(&line))
             continue;
         const char *problem = check_line(&line, after_wrapped);
-        if (problem != NULL && !all_count)
+        if (problem != NULL)
             return problem;
         if (secret->count == SECRET_LINES_MAX)
-            return "it has more than 8 secrets or other lines; keep only the secrets in use";
+            return "it has more than 8 secrets; keep only those in use";
         struct secret_span taken = has_control(line.whole) ? line.value : line.whole;
         secret->lines[secret->count++] = taken;
-        if (problem != NULL || line.kind == SECRET_COMMENT)
-            secret->guessable = secret->guessable != 0 ? secret->guessable : line.number;
-        else if (secret->decorated == 0 && without_mark(taken).length != line.value.length)
+        if (secret->decorated == 0 && without_mark(taken).length != line.value.length)
             secret->decorated = line.number;
         after_wrapped = secret_text_is_wrapped(&line);
     }
@@ -126,29 +115,17 @@ const char *secret_parse(const char *text, size_t length, struct secret **secret
     return problem;
 }
 
-unsigned secret_guessable_line(const struct secret *secret)
-{
-    return secret != NULL ? secret->guessable : 0;
-}
-
 static void warn(const struct secret *secret, const char *path)
 {
     char quoted[LOG_QUOTED_MAX];
 
-    if (secret->guessable != 0)
-        log_write(LOG_WARNING, "a line of the peer secret can be guessed",
-                  "file=%s line=%u effect=\"%s\" action=\"%s\"", log_quote(quoted, path),
-                  secret->guessable,
-                  "this comment or placeholder counts as a secret, so any machine that reaches the "
-                  "peer port can join",
-                  SECRET_REMEDY);
     if (secret->decorated != 0)
         log_write(LOG_WARNING, "a line of the peer secret has more than the secret",
                   "file=%s line=%u effect=\"%s\" action=\"%s\"", log_quote(quoted, path),
                   secret->decorated,
                   "its indentation, name, quotes or comment count as a part of the secret, so all "
                   "nodes need exactly this line",
-                  SECRET_REMEDY);
+                  "to change it, see docs/tls.md, A secret between nodes");
 }
 
 static enum error take_file(void *context, const struct small_file files[LOADER_PATHS],

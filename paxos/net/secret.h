@@ -24,9 +24,9 @@ enum {
 struct secret;
 
 // Parses a secret file's text. Each line is an accepted secret, and this node proves the first one,
-// so the secret can be changed while the cluster runs. Trailing whitespace and empty lines are
-// ignored. Comments are ignored only in a file that release 0.3.0 refuses. Returns NULL on success,
-// or an error message that reveals nothing of the text.
+// so the secret can be changed while the cluster runs. Trailing whitespace, empty lines and
+// comments are ignored. Returns NULL on success, or an error message that reveals nothing of the
+// text.
 const char *secret_parse(const char *text, size_t length, struct secret **secret);
 // Reads and parses a regular file, which must not be world-readable or world-writable. If `path` is
 // NULL, `*secret` is NULL. It is read only once, because only a restart ends the connections that
@@ -34,13 +34,6 @@ const char *secret_parse(const char *text, size_t length, struct secret **secret
 enum error secret_read(const char *path, struct loader *loader, struct secret **secret,
                        struct failure *failure);
 void secret_free(struct secret *secret);
-// Returns the number of the first line that is accepted although it is no secret, such as a
-// comment. Returns 0 if there is none, or `secret` is NULL.
-unsigned secret_guessable_line(const struct secret *secret);
-// How to replace such a line. Deleting it at once would split the cluster.
-#define SECRET_REMEDY                                                                              \
-    "change the file on all nodes in three steps, and restart one node at a time after each: "     \
-    "add the same new secret as the last line; move it to the top; delete all other lines"
 
 // Which end makes a proof. A proof of one end is not valid for the other.
 enum prover { PROVER_DIALLER = 1, PROVER_LISTENER };

@@ -78,6 +78,7 @@ struct peers {
     struct peer *table[PAXOS_NODES_MAX];
     struct peer_address listed[PAXOS_VOTERS_MAX]; // as in struct peers_settings
     size_t listed_count;
+    bool shared_authority; // the same
     uint64_t silence_ms;
     struct tls_context *tls;     // NULL: plain TCP
     const struct secret *secret; // NULL: none

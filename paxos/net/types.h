@@ -88,6 +88,8 @@ struct peers_ports {
     // has an empty directory and the other expects a different incarnation. Without an answer, the
     // connection stays pending. May be NULL: these hellos are then checked like any other.
     void (*unknown_peer)(void *context, uint64_t token, const struct hello *hello);
+    // Returns whether the operator has invited the address in a peer's hello. NULL: never.
+    bool (*is_invited)(void *context, const struct hello *hello);
     // A whole frame of an accepted connection; borrowed.
     void (*receive)(void *context, uint16_t from, enum peer_channel channel, const void *data,
                     size_t length);

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "edge/door/listen_address.h"
 #include "server/config/client_url.h"
@@ -140,6 +141,21 @@ static enum error check_access(const struct options *options, struct failure *fa
                : ERROR_OK;
 }
 
+static enum error check_audit(const struct options *options, struct failure *failure)
+{
+    static const char *const switches[] = {"on", "off", "true", "false",  "yes",   "no",
+                                           "0",  "1",   "none", "stdout", "stderr"};
+
+    for (size_t i = 0; i < sizeof switches / sizeof switches[0]; i++) {
+        if (strcasecmp(options->audit, switches[i]) == 0)
+            return failure_set(failure, ERROR_USAGE,
+                               "--audit names a file and is not a switch: give a path such as "
+                               "./%s, - for standard output, or nothing",
+                               options->audit);
+    }
+    return ERROR_OK;
+}
+
 // Returns 0 if the text is no address.
 static unsigned long port_of(const char *text)
 {
@@ -272,6 +288,8 @@ enum error options_check_values(struct options *options, struct failure *failure
         error = check_timeouts(options, failure);
     if (error == ERROR_OK)
         error = check_access(options, failure);
+    if (error == ERROR_OK)
+        error = check_audit(options, failure);
     if (error == ERROR_OK)
         error = names_check(options->allowed_hosts.values, options->allowed_origins.values,
                             options->token_origins.values, failure);

@@ -83,7 +83,8 @@ static const struct option_row rows[] = {
     ROW("access", OPTION_TEXT, access, "", 0, 0, "open|closed",
         "open: clients need no token to read and write everything; closed: they need one. "
         "--zookeeper-login-user, or a --tls-listen that other machines can reach, changes the "
-        "default to closed; default: open if only this machine can reach the node, judged by "
+        "default to closed; default: open if the node has not run closed, and only this machine "
+        "can reach it, judged by "
         "--published, or else by --listen, --peers and --peer-address"),
     ROW("published", OPTION_TEXT, published, "", 0, 0, "ADDR:PORT",
         "address at which clients reach this node, if it differs from --listen, such as a "
@@ -134,7 +135,7 @@ static const struct option_row rows[] = {
         "PEM certificates of the CA that signs the nodes' certificates"),
     ROW("peer-secret", OPTION_INPUT, peer_secret, "", 0, 0, "FILE",
         "file with a secret of at least 16 characters with which nodes authenticate each other; a "
-        "node uses the first line and accepts any line"),
+        "node uses the first secret in it and accepts any"),
     ROW("heartbeat", OPTION_DURATION, heartbeat_ms, "100ms", 10, 10000, "TIME",
         "time between heartbeats; a leader that misses about three is replaced"),
     ROW("replace-after", OPTION_DURATION, replace_after_ms, "10m", 0, 604800000, "TIME",
@@ -631,40 +632,50 @@ static void log_row(const struct options *options, const struct option_row *row)
         log_write(LOG_WARNING, "an odd value is used as it is", "reason=\"%s %s\"", name, debris);
 }
 
-// An unknown variable is only a warning, because other programs set some too. Its value is not
-// logged, because it may be a secret.
-static void warn_of_variable(const char *assignment)
+// Refuses a variable that was probably meant to set an option. Any other unknown one is only a
+// warning, because other programs set some too. The value is never shown: it may be a secret.
+static enum error check_variable(const struct options *options, const char *assignment,
+                                 struct failure *failure)
 {
     char variable[NAME_MAX_BYTES], name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
     size_t length = strcspn(assignment, "=");
 
     snprintf(variable, sizeof variable, "%.*s", (int)length, assignment);
     const char *rest = guess_after_prefix(variable);
-    if (rest == NULL)
-        return;
+    if (rest == NULL || guess_is_for_others(rest, assignment + length))
+        return ERROR_OK;
     snprintf(name, sizeof name, "%s", rest);
-    if (guess_is_for_others(name, assignment + length))
-        return;
     for (char *at = name; *at != '\0'; at++)
         *at = *at == '_' ? '-' : (char)tolower((unsigned char)*at);
     const struct option_row *nearest = nearest_row(name);
-    if (nearest == NULL || nearest->type == OPTION_FLAG) {
-        log_write(LOG_WARNING, "unknown environment variable",
-                  "variable=%s action=\"it is ignored; curlewd --help lists the variables\"",
-                  log_quote(quoted, variable));
-        return;
+    if (nearest != NULL && nearest->type != OPTION_FLAG) {
+        environment_name(nearest, name);
+        if (strcmp(name, variable) == 0)
+            return ERROR_OK;
+        if (options->sources[nearest - rows] != OPTION_COMMAND_LINE &&
+            strlen(assignment + length) > 1)
+            return failure_set(failure, ERROR_USAGE,
+                               "unknown environment variable %s: set %s=%s, or give it a name "
+                               "that does not begin with CURLEW_",
+                               variable, name, nearest->value);
     }
-    environment_name(nearest, name);
-    if (strcmp(name, variable) != 0)
-        log_write(LOG_WARNING, "unknown environment variable",
-                  "variable=%s nearest=%s action=\"it is ignored; set %s=%s\"",
-                  log_quote(quoted, variable), name, name, nearest->value);
+    log_write(LOG_WARNING, "unknown environment variable",
+              "variable=%s action=\"it is ignored; curlewd --help lists the variables\"",
+              log_quote(quoted, variable));
+    return ERROR_OK;
+}
+
+enum error options_check_variables(const struct options *options, struct failure *failure)
+{
+    enum error error = ERROR_OK;
+
+    for (char **variable = environ; *variable != NULL && error == ERROR_OK; variable++)
+        error = check_variable(options, *variable, failure);
+    return error;
 }
 
 void options_log(const struct options *options)
 {
     for (size_t i = 0; i < ROW_COUNT; i++)
         log_row(options, &rows[i]);
-    for (char **variable = environ; *variable != NULL; variable++)
-        warn_of_variable(*variable);
 }

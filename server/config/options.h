@@ -132,8 +132,9 @@ char *options_live_dir(const struct options *options);
 // Errors: IO, with a message.
 enum error options_check_paths(const struct options *options, bool only_directories,
                                struct failure *failure);
-// Logs the value and source of each option that was set, but nothing that may be a secret. Warns
-// about each unknown environment variable that begins with CURLEW_.
+// Checks the unknown environment variables that begin with CURLEW_. Errors: USAGE, with a message.
+enum error options_check_variables(const struct options *options, struct failure *failure);
+// Logs the value and source of each option that was set, but nothing that may be a secret.
 void options_log(const struct options *options);
 // Returns whether the node has a certificate for clients: that of --tls-certificate, or its own.
 bool options_serve_tls(const struct options *options);

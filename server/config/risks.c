@@ -2,8 +2,9 @@
 // Each of these settings has a legitimate use, so none stops the start.
 #include "server/config/risks.h"
 
+#include <linux/magic.h>
 #include <string.h>
-#include <strings.h>
+#include <sys/vfs.h>
 
 #include "server/config/peer_list.h"
 
@@ -24,18 +25,6 @@ static bool has_reachable_peer_port(const struct options *options)
     return false;
 }
 
-static bool is_switch(const char *text)
-{
-    static const char *const words[] = {"on", "off", "true", "false",  "yes",   "no",
-                                        "0",  "1",   "none", "stdout", "stderr"};
-
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strcasecmp(text, words[i]) == 0)
-            return true;
-    }
-    return false;
-}
-
 void risks_log(const struct options *options)
 {
     if (!options_guard_peers(options) && has_reachable_peer_port(options))
@@ -47,8 +36,13 @@ void risks_log(const struct options *options)
     if (options->zookeeper_login_user[0] != '\0' && !options_prove_names(options))
         log_write(LOG_WARNING, "--zookeeper-login-user is set, but no client can log in",
                   "action=\"set --sasl-passwords, --sasl-keytab or --tls-client-auth\"");
-    if (is_switch(options->audit))
-        log_write(LOG_WARNING, "--audit names a file and is not a switch",
-                  "file=%s action=\"give a path, - for standard output, or nothing\"",
-                  options->audit);
+}
+
+void risks_log_directory(const char *directory)
+{
+    struct statfs disk;
+
+    if (statfs(directory, &disk) == 0 && disk.f_type == TMPFS_MAGIC)
+        log_write(LOG_WARNING, "the data directory is in a tmpfs: a reboot loses all its data",
+                  "action=\"unless this is a test, give --data-dir on a disk\"");
 }

@@ -6,3 +6,5 @@
 
 // Logs a warning for each risk of a node with these options.
 void risks_log(const struct options *options);
+// Does the same for the data directory, which must exist.
+void risks_log_directory(const char *directory);

@@ -11,7 +11,7 @@
 
 #include "base/memory.h"
 #include "edge/access/root_token.h"
-#include "server/directory/tls_mark.h"
+#include "server/directory/marks.h"
 
 // Takes ownership of `path`. A link counts as existing even if its target does not.
 static char *if_absent(char *path)
@@ -35,7 +35,8 @@ void traces_init(struct traces *traces, const struct options *options)
                                          if_absent(memory_string(live)),
                                          if_absent(memory_format("%s/journal", data)),
                                          if_absent(memory_format("%s/checkpoint", data)),
-                                         if_absent(memory_format("%s/" TLS_MARK_FILE, data)),
+                                         if_absent(memory_format("%s/" MARK_TLS, data)),
+                                         if_absent(memory_format("%s/" MARK_TOKENS, data)),
                                          if_absent(memory_format("%s/lock", data))},
                               .data_dir = if_absent(memory_string(data))};
     if (options->audit[0] != '\0' && strcmp(options->audit, "-") != 0)

@@ -4,7 +4,7 @@
 
 #include "server/config/options.h"
 
-enum { TRACES_INSIDE = 8 };
+enum { TRACES_INSIDE = 9 };
 
 // Each path is owned, and NULL if it existed before the start.
 struct traces {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node that joins receives all data, so it must authenticate, be listed in --peers or be invited.
+// A node that joins receives all data, so it must know a secret, be listed in --peers or be
+// invited.
 #include "server/members/joining.h"
 
 #include <stdio.h>
@@ -70,6 +71,14 @@ bool joining_is_admitted(const struct members *members, const struct hello *hell
     const struct member *row = members_of(members, hello->incarnation);
 
     return row != NULL && strcmp(row->address, address) == 0;
+}
+
+// The admission uses up the invitation, while further hellos of a far node are on their way.
+bool joining_is_invited(const struct members *members, const struct hello *hello,
+                        const char *address, uint64_t wall_ms)
+{
+    return members_invites(members, address, wall_ms) ||
+           joining_is_admitted(members, hello, address);
 }
 
 // Returns whether the member was just admitted and has not connected yet. Each admission uses up a
@@ -170,13 +179,12 @@ static enum error judge_new_node(const struct joining_view *view, const struct h
         return failure_set(
             failure, ERROR_FOREIGN,
             "a new node did not state a valid address: start it with --peer-address");
-    // The admission uses up the invitation, while further hellos of a far node are on their way.
-    if (!view->expected && !members_invites(view->members, address, view->wall_ms) &&
-        !joining_is_admitted(view->members, hello, address))
-        return failure_set(failure, ERROR_FOREIGN,
-                           "the node at %s is not invited: invite it with POST /v1/cluster/members "
-                           "on a member, or give all nodes the same --peer-secret",
-                           address);
+    if (!view->expected && !joining_is_invited(view->members, hello, address, view->wall_ms))
+        return failure_set(
+            failure, ERROR_FOREIGN,
+            "the node at %s is not invited: if it is yours, run `curlew members add` "
+            "with that address",
+            address);
     if (require_address(view, hello, address, failure) != ERROR_OK)
         return ERROR_FOREIGN;
     bool is_new = members_of(view->members, hello->incarnation) == NULL;

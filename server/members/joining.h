@@ -14,6 +14,9 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello);
 // Returns whether a new node already has a member row with this address.
 bool joining_is_admitted(const struct members *members, const struct hello *hello,
                          const char *address);
+// Returns whether the address is invited, or the node already has a member row with it.
+bool joining_is_invited(const struct members *members, const struct hello *hello,
+                        const char *address, uint64_t wall_ms);
 // Refuses a data directory that has left the cluster, even if its number has been reused. Errors:
 // FOREIGN, with a message.
 enum error joining_require_member(const struct members *members, const struct hello *hello,
@@ -28,8 +31,8 @@ struct joining_view {
     // For each member row: how long that member has been disconnected; 0 if it is connected.
     uint64_t silent_ms[PAXOS_NODES_MAX];
     bool awaited[PAXOS_NODES_MAX]; // it has never connected to this node as a member
-    // The peer needs no invitation: it has authenticated with a certificate or the secret, or this
-    // node's list names it.
+    // The peer needs no invitation: it has the cluster key or the secret, or is in this node's
+    // list.
     bool expected;
     uint64_t wall_ms;
 };

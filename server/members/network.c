@@ -72,5 +72,6 @@ struct peers_settings network_peers(const struct network_settings *settings,
         .listed_count = find_listed(settings->list, identity, addresses->listed),
         .tls = settings->tls,
         .secret = settings->secret,
+        .shared_authority = !settings->proves_members,
         .silence_ms = settings->silence_ms};
 }

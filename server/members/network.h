@@ -10,6 +10,7 @@ struct network_settings {
     struct host_port self;        // this node's peer address
     struct tls_context *tls;      // as in peers_settings
     const struct secret *secret;  // the same
+    bool proves_members;          // it has a secret or a cluster key, which only nodes know
     uint64_t silence_ms;
     paxos_slot log_end; // last slot of the log at startup
 };

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "paxos/net/secret.h"
 #include "server/members/links.h"
 
 enum {
@@ -277,6 +276,7 @@ static void fill_self(const struct node_facts *facts, const struct core_loop_sta
     member->disk_full = facts->disk_full;
     member->access = access_of(facts->closed);
     member->logins = facts->logins;
+    member->reload_failed = facts->reload_failed;
     member->disk_free_bytes = facts->disk_free_bytes;
     snprintf(member->version, sizeof member->version, "%s", PACKAGE_VERSION);
     snprintf(member->client, sizeof member->client, "%s", facts->client);
@@ -329,6 +329,7 @@ static void fill_peer(const struct node_facts *facts, const struct core_loop_sta
         member->disk_full = report->disk_full;
         member->access = access_of(report->closed);
         member->logins = report->logins;
+        member->reload_failed = report->reload_failed;
         member->disk_free_bytes = report->disk_free_bytes;
         memcpy(member->version, report->version, sizeof member->version);
         memcpy(member->client, report->client, sizeof member->client);
@@ -499,9 +500,4 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
         explain_first_switch(facts, status->reason);
     status->serving = status->reason[0] == '\0';
     fill_members(facts, loop, status);
-    if (facts->guessable_line != 0)
-        snprintf(status->secret_warning, sizeof status->secret_warning,
-                 "line %u of the file in --peer-secret counts as a secret but can be guessed, so "
-                 "any machine that reaches the peer port can join; " SECRET_REMEDY,
-                 facts->guessable_line);
 }

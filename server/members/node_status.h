@@ -28,7 +28,7 @@ struct node_facts {
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
-    unsigned guessable_line; // see secret_guessable_line
+    bool reload_failed; // see base/credentials/reloads.h
     uint64_t now_ns;
 };
 

@@ -12,6 +12,7 @@
 #include "api/jwt/jwt.h"
 #include "base/log.h"
 #include "server/config/client_url.h"
+#include "server/directory/marks.h"
 
 // ---- Open or closed ----------------------------------------------------------------------------
 
@@ -92,32 +93,48 @@ static bool is_rootless(void)
 }
 
 // Returns whether clients on the container's host always connect from the container's own networks,
-// as they do with Docker on Linux. With Podman, a rootless engine or a desktop's virtual machine,
-// some connect from an address of the engine, so the address does not show whether a client is
-// local.
+// as they do with Docker or Podman as root on Linux. With a rootless engine or a desktop's virtual
+// machine, some connect from an address of the engine.
 static bool address_shows_local_clients(void)
 {
-    const char *engine = getenv("container"); // set by Podman
-
-    return !is_in_desktop_machine() && !is_rootless() &&
-           (engine == NULL || strcmp(engine, "podman") != 0);
+    return !is_in_desktop_machine() && !is_rootless();
 }
 
 // ---- Choosing the access mode ------------------------------------------------------------------
 
+// Returns why the node is closed if --access is not given, or NULL.
+static const char *why_closed(const struct options *options, const struct peer_list *list)
+{
+    if (options->zookeeper_login_user[0] != '\0')
+        return "--zookeeper-login-user";
+    if (exposing_option(options, list) != NULL)
+        return exposing_option(options, list);
+    return mark_is_in(options->data_dir, MARK_TOKENS) ? MARK_TOKENS : NULL;
+}
+
+static const char *how_to_open(const char *why)
+{
+    if (strcmp(why, MARK_TOKENS) == 0)
+        return ". The node is closed because its data has needed tokens before; one start with "
+               "--access open ends that";
+    if (strcmp(why, "--listen") == 0 || strcmp(why, "--published") == 0)
+        return ". If this is a container that is published only on 127.0.0.1, it needs no tokens "
+               "with -e CURLEW_PUBLISHED=127.0.0.1:2181 and a new volume";
+    return NULL;
+}
+
 static void decide(const struct options *options, const struct peer_list *list,
                    struct access_mode *access_mode)
 {
-    const char *way_in = options->zookeeper_login_user[0] != '\0' ? "--zookeeper-login-user"
-                                                                  : exposing_option(options, list);
+    const char *way_in = why_closed(options, list);
 
     access_mode->by_default = options->access[0] == '\0';
     access_mode->closed =
         access_mode->by_default ? way_in != NULL : strcmp(options->access, "closed") == 0;
     access_mode->only_near = access_mode->by_default && !access_mode->closed &&
                              options->published[0] != '\0' && address_shows_local_clients();
-    access_mode->opens_if_local = access_mode->by_default && !has_remote_tls_port(options) &&
-                                  options->zookeeper_login_user[0] == '\0';
+    access_mode->how_to_open =
+        access_mode->by_default && way_in != NULL ? how_to_open(way_in) : NULL;
     access_mode->takes_logins =
         options->sasl_passwords[0] != '\0' || options->sasl_keytab[0] != '\0';
     access_mode->takes_certificates = options->tls_authority[0] != '\0';

@@ -4,7 +4,8 @@
 //
 // By default a node is open only if no other machine can reach it. So a local trial needs no token,
 // and remote clients always need one. --zookeeper-login-user closes it too, because a login would
-// be pointless if clients had every right without one.
+// be pointless if clients had every right without one. A node that was closed stays so
+// (server/directory/marks.h).
 #pragma once
 
 #include "base/credentials/loader.h"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "paxos/net/secret.h"
+#include "base/credentials/reloads.h"
 #include "server/host/no_space.h"
 #include "server/node/node_parts.h"
 
@@ -173,7 +173,7 @@ struct node_facts node_facts(struct node *node)
                                .release = release_of(node),
                                .awaits_first_switch = node_awaits_first_switch(node),
                                .name = node->options->name,
-                               .guessable_line = secret_guessable_line(node->peer_secret),
+                               .reload_failed = reloads_failing() > 0,
                                .now_ns = clock_monotonic_ns()};
 
     registration_members(node->registration, &facts.members);

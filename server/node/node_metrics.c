@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/credentials/reloads.h"
 #include "base/exposition.h"
 #include "base/log.h"
 #include "config.h"
@@ -48,6 +49,10 @@ static void write_identity(struct buffer *text, const struct node *node,
     exposition_gauge(text, "curlew_disk_damaged",
                      "Whether a file was found damaged or unreadable since the node started.",
                      now->damaged);
+    exposition_gauge(
+        text, "curlew_reloads_failing",
+        "Files and key sets that this node cannot read again; their old content stays.",
+        reloads_failing());
     exposition_gauge(text, "curlew_access_open", "Whether clients need no token.",
                      !node->access_setup.access_mode.closed);
 }

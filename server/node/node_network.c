@@ -292,8 +292,16 @@ static void measure_silence(const struct network *network, struct joining_view *
 
 static bool is_expected(const struct network *network, const struct hello *hello)
 {
-    return network->settings.tls != NULL || network->settings.secret != NULL ||
-           joining_is_listed(network->settings.list, hello);
+    return network->settings.proves_members || joining_is_listed(network->settings.list, hello);
+}
+
+static bool is_invited(void *context, const struct hello *hello)
+{
+    const struct network *network = context;
+    char address[HOST_PORT_MAX];
+
+    return joining_address(hello, address) &&
+           joining_is_invited(&network->members, hello, address, clock_wall_ms());
 }
 
 // Handles a hello from a node that is not a known peer. A member that others know but this node
@@ -505,6 +513,7 @@ enum error network_open(struct node *node, const struct network_settings *settin
     const struct peers_ports peers_ports = {.context = network,
                                             .hello = on_hello,
                                             .unknown_peer = on_unknown_peer,
+                                            .is_invited = is_invited,
                                             .receive = on_receive,
                                             .up = on_up,
                                             .down = on_down,

@@ -214,6 +214,7 @@ static void describe_node(struct node *node, struct report *report)
     report->spare_bytes = node_room_spare_bytes(node);
     report->closed = facts.closed;
     report->logins = facts.logins;
+    report->reload_failed = facts.reload_failed;
     report->gate = (uint8_t)replica_gate(node->replica);
     report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;

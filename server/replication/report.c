@@ -44,6 +44,7 @@ static void write_tail(const struct report *report, struct buffer *into)
         buffer_u8(into, report->links.to[i].up);
     }
     buffer_u8(into, report->logins);
+    buffer_u8(into, report->reload_failed);
 }
 
 static void read_text(struct reader *reader, char *text, size_t size)
@@ -121,6 +122,8 @@ static void read_tail(struct reader *reader, struct report *report)
     read_links(reader, &report->links);
     if (!reader_done(reader))
         report->logins = reader_u8(reader);
+    if (!reader_done(reader))
+        report->reload_failed = reader_u8(reader) != 0;
 }
 
 void report_encode(const struct report *report, struct buffer *into)

@@ -60,8 +60,9 @@ struct report {
     uint64_t spare_bytes; // of commands that the sender can still take before it is full
     bool has_room;        // set by report_decode: the report includes the last three
     struct report_links links;
-    bool has_links; // set by report_decode: the report includes `links`
-    uint8_t logins; // enum member_logins
+    bool has_links;     // set by report_decode: the report includes `links`
+    uint8_t logins;     // enum member_logins
+    bool reload_failed; // see base/credentials/reloads.h; 0.6.0 does not send it
 };
 
 // Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if

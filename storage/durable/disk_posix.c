@@ -436,7 +436,8 @@ static bool is_ours(const char *name)
 static bool is_ignorable(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
-           strcmp(name, "lock") == 0 || strcmp(name, "live") == 0 || strcmp(name, "needs-tls") == 0;
+           strcmp(name, "lock") == 0 || strcmp(name, "live") == 0 ||
+           strcmp(name, "needs-tls") == 0 || strcmp(name, "needs-tokens") == 0;
 }
 
 enum error disk_posix_refuse_other_files(const char *directory, struct failure *failure)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tokens, secrets, TLS files and the command's settings, in the forms in which people save them. Each works as meant,
 or gets a message with the cause. tests/unit/paxos/net/test_secret_forms.c has more forms of tokens and secrets."""
+import contextlib
 import base64
 import subprocess
 
@@ -162,13 +163,13 @@ def test_node_says_what_its_secret_file_is(tmp_path, options):
     refusal(tmp_path, *options, TOKEN)
 
 
-def test_a_comment_as_peer_secret_is_reported(tmp_path):
-    with Cluster(2, tmp_path, ['--peer-secret', save(tmp_path / 'secret', f'\n# Ansible managed\n{TOKEN}\n')]) as cluster:
-        assert cluster[1].wait_line(r'level=warn.*peer secret can be guessed.*/secret"? line=2 .*three steps')
+def test_a_comment_in_the_peer_secret_admits_no_node(tmp_path):
+    with contextlib.closing(Cluster(2, tmp_path)) as cluster:
+        for node in cluster:
+            node.options = ['--peer-secret', save(tmp_path / f'secret{node.number}', f'# Ansible managed\n{TOKEN}{node.number}\n')]
+            node.spawn()
+        assert cluster[1].wait_line('does not accept the secret|cluster created').group() != 'cluster created'
         assert 'Ansible' not in cluster[1].log() and 'hush' not in cluster[1].log()
-        curlew = Curlew(cluster[1].listen, home=tmp_path)
-        cluster.wait(lambda: curlew.run('status').returncode == 0, 'the cluster is healthy')
-        assert 'Node 1 warns: line 2 of the file in --peer-secret' in curlew('status')
 
 
 # ---- The command's settings ----

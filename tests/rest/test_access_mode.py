@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The access mode of a node (open or closed), and its root tokens."""
 import os
-import socket
 import subprocess
 
 import pytest
 
 from harness.client import Client, expect
+from harness.closed import Closed
 from harness.cluster import Cluster
 from harness.needs import needs
 from harness.node import Daemon, binary, environment
@@ -85,28 +85,36 @@ def test_allowed_host_on_an_implicitly_open_node_warns_about_proxies(start, opti
     assert ('if it is behind a proxy, every client of the proxy can write' in start('--allowed-host', 'curlew.example', *options).log()) == warned
 
 
-def test_a_proxy_without_forwarding_headers_causes_a_warning(start):
-    """nginx and HAProxy send no such headers by default."""
-    node = start()
-    client = Client(node.port)
-    expect(client.put('/a', headers={'Host': f'localhost:{node.port}'}), 201)
-    assert 'a proxy or tunnel' not in node.log()
-    client.close()
-    expect(client.put('/a', headers={'Host': '192.0.2.7:8080'}), 200)
-    assert node.wait_line('a proxy or tunnel passes on requests.*asked_for=192.0.2.7')
+def test_an_open_node_refuses_every_sign_of_a_proxy_unless_it_is_told_to_be_open(start, tmp_path):
+    """A rewrite of Next.js sends only X-Forwarded-Host, which it copies from its client."""
+    usual, told = (Client(start(*options, directory=tmp_path / str(len(options))).port) for options in ((), ('--access', 'open')))
+    expect(usual.put('/a', headers={'Host': 'localhost:3000'}), 201)
+    expect(told.put('/a'), 201)
+    for headers in ({'Host': '192.0.2.7:8080'}, {'X-Forwarded-Host': 'localhost:3000'}, {'X-Forwarded-Proto': 'https'}, {'X-Real-IP': '192.0.2.7'}):
+        for method, target in ('DELETE', '/v1/znodes/a'), ('GET', '/v1/znodes/a'), ('GET', '/v1/snapshot'):
+            assert 'through a proxy' in expect(usual.request(method, target, headers=headers), 401).json['detail']
+        expect(told.put('/a', headers=headers), 200)
 
 
-@pytest.mark.parametrize('header, value, asked_for', [
-    ('X-Forwarded-Host', 'a.example:3000, b.example', 'a.example'), ('X-Forwarded-Host', '"=\xff', 'unknown'),
-    ('X-Forwarded-Proto', 'https', '127.0.0.1'), ('X-Real-IP', '192.0.2.7', '127.0.0.1')])
-def test_a_proxy_with_only_a_less_usual_header_causes_the_warning(start, header, value, asked_for):
-    """A rewrite of Next.js sends only X-Forwarded-Host. Two proxies in a row can repeat a header."""
-    node = start()
-    with socket.create_connection(('127.0.0.1', node.port)) as proxy, proxy.makefile('rb') as reply:
-        lines = ['PUT /v1/znodes/a HTTP/1.1', 'Host: 127.0.0.1', *[f'{header}: {value}'] * 2, 'Content-Length: 0', '', '']
-        proxy.sendall('\r\n'.join(lines).encode('latin-1'))
-        assert reply.readline().startswith(b'HTTP/1.1 201')
-    assert node.wait_line(f'a proxy or tunnel passes on requests.*asked_for={asked_for} action="give --access closed"')
+def test_a_node_that_has_run_closed_stays_so_until_one_start_says_otherwise(start):
+    node = start('--access', 'closed')
+    for options, status in ([], 401), (['--access', 'open'], 201), ([], 200):
+        node.stop()
+        node.options = options
+        reply = expect(Client(node.start().port).put('/a'), status)
+        assert status != 401 or 'one start with --access open' in reply.json['detail']
+
+
+@pytest.mark.parametrize('source, has_users, status', [('backup', True, 401), ('backup', False, 201), ('directory', False, 401)])
+def test_a_restore_is_closed_if_its_source_shows_that_it_was(start, tmp_path, source, has_users, status):
+    site = Closed(start('--access', 'closed'))
+    if has_users:
+        site.user('web', {'/': 'read'})
+    (tmp_path / 'backup').write_bytes(expect(site.root.request('GET', '/v1/snapshot'), 200).body)
+    site.server.stop()
+    words = [tmp_path / 'backup'] if source == 'backup' else [site.server.directory, '--lost', 'none']
+    subprocess.run([binary(), 'restore', *words, '--data-dir', tmp_path / 'restored'], env=environment(), check=True)
+    expect(Client(start(directory=tmp_path / 'restored').port).put('/a'), status)
 
 
 @pytest.mark.parametrize('options, said', [(('--access', 'shut'), 'open or closed'), (('--published', 'here'), 'ADDR:PORT')])

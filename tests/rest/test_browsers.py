@@ -76,9 +76,9 @@ def test_unknown_host_is_421(api, top, host, method):
 
 
 @pytest.mark.parametrize('host', ['localhost', 'localhost:1', 'LOCALHOST', '127.0.0.1', '127.9.9.9:80',
-                                  '[::1]', '[::1]:2181', '192.0.2.7', ALLOWED_HOST,
+                                  '[::1]', '[::1]:2181', '0.0.0.0:2181', ALLOWED_HOST,
                                   ALLOWED_HOST + ':99', ALLOWED_HOST.upper()])
-def test_localhost_ip_addresses_and_allowed_hosts_are_served(api, top, host):
+def test_localhost_its_addresses_and_allowed_hosts_are_served(api, top, host):
     expect(api.get(top, headers={'Host': host}), 200)
 
 

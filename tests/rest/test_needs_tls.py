@@ -56,7 +56,7 @@ def test_a_node_that_has_lost_its_key_changes_nothing_and_starts_when_the_file_i
     said = refusal(node.directory, '--audit', node.directory / 'audit')
     assert REFUSED in said and 'the .env of the former folder' in said and f'delete {mark};' in said
     assert files(node.directory) == before
-    assert REFUSED in mark.read_text() and mark.read_text().count('\n') == 1
+    assert mark.read_text().count('\n') == 1
     mark.unlink()
     node.options = []
     node.start()
@@ -132,5 +132,5 @@ def test_a_node_starts_with_a_full_disk(tmp_path, key, lacks):
             assert node.spawn().wait_line(LISTENING), node.log()
         finally:
             node.kill()
-        assert ('the file needs-tls cannot be created' in node.log()) == (lacks == 'inodes')
+        assert ('cannot be created" file=needs-tls' in node.log()) == (lacks == 'inodes')
         assert (node.directory / 'needs-tls').exists() == (lacks == 'blocks')

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node that dials in needs a certificate for its address. Each node here has an address and a certificate of its own."""
 import contextlib
+import json
 import re
 import shutil
 
 import pytest
 
 from harness import certificates
+from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.loopback import Loopback
 from harness.needs import needs
@@ -41,6 +43,11 @@ def peers(node):
     return {member['id']: member['peer'] for member in node.status()['members']}
 
 
+def invite(cluster, node):
+    with contextlib.closing(Client(cluster[1].port, host=cluster[1].host)) as api:
+        expect(api.request('POST', '/v1/cluster/members', json.dumps({'peer': node.peer}).encode()), 201)
+
+
 def await_whole(cluster, *nodes):
     cluster.wait(lambda: all(node.status()['tolerates'] == 1 for node in nodes), 'all voters are connected')
 
@@ -70,12 +77,16 @@ def test_a_node_joins_only_at_the_address_of_its_certificate_and_leaves_a_line(c
     certify(fourth, cluster[1].host)
     fourth.spawn()
     assert fourth.wait_line(f'{TOLD}the certificate of a new node is not valid for its address {fourth.host}')
+    fourth.kill()
+    certify(fourth, fourth.host)  # as that of a web server
+    assert fourth.spawn().wait_line(f'{TOLD}the node at {fourth.peer} is not invited')
     assert not any('asks to join' in cluster[number].log() for number in (1, 2, 3))
 
-    certify(fourth, fourth.host)
     for count in 1, 2:  # the second one replaces the first
         fourth.kill()
         shutil.rmtree(fourth.directory)
+        cluster.wait(lambda: not any(member['ready'] for member in cluster[1].status()['members'][3:]), 'the spare is gone')
+        invite(cluster, fourth)
         cluster.start(4)
         number = int(re.search(r'this node joined the cluster.* node=(\d+)', fourth.log())[1])
         for node in cluster[1], cluster[2], cluster[3]:
@@ -86,7 +97,7 @@ def test_a_node_joins_only_at_the_address_of_its_certificate_and_leaves_a_line(c
     assert 'a new member gets' not in fourth.log()
 
 
-def test_a_member_moves_with_a_certificate_for_its_new_address_but_only_once_it_has_stopped(cluster):
+def test_a_member_moves_with_a_certificate_for_its_new_address_but_only_once_it_has_stopped_and_is_invited(cluster):
     first, third, copy = cluster[1], cluster[3], cluster[4]
     cluster.start(1, 2, 3)
     third.pause()
@@ -102,7 +113,12 @@ def test_a_member_moves_with_a_certificate_for_its_new_address_but_only_once_it_
     third.kill()
     moved = cluster[5]
     third.directory.rename(moved.directory)
-    cluster.start(5)
+    moved.spawn()
+    for number in 1, 2:
+        assert moved.wait_line(f'{TOLD}node={number} .*node 3 is not invited to move to {moved.host}')
+    assert 'connected to another node' not in moved.log() and peers(first)[3] == third.peer
+    invite(cluster, moved)
+    moved.await_ready()
     cluster.wait(lambda: peers(first)[3] == moved.peer, 'the new address is stored')
     await_whole(cluster, first, moved)
 

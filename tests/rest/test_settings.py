@@ -110,15 +110,25 @@ def log_of(tmp_path, *options, **environ):
     return ended.stderr
 
 
-def test_unknown_variables_are_named_without_their_values(tmp_path):
-    meant = {'PEER_SECRET_FILE': 'PEER_SECRET', 'SECRET': 'PEER_SECRET', 'DATA_DIRECTORY': 'DATA_DIR', 'DATA': 'DATA_DIR',
+def refusal_of(tmp_path, **environ):
+    ended = run('--data-dir', tmp_path / '"stop"', **environ)
+    assert ended.returncode == 64 and 'hush' not in ended.stderr
+    return ended.stderr
+
+
+def test_a_misspelt_variable_is_refused_and_other_unknown_ones_are_named(tmp_path):
+    meant = {'PEER_SECRET_FILE': 'PEER_SECRET', 'SECRET': 'PEER_SECRET', 'LIVE_DIRECTORY': 'LIVE_DIR',
              'ROOT_TOKEN': 'ROOT_TOKEN_FILE', 'TLS_CERT_FILE': 'TLS_CERTIFICATE', 'TLS_KEY_FILE': 'TLS_KEY', 'PEER_CA': 'PEER_AUTHORITY',
              'PEER_CERT': 'PEER_CERTIFICATE', 'NODE_ID': 'ID', 'PORT': 'LISTEN', 'LISTEN_ADDRESS': 'LISTEN', 'AUDIT_LOG': 'AUDIT',
-             'HEARTBEAT_MS': 'HEARTBEAT', 'PEER_ADDR': 'PEER_ADDRESS', 'ACCESS ': 'ACCESS', 'COLOUR_OF_THE_SKY': '', 'VERSION': '', 'X' * 56: ''}
+             'HEARTBEAT_MS': 'HEARTBEAT', 'PEER_ADDR': 'PEER_ADDRESS', 'ACCESS ': 'ACCESS'}
+    for name, option in meant.items():
+        assert f': set CURLEW_{option}=' in refusal_of(tmp_path, **{f'CURLEW_{name}': 'hush'})
+    # The command line has --data-dir, so no variable could have set that.
+    unknown = dict.fromkeys(['DATA', 'COLOUR_OF_THE_SKY', 'VERSION', 'X' * 56], 'hush') | {'SECRET': ''}
     quiet = {name: 'hush' for name in ('TOKEN', 'LOCK_URL', 'ZOOKEEPER_AUTH', 'ADDRESS', 'SEED', 'SERVICE_PORT_CLIENT', 'PORT_2181_TCP_ADDR',
                                        'NODES_SERVICE_HOST', 'NODES_PORT_2190_TCP')} | {'NODES_PORT': 'tcp://hush:2190'}
-    log = log_of(tmp_path, **{f'CURLEW_{name}': value for name, value in (dict.fromkeys(meant, 'hush') | quiet).items()})
-    assert dict(re.findall(r'variable="CURLEW_([^"]*)" (?:nearest=CURLEW_(\w+))?', log)) == meant
+    log = log_of(tmp_path, **{f'CURLEW_{name}': value for name, value in (unknown | quiet).items()})
+    assert set(re.findall(r'variable="CURLEW_([^"]*)"', log)) == set(unknown)
     assert 'hush' not in log
 
 
@@ -131,9 +141,9 @@ def test_a_reachable_peer_port_without_protection_is_named(tmp_path, options, wa
 
 
 def test_audit_is_not_a_switch(tmp_path):
-    assert 'not a switch' in log_of(tmp_path, CURLEW_AUDIT='off')
+    assert 'not a switch' in refusal_of(tmp_path, CURLEW_AUDIT='off')
 
 
-def test_a_variable_with_a_damaged_prefix_is_named(tmp_path):
+def test_a_variable_with_a_damaged_prefix_is_refused(tmp_path):
     names = ['\ufeffCURLEW_ACCESS', 'export CURLEW_ACCESS', 'CURLEWD_ACCESS', 'curlew_access']
-    assert log_of(tmp_path, **dict.fromkeys(names, 'closed')).count('nearest=CURLEW_ACCESS ') == len(names)
+    assert all('set CURLEW_ACCESS=' in refusal_of(tmp_path, **{name: 'closed'}) for name in names)

@@ -103,19 +103,19 @@ def test_an_empty_variable_counts_as_unset(start):
 
 def test_the_source_of_each_option_is_logged(start):
     daemon = start('--wait-max', '7s', '--wait-max=8s',
-                   environ={'CURLEW_ID': '5', 'CURLEW_WAIT_MAX': '9s', 'CURLEW_PEER': 'a,b', 'CURLEW_LONG': '1',
+                   environ={'CURLEW_ID': '5', 'CURLEW_WAIT_MAX': '9s', 'CURLEW_WAIT_MAX_MS': '9', 'CURLEW_LONG': '1',
                             'CURLEW_PORT': 'tcp://10.0.0.1:2181', 'CURLEW_SERVICE_HOST': '10.0.0.1'})
     log = daemon.log()
     assert 'msg="option" name=--id value="5" from=CURLEW_ID\n' in log
     assert 'msg="option" name=--wait-max value="8s" from=command-line\n' in log
     assert 'name=--wait-default' not in log
-    assert re.findall('variable="(\\w+)" nearest=(\\w+)', log) == [('CURLEW_PEER', 'CURLEW_PEERS')]
+    assert re.findall('variable="(\\w+)"', log) == ['CURLEW_WAIT_MAX_MS']
 
 
 def test_variables_of_the_command_cause_no_warning(start):
-    names = ('URL', 'TOKEN_FILE', 'AUTHORITY', 'CERTIFICATE', 'KEY', 'LOCK', 'FENCE', 'PEER')
+    names = ('URL', 'TOKEN_FILE', 'AUTHORITY', 'CERTIFICATE', 'KEY', 'LOCK', 'FENCE', 'UNHEARD_OF')
     daemon = start(environ={f'CURLEW_{name}': '1' for name in names})
-    assert re.findall('variable="(\\w+)"', daemon.log()) == ['CURLEW_PEER']
+    assert re.findall('variable="(\\w+)"', daemon.log()) == ['CURLEW_UNHEARD_OF']
 
 
 def test_a_second_process_on_a_directory_is_refused(start):

@@ -163,6 +163,8 @@ def test_file_is_read_again_and_an_unusable_one_changes_nothing(start, tmp_path)
     ('--sasl-passwords', b'ann:hush\n', 0o644, 'chmod o-rw'),
     ('--sasl-passwords', b' \n', 0o600, 'it is empty'),
     ('--sasl-passwords', b'ann:1\nhush\n', 0o600, 'line 2 is not NAME:PASSWORD'),
+    ('--sasl-passwords', b'ann:hush\nbob:\r\n', 0o600, 'line 2 has no password'),
+    ('--sasl-passwords', b'ann:"{{ password }}"\n', 0o600, 'or a placeholder'),
     ('--sasl-passwords', b':hush\n', 0o600, 'line 1 is not NAME:PASSWORD'),
     ('--sasl-passwords', b'  user_ann="hush:hush"\n', 0o600, 'line 1 is in the form of JAAS'),
     ('--sasl-passwords', b'ann:hush\rbob:hush\r', 0o600, 'line 1 has a carriage return'),

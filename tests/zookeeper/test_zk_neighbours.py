@@ -105,7 +105,7 @@ def test_network_that_the_container_joins_later_needs_no_token(container, publis
     expect(container.put(published, NEIGHBOUR), 201)
 
 
-@pytest.mark.parametrize('option, engine', [(('--access', 'open'), ''), ((), 'podman')])
-def test_neighbours_are_admitted_with_access_open_or_under_podman(container, option, engine):
+@pytest.mark.parametrize('option, engine, status', [(('--access', 'open'), '', 201), ((), 'podman', 401)])
+def test_neighbours_are_admitted_only_with_access_open(container, option, engine, status):
     node = container.start(*option, CURLEW_PUBLISHED='127.0.0.1:2181', container=engine)
-    expect(container.put(node, NEIGHBOUR), 201)
+    expect(container.put(node, NEIGHBOUR), status)

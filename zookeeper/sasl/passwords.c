@@ -81,6 +81,8 @@ static const char *add_line(struct table *table, char *line, unsigned number)
         return "has a blank before or after the name";
     if (!acl_is_id(SCHEME_SASL, line, (size_t)(colon - line)))
         return "has a name that cannot be in an access list, or has more than 500 bytes";
+    if (secret_text_is_placeholder(colon + 1))
+        return "has no password, or a placeholder, so anybody could log in; fill in the password";
     *colon = '\0';
     buffer_append(&table->accounts, &(struct account){line, colon + 1, number},
                   sizeof(struct account));
@@ -125,8 +127,6 @@ static const char *parse(const struct small_file *file, struct table *table, uns
 // Returns why the password may not be the one that was meant, or NULL.
 static const char *doubt_about(const char *password)
 {
-    if (password[0] == '\0')
-        return "it is empty";
     char last = password[strlen(password) - 1];
     if (strchr(" \t", password[0]) != NULL || strchr(" \t", last) != NULL)
         return "it begins or ends with a blank, which counts";

@@ -3,6 +3,7 @@
 // and problem types.
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api/wire/accept.h"
@@ -11,6 +12,8 @@
 #include "api/openapi.h"
 #include "api/reply.h"
 #include "base/clock.h"
+#include "base/credentials/reloads.h"
+#include "base/memory.h"
 #include "edge/upgrade.h"
 
 static void get_status(struct request *request, struct node_status *status)
@@ -108,6 +111,7 @@ static void write_member_of_cluster(struct json_writer *json, const struct node_
                       member->disk_free_bytes != UINT64_MAX);
     json_member_boolean(json, "state_differs", member->likeness == LIKENESS_DIFFERENT);
     json_member_boolean(json, "certificate_expired", has_expired(member));
+    json_member_boolean(json, "reload_failed", member->reload_failed);
     json_known_string(json, "access", access_text(member->access));
     json_close(json, '}');
 }
@@ -247,6 +251,14 @@ static void write_login_warnings(struct json_writer *json, const struct node_sta
                     "needs format 20: run `curlew upgrade 20`");
 }
 
+static void write_reload_warning(void *json, const char *reason)
+{
+    char *text = memory_format("a reload has failed, so the old content stays in use: %s", reason);
+
+    json_string(json, text);
+    free(text);
+}
+
 static void write_warnings(struct json_writer *json, const struct node_status *status)
 {
     char difference[UPGRADE_DETAIL_MAX];
@@ -264,8 +276,7 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
     write_login_warnings(json, status);
     if (names_differ(status))
         write_names(json, status);
-    if (status->secret_warning[0] != '\0')
-        json_string(json, status->secret_warning);
+    reloads_visit(write_reload_warning, json);
     if (status->rival_warning[0] != '\0')
         json_string(json, status->rival_warning);
     if (status->damaged)

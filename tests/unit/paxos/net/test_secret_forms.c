@@ -17,7 +17,6 @@ struct form {
     const char *token;   // NULL: refused
     const char *message; // a part of the refusal, or of the doubt
     const char *peer;    // the line that a node presents; NULL: refused
-    unsigned guessable;
     const char *peer_message;
 };
 #define FORM(text, ...)                                                                            \
@@ -25,7 +24,7 @@ struct form {
         text, sizeof(text) - 1, .token = __VA_ARGS__                                               \
     }
 
-// A peer secret that release 0.3.0 accepts must present the same line as there: the first, whole.
+// A node presents the first line that is no comment, and all of that line.
 static const struct form forms[] = {
     FORM(S, S, .peer = S),
     FORM("\n\r\n" S " \t\r\n\r\n", S, .peer = S),
@@ -43,24 +42,26 @@ static const struct form forms[] = {
     FORM("TOKEN=" S, "TOKEN=" S, "NAME=", .peer = "TOKEN=" S),
     FORM("a=" S, "a=" S, .peer = "a=" S),
     FORM("//" S "token=", "//" S "token=", .peer = "//" S "token="),
-    FORM("#" S, "#" S, "other characters", .peer = "#" S),
-    FORM("#" WIDE "\n" S, S, .peer = "#" WIDE),
+    FORM("#" S, "#" S, "other characters", .peer_message = "only comments"),
+    FORM("#" WIDE "\n" S, S, .peer = S),
     FORM(S "\xc2\xa0", S "\xc2\xa0", "other characters", .peer = S "\xc2\xa0"),
-    FORM("# Ansible managed\n" S "\n", S, .peer = "# Ansible managed", 1),
-    FORM("#Ansible managed\n" S "\n", S, .peer = "#Ansible managed", 1),
-    FORM(BOM "; managed by Puppet\r\n" S, S, .peer = BOM "; managed by Puppet", 1),
-    FORM("\n  // do not edit this\n" S, S, .peer = "  // do not edit this", 2),
-    FORM("################\n" S, S, .peer = "################", 1),
-    FORM(S "\r\n\r\n# valid since Monday", S, .peer = S, 3),
+    FORM("# Ansible managed\n" S "\n", S, .peer = S),
+    FORM("#Ansible managed\n" S "\n", S, .peer = S),
+    FORM(BOM "; managed by Puppet\r\n" S, S, .peer = S),
+    FORM("\n  // do not edit this\n" S, S, .peer = S),
+    FORM("################\n" S, S, .peer = S),
+    FORM(S "\r\n\r\n# valid since Monday", S, .peer = S),
     FORM("#\n# Ansible managed\n#\n" S "\n", S, .peer = S),
+    FORM(BOM " #managed-by-our-ansible\n" S, S, .peer = S),
     FORM("#old\n" S, S, .peer = S),
-    FORM("# Ansible managed\n", NULL, "only comments", "# Ansible managed", 1),
+    FORM("# Ansible managed\n", NULL, "only comments", .peer_message = "only comments"),
     FORM("#\n# Ansible managed\n", NULL, "only comments", .peer_message = "only comments"),
-    FORM("{{ curlew_secret }}", NULL, "placeholder", "{{ curlew_secret }}", 1),
-    FORM("${CURLEW_PEER_SECRET}", NULL, "placeholder", "${CURLEW_PEER_SECRET}", 1),
-    FORM("CURLEW_PEER_SECRET=\n", NULL, "placeholder", "CURLEW_PEER_SECRET=", 1),
-    FORM("xxxxxxxxxxxxxxxx", "xxxxxxxxxxxxxxxx", .peer = "xxxxxxxxxxxxxxxx", 1),
-    FORM("-----BEGIN PRIVATE KEY-----\n" S, S, .peer = "-----BEGIN PRIVATE KEY-----", 1),
+    FORM("{{ curlew_secret }}", NULL, "placeholder", .peer_message = "placeholder"),
+    FORM("<your secret goes here>", NULL, "placeholder", .peer_message = "placeholder"),
+    FORM("${CURLEW_PEER_SECRET}", NULL, "placeholder", .peer_message = "placeholder"),
+    FORM("CURLEW_PEER_SECRET=\n", NULL, "placeholder", .peer_message = "placeholder"),
+    FORM("xxxxxxxxxxxxxxxx", "xxxxxxxxxxxxxxxx", .peer_message = "guessed"),
+    FORM("-----BEGIN PRIVATE KEY-----\n" S, S, .peer = S),
     FORM("{\"id\":\"0x2\",\"token\":\"" S "\"}", S, .peer = "{\"id\":\"0x2\",\"token\":\"" S "\"}"),
     FORM("{\n  \"label\": \"token\",\n  \"token\": \"" S "\"\n}", S, .peer_message = "shorter"),
     FORM("{\"token\":7}", NULL, "JSON", .peer_message = "shorter"),
@@ -128,15 +129,13 @@ static void each_form_gives_its_peer_secret_or_a_reason(void **state)
         assert_says(i, secret_parse(form->text, form->length, &secret), form->peer_message);
         if (secret != NULL && !uses_key(secret, form->peer))
             fail_msg("form %zu gives another secret", i);
-        if (secret_guessable_line(secret) != form->guessable)
-            fail_msg("form %zu warns of line %u", i, secret_guessable_line(secret));
         secret_free(secret);
     }
 }
 
 static void a_byte_order_mark_may_move_to_another_line(void **state)
 {
-    static const char *const texts[] = {BOM "# Ansible managed\n" S, BOM S "\n# Ansible managed"};
+    static const char *const texts[] = {BOM WIDE "\n" S, BOM S "\n" WIDE};
     static const uint8_t nonce[NONCE_BYTES] = "of the other one";
     const struct introduction hello = {.hello = {.protocol = PEER_PROTOCOL, .node = 2, .to = 1}};
     struct secret *secrets[2];

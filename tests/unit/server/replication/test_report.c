@@ -127,7 +127,8 @@ static enum error decode_resized(const struct report *report, int change, struct
 static void the_tail_may_be_missing_or_longer(void **state)
 {
     enum {
-        LOGINS_BYTES = 1,
+        RELOAD_BYTES = 1,
+        LOGINS_BYTES = 1 + RELOAD_BYTES,
         LINKS_BYTES = 7 + LOGINS_BYTES,
         ROOM_BYTES = 9 + LINKS_BYTES,
         GATE_BYTES = 1 + ROOM_BYTES,
@@ -144,7 +145,8 @@ static void the_tail_may_be_missing_or_longer(void **state)
                                   .map_full = true,
                                   .spare_bytes = 7,
                                   .links = {2, {{8, true}, {9, false}}},
-                                  .logins = MEMBER_KEYTAB};
+                                  .logins = MEMBER_KEYTAB,
+                                  .reload_failed = true};
     struct report back;
 
     (void)state;
@@ -161,10 +163,12 @@ static void the_tail_may_be_missing_or_longer(void **state)
     assert_true(back.has_room && back.map_full && back.spare_bytes == 7);
     assert_true(back.has_links && back.links.count == 2 && back.links.to[0].up);
     assert_true(back.links.to[1].node == 9 && !back.links.to[1].up);
-    assert_int_equal(back.logins, MEMBER_KEYTAB);
+    assert_true(back.logins == MEMBER_KEYTAB && back.reload_failed);
+    assert_int_equal(decode_resized(&report, -RELOAD_BYTES, &back), ERROR_OK);
+    assert_true(back.logins == MEMBER_KEYTAB && !back.reload_failed);
     assert_int_equal(decode_resized(&report, -LOGINS_BYTES, &back), ERROR_OK);
     assert_true(back.has_links && back.logins == 0);
-    assert_int_equal(decode_resized(&report, -2, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -LOGINS_BYTES - 1, &back), ERROR_CORRUPT);
     assert_int_equal(decode_resized(&report, -LINKS_BYTES, &back), ERROR_OK);
     assert_true(back.has_room && !back.has_links);
     assert_int_equal(decode_resized(&report, -ROOM_BYTES, &back), ERROR_OK);
