@@ -2171,8 +2171,7 @@ export class Client extends Writer {
 			throw new TypeError('give addresses first: new Client(null, options) uses the default');
 		const words = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/)).filter(Boolean);
 		const addresses = words.map(toUrl);
-		const hasAuthority = !IN_A_BROWSER && environment.NODE_EXTRA_CA_CERTS;
-		const tlsFirst = addresses.filter((_, i) => hasAuthority && !words[i].includes('://'));
+		const tlsFirst = environment.NODE_EXTRA_CA_CERTS ? addresses.filter((_, i) => !words[i].includes('://')) : [];
 		if (fetch && tlsFirst.length > 0) throw new TypeError(
 			'`fetch` cannot try TLS first; with NODE_EXTRA_CA_CERTS, begin each address with https:// or http://');
 		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
