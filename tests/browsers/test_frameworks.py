@@ -156,6 +156,7 @@ def test_the_node_of_the_guide_gives_its_value_to_the_hook_for_vue(project):
                                          'exports.watchPostEffect = run => run(stop => { globalThis.unmount = stop; });'})
         assert node(project, f'''
             globalThis.location = new URL('http://{address}:2181');
+            globalThis.isSecureContext = false; // as in a page
             const direct = fetch;
             globalThis.fetch = (url, options) => direct(url.replace('/curlew/', '/'), options);
             const snapshot = (await import('./vue.js')).useWatch(() => '/app');

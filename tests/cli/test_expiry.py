@@ -97,7 +97,8 @@ def test_every_node_warns_of_one_certificate_until_it_is_renewed(files, nodes, t
 
     files.install('n2.chain', 'n1')  # does not match the key
     assert second.wait_line('new TLS files cannot be used')
-    assert warnings(second) == [warning]
+    wait_until(lambda: 'a reload has failed' in warnings(second)[0], what='the report of the file')
+    assert warnings(second)[1:] == [warning]
 
     files.issue('n2', FAR, 'root')
     files.install('n2.chain', 'n2')

@@ -166,6 +166,8 @@ def test_all_nodes_share_a_wildcard_certificate(make, tmp_path):
         '--peer-certificate', files / 'node.pem', '--peer-key', files / 'node.key', '--peer-authority', files / 'authority.pem'))
     for node in cluster:
         (cluster.etc(node) / 'hosts').write_text(''.join(f'{address} n{number}.nodes.example\n' for number, address in cluster.addresses().items()))
+    cluster.start(1, 2, 3)
+    assert cluster.run(cluster[1], command(), 'members', 'add', 'n4.nodes.example', CURLEW_URL=cluster[1].listen).returncode == 0
     cluster.start().wait_for_writes()
     cluster.check_logs()
 

@@ -7,6 +7,7 @@ import pytest
 from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
 from harness.cluster import Cluster
+from harness.cluster_keys import replace
 from harness.loopback import loopback_address
 from harness.needs import needs
 from harness.node import Daemon
@@ -42,6 +43,12 @@ def cluster(tmp_path):
     initial.close()
 
 
+def secret(directory):
+    """With a secret beside the certificates, a new node needs no invitation."""
+    replace(directory / 'secret', 'the-secret-of-all-nodes-0123456789')
+    return ['--peer-secret', directory / 'secret']
+
+
 def members(node):
     status = expect(Client(node.port).request('GET', '/v1/cluster'), 200).json
     return {member['id']: member['role'] for member in status['members']}
@@ -49,7 +56,7 @@ def members(node):
 
 @needs('certtool')
 def test_a_node_joins_by_being_started(cluster, tmp_path):
-    proof = certificates(tmp_path / 'certificates', cluster.address)
+    proof = certificates(tmp_path / 'certificates', cluster.address) + secret(tmp_path)
     initial = cluster(*proof)
     expect(Client(initial[0].port).put('/before', 'x'), 201)
     place = ('--peer-address', f'{cluster.address}:2284', *proof)
@@ -79,7 +86,7 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
 
 @needs('certtool')
 def test_a_wrong_address_can_be_corrected(cluster, tmp_path):
-    proof = certificates(tmp_path / 'certificates', cluster.address)
+    proof = certificates(tmp_path / 'certificates', cluster.address) + secret(tmp_path)
     initial = cluster(*proof)
     fourth = cluster.start('fourth', '--peer-address', f'{loopback_address()}:2284', *proof)
     assert fourth.wait_line('is not valid for its address') and sorted(members(initial[0])) == [1, 2, 3]

@@ -28,6 +28,6 @@ def test_exports_of_the_previous_release_are_imported_whole(node, tmp_path):
     old('export', '/from', tmp_path / 'out')
     new('import', '--all', tmp_path / 'out', '/files')
     plant(api, '/lines', {'/surplus': b''})
-    new('import', '--delete', '-', '/lines', stdin=old('export', '/from', '-').encode())
+    new('import', '--delete', '--yes', '-', '/lines', stdin=old('export', '/from', '-').encode())
     old('import', '-', '/back', stdin=new('export', '/from', '-').encode())
     assert [read(api, top) for top in ('/files', '/lines', '/back')] == [TREE] * 3

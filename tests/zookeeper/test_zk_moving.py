@@ -113,7 +113,7 @@ def test_sequence_numbers_continue_after_import_and_export(run, source, zk, top)
 def test_dry_run_reports_a_different_value_and_does_not_overwrite_it(run, source, zk, top):
     source.create(top + 'x', b'old')
     zk.set(top, b'mine')
-    assert run('import', f'@{top}x', top + '/', '--dry-run').stdout == f'~ {top}\n'
+    assert run('import', f'@{top}x', top, '--dry-run').stdout == f'~ {top}\n'
     assert zk.get(top)[0] == b'mine'
 
 
@@ -177,7 +177,7 @@ def test_changed_access_lists_are_copied_in_both_directions(as_root, source, zk,
     zk.set_acls(f'{top}/y/open', [READERS, EVE])
     zk.create(f'{top}/y/eve/new', b'', acl=[ANN])
     source.set_acls(f'{top}x/open', [ANN])
-    assert succeed(as_root('export', f'{top}/y', f'@{top}x')) == '7 znodes are the same on both sides\n'
+    assert succeed(as_root('export', '--yes', f'{top}/y', f'@{top}x')) == '7 znodes are the same on both sides\n'
     assert lists(source, top + 'x') == lists(zk, f'{top}/y')
 
 
@@ -200,7 +200,7 @@ def test_unreadable_znodes_are_not_skipped_silently(run, source, zk, top):
     ended = run('export', '--delete', top, f'@{top}x')
     assert ended.returncode == 77 and f'{top}/closed' in ended.stderr and source.exists(top + 'x/closed')
     ended = run('export', top, '-')
-    assert ended.returncode == 0 and f'{top}/closed' in ended.stderr and ended.stdout.splitlines()[1:] == [f'{{"path":"{top}/closed","denied":true}}']
+    assert ended.returncode == 77 and f'{top}/closed' in ended.stderr and ended.stdout.splitlines()[1:] == [f'{{"path":"{top}/closed","denied":true}}']
     ended = run('export', f'{top}/closed', '-')
     assert ended.returncode == 77 and 'access list' in ended.stderr
 

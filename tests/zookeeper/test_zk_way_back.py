@@ -73,7 +73,7 @@ def test_names_too_long_for_the_active_format_are_kept(run, daemon, theirs, zk, 
     planned = run('export', '--delete', '--dry-run', top, f'@{top}')
     assert planned.stdout.count('- zookeeper://') == 7 - len(kept) and planned.stderr.count('Curlew cannot store its name') == (2 if number == 18 else 1)
     run('diff', top, f'@{top}', status=1)
-    ended = run('export', '--delete', top, f'@{top}')
+    ended = run('export', '--delete', '--yes', top, f'@{top}')
     assert below(theirs, top) == kept | {'new'} and ended.stdout == '2 znodes are the same on both sides\n'
     assert ended.stderr.startswith(planned.stderr) and ended.stderr.count('cannot store') == (2 if number == 18 else 1)
     assert f'deleted {top}/gone/plain\n' in ended.stderr
@@ -118,9 +118,9 @@ def test_export_of_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, th
     theirs.create('/whole/zookeeper/a', makepath=True)
     theirs.create('/whole/gone/lock', ephemeral=True, makepath=True)
     theirs.create('/whole/gone/plain')
-    run('export', '--delete', '/', '@/whole')
+    run('export', '--delete', '--yes', '/', '@/whole')
     assert below(theirs, '/whole') == {'ours', 'zookeeper', 'zookeeper/a', 'gone', 'gone/lock'}
-    run('export', '--delete', '/', '@/')
+    run('export', '--delete', '--yes', '/', '@/')
     assert theirs.exists('/zookeeper/quota/theirs') and below(theirs, '/whole') == {'gone', 'gone/lock'}
 
 
