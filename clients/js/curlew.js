@@ -536,6 +536,12 @@ function toUrl(address) {
 }
 
 /**
+ * A path has the scheme of its page.
+ * @param {string} address
+ */
+const isBare = address => !address.includes('://') && !address.startsWith('/');
+
+/**
  * Removes a byte order mark, white space and quotes around a value.
  * @param {string} text
  */
@@ -2171,7 +2177,7 @@ export class Client extends Writer {
 			throw new TypeError('give addresses first: new Client(null, options) uses the default');
 		const words = [given].flat().flatMap(linesOf).flatMap(text => text.split(/[,;\s"']+/)).filter(Boolean);
 		const addresses = words.map(toUrl);
-		const tlsFirst = environment.NODE_EXTRA_CA_CERTS ? addresses.filter((_, i) => !words[i].includes('://')) : [];
+		const tlsFirst = environment.NODE_EXTRA_CA_CERTS ? addresses.filter((_, i) => isBare(words[i])) : [];
 		if (fetch && tlsFirst.length > 0) throw new TypeError(
 			'`fetch` cannot try TLS first; with NODE_EXTRA_CA_CERTS, begin each address with https:// or http://');
 		if (addresses.length === 0) throw new TypeError('the list of addresses is empty');
