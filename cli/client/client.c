@@ -335,7 +335,7 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 // Returns whether this reply settles a change whose earlier attempt is in doubt. It does if the
 // node has looked for the Idempotency-Key, as before a 2xx, 404, 409 or 412, and before the 422 of
 // a delete that is too large. Other refusals may come from a proxy, or from a node with other
-// limits, an older release or an older format.
+// limits, or from one that has not seen a switch of the format yet.
 static bool is_stored_outcome(const struct request *request, const struct reply *reply)
 {
     long status = reply->status;
@@ -367,8 +367,8 @@ static bool is_settled(const struct client *client, const struct request *reques
     return !client->in_doubt || is_stored_outcome(request, reply);
 }
 
-// A node's refusal speaks of one attempt, and a proxy may have made an earlier one. A node that
-// sees the proxy reports the outcome as unknown. Older nodes do not.
+// A node's refusal speaks of one attempt, and a proxy may have made an earlier one. Only a node
+// that sees the proxy reports the outcome as unknown.
 static void note_doubt(struct client *client, const struct request *request,
                        const struct reply *reply)
 {

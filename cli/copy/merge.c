@@ -175,27 +175,8 @@ static enum status try_plan(struct merge *merge)
 
 // ---- Comparing ----------------------------------------------------------------------------------
 
-// Returns the format whose path rules the cluster applies. A cluster that refuses a long name has
-// FORMAT_FIRST. Returns `unknown` after any other failure.
-static uint32_t ask_format(struct merge *merge, uint32_t unknown)
-{
-    char *target = memory_format("/v1/whoami?path=/%0*d", ZNODE_NAME_MAX + 1, 0);
-    const struct request request = {.method = "GET", .target = target};
-    struct reply reply = {0};
-
-    uint32_t format = client_send(&merge->call->client, &request, &reply) ? FORMAT_NEWEST
-                      : reply.status == 400                               ? FORMAT_FIRST
-                                                                          : unknown;
-    reply_deinit(&reply);
-    free(target);
-    return format;
-}
-
 static enum status check_items(struct merge *merge)
 {
-    // Ask for the cluster's format only when a path needs it. If that fails, the next request
-    // reports the failure.
-    uint32_t format = merge->ensemble == NULL ? 0 : FORMAT_NEWEST;
     size_t wrong = 0;
 
     for (size_t i = 0; i < merge->wanted.count && wrong < COPY_SHOWN_MAX; i++) {
@@ -210,18 +191,27 @@ static enum status check_items(struct merge *merge)
                             "right to set it at "
                             "the source. " UNCHANGED "; --drop-acl copies without access lists",
                             brief(path).text);
-        // Check the newest rules first, so that no message suggests a format that would not help.
-        if (path_validate(path, strlen(path), FORMAT_NEWEST, &reason) == ERROR_OK &&
-            path_validate(path, strlen(path), FORMAT_FIRST, NULL) != ERROR_OK) {
-            format = format != 0 ? format : ask_format(merge, FORMAT_NEWEST);
-            path_validate(path, strlen(path), format, &reason);
-        }
+        path_validate(path, strlen(path), FORMAT_NEWEST, &reason);
         if (reason != NULL)
             notify("bad path (%s): %s cannot be a znode. " UNCHANGED, reason,
                    brief(item->file != NULL ? item->file : path).text);
         wrong += reason != NULL;
     }
     return wrong > 0 ? STATUS_USAGE : STATUS_DONE;
+}
+
+// Returns the format whose path rules the cluster applies. Nodes of 0.6.0 may still have the first
+// one. A failure gives that too, because the caller then deletes less.
+static uint32_t ask_format(struct merge *merge)
+{
+    char *target = memory_format("/v1/whoami?path=/%0*d", ZNODE_NAME_MAX + 1, 0);
+    const struct request request = {.method = "GET", .target = target};
+    struct reply reply = {0};
+
+    bool takes_long_names = client_send(&merge->call->client, &request, &reply);
+    reply_deinit(&reply);
+    free(target);
+    return takes_long_names ? FORMAT_NEWEST : FORMAT_FIRST;
 }
 
 // Returns which part of a ZooKeeper znode (value, name or access list) the cluster cannot store, or
@@ -238,7 +228,7 @@ static const char *unsupported_part(struct merge *merge, const struct item *ther
     if (wanted != NULL)
         return NULL;
     if (*format == 0 && path_validate(path, length, FORMAT_FIRST, NULL) != ERROR_OK)
-        *format = ask_format(merge, FORMAT_FIRST);
+        *format = ask_format(merge);
     if (path_is_reserved(path, length) ||
         path_validate(path, length, *format != 0 ? *format : FORMAT_FIRST, NULL) != ERROR_OK)
         return "name";

@@ -314,7 +314,6 @@ enum status subcommand_join(struct call *call)
          "pause between two checks; default: 2s"},
         {0, "check-timeout", ARGUMENT_DURATION, &join.health.timeout_ms, "TIME",
          "a check that takes longer is killed, and fails; default: 5s"},
-        {0, "c", ARGUMENT_FLAG, &call->common.show_requests, NULL, NULL}, // abbreviates --curl
         {0},
     };
     enum status status;

@@ -79,29 +79,11 @@ static enum status count_znodes(struct call *call, const char *path, struct exte
     return extent->too_long ? count_top(call, path, extent) : status;
 }
 
-// Returns the cluster's format, or 0 if the request fails.
-static int64_t format_of(struct call *call)
+static void warn_if_too_large(const char *path, const struct extent *extent)
 {
-    const struct request request = {.method = "GET", .target = "/v1/cluster/format"};
-    struct reply reply = {0};
-
-    client_send(&call->client, &request, &reply);
-    struct json_object *found = json_read(reply.body.data, reply.body.length);
-    int64_t format = json_number(found, "format");
-    json_object_put(found);
-    reply_deinit(&reply);
-    return format;
-}
-
-// Format 18 has no default history. Since format 20, it keeps the changes of other subtrees.
-static void warn_if_too_large(struct call *call, const char *path, const struct extent *extent)
-{
-    if (extent->bytes <= KEPT_BYTES && extent->children < KEPT_CHANGES)
-        return;
-    notify("%s is too large for the history, so its deletion cannot be undone%s", brief(path).text,
-           format_of(call) == 19
-               ? "; the older history of other subtrees will be gone too, unless it is recorded"
-               : "");
+    if (extent->bytes > KEPT_BYTES || extent->children >= KEPT_CHANGES)
+        notify("%s is too large for the history, so its deletion cannot be undone",
+               brief(path).text);
 }
 
 // Describes the deletion in a prompt or a dry run. Returns STATUS_DONE if it is confirmed.
@@ -113,7 +95,7 @@ static enum status permit(struct call *call, const char *path)
     enum status status = count_znodes(call, path, &extent);
     if (status != STATUS_DONE)
         return status;
-    warn_if_too_large(call, path, &extent);
+    warn_if_too_large(path, &extent);
     bool has_more = extent.hidden || extent.children >= extent.count || extent.count > COUNTED_MAX;
     int64_t count = extent.children >= extent.count ? extent.children + 1 : extent.count;
     if (count == 1)

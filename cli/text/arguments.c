@@ -67,18 +67,14 @@ static void print_help(const struct subcommand *subcommand, const struct table *
            subcommand->operands, subcommand->about);
     if (subcommand->details != NULL)
         printf("%s\n", subcommand->details);
-    for (size_t i = 0; i < table->count; i++) {
-        if (table->rows[i].help != NULL)
-            print_row(&table->rows[i]);
-    }
+    for (size_t i = 0; i < table->count; i++)
+        print_row(&table->rows[i]);
 }
 
 static void print_names(const struct table *table)
 {
-    for (size_t i = 0; i < table->count; i++) {
-        if (table->rows[i].help != NULL)
-            printf("--%s\n", table->rows[i].name);
-    }
+    for (size_t i = 0; i < table->count; i++)
+        printf("--%s\n", table->rows[i].name);
 }
 
 // ---- Values -------------------------------------------------------------------------------------
@@ -319,8 +315,7 @@ static bool is_long_option(const struct table *table, const char *argument)
 
 // Returns how many arguments are searched for options. The rest belongs to a command that begins
 // without `--` before it. `watch` also takes its long options after such a command, until the
-// command has an option itself. --object is the command's there, because scripts that are older
-// than that option rely on it.
+// command has an option itself. --object is always the command's there, as the manual says.
 static int count_own(const struct subcommand *subcommand, const struct table *table, int count,
                      char **arguments)
 {

@@ -31,7 +31,7 @@ struct argument {
     enum argument_type type;
     void *into;
     const char *value; // placeholder in the help; NULL for flags
-    const char *help;  // NULL: not listed, such as an abbreviation that must keep its meaning
+    const char *help;
 };
 
 struct call;

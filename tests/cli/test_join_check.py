@@ -179,8 +179,3 @@ def test_the_terminal_belongs_to_the_command(curlew, top):
 def test_bad_arguments_run_no_command(curlew, words, text):
     ended = curlew.run('join', *words, 'a', '--', 'echo', 'ran')
     assert (ended.returncode, ended.stdout) == (64, b'') and text in ended.stderr
-
-
-def test_c_abbreviates_curl(curlew, top):
-    ended = curlew.run('join', '--c', '--wait', '60s', top, 'a', '--', 'true')
-    assert ended.returncode == 0 and ended.stderr.startswith('curl ')

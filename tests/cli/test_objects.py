@@ -4,14 +4,12 @@ import json
 
 import pytest
 
-from harness.client import Client, expect
+from harness.client import expect
 from harness.command import Curlew
 from harness.wait import wait_until
 from .agents import service_fixture  # noqa: F401 pytest finds the fixture by its import
 from .closed_site import Site
 from .fake_node import node_that_replies
-
-TOO_OLD = 400, {'type': '/problems/bad-query', 'detail': '"view" must be data, stat, children or tree'}
 
 
 def text_of(values):
@@ -136,21 +134,8 @@ def test_a_command_without_dashes_keeps_its_option_object(service, curlew, top):
 
 
 @pytest.mark.parametrize('words, status', [('get --object /app', 64), ('watch --object /app -- cat', 64), ('run /app -- true', 125)])
-def test_old_nodes_need_an_upgrade(tmp_path, words, status):
-    with node_that_replies(lambda _: TOO_OLD) as old:
+def test_the_error_of_a_node_that_lacks_the_view_is_shown(tmp_path, words, status):
+    detail = '"view" must be data, stat, children or tree'
+    with node_that_replies(lambda _: (400, {'type': '/problems/bad-query', 'detail': detail})) as old:
         ended = Curlew(old, home=tmp_path).run(*words.split())
-    assert ended.returncode == status and 'upgrade the cluster' in ended.stderr
-
-
-def test_during_an_upgrade_the_new_node_serves_and_may_restart(service, start, tmp_path):
-    node = start()
-    expect(Client(node.port).put('/app/a', '1', parents=True), 201)
-    with node_that_replies(lambda _: TOO_OLD) as old:
-        curlew = Curlew(old, f'127.0.0.1:{node.port}', home=tmp_path)
-        assert curlew('get', '--object', '/app') == '{"a":"1"}\n'
-        assert curlew('run', '/app', '--', 'printenv', 'A') == '1\n'
-        agent = service.agent('--object', '/app', by=curlew)
-        service.await_running('{"a":"1"}')
-        node.stop()
-        service.await_error('trying again')
-        assert agent.poll() is None and service.text() == '{"a":"1"}'
+    assert ended.returncode == status and detail in ended.stderr
