@@ -34,7 +34,7 @@ import python_client
 import starved
 import viewers
 import watch
-from measure import ROUNDS, SECONDS, baseline, compare, curlewd, fill, load, processor_s, request, resident_mib, row
+from measure import ROUNDS, SECONDS, baseline, compare, curlewd, fill, load, request, resident_mib, row
 
 
 def reads(server, fixed, raw):
@@ -112,29 +112,6 @@ def side_by_side(name, servers, path, keys):
     for what, key, unit in (("rate", "rate", "req/s"), ("p99", "p99_us", "us")):
         ours, other = (statistics.median(result[key] for result in column) for column in zip(*results))
         row(f"{name}: {what}", ours, unit, other, ours / other)
-
-
-def old_values(directory):
-    """Measures the cost of the default history of format 19 when it is full, compared with format 18."""
-    for size, connections, keys in ((100, 64, 10000), (4000, 64, 1000), (500000, 4, 10)):
-        servers = [curlewd(f"{directory}/format19-{size}"), curlewd(f"{directory}/format18-{size}", "--way-back", "0s")]
-
-        def write(server):
-            before_s = processor_s(server.process)
-            rate = load(server.port, connections, "PUT", "/v1/znodes/w/k%u?parents", size, keys=keys)["rate"]
-            return rate, (processor_s(server.process) - before_s) / SECONDS / rate * 1e6
-
-        rounds = [[write(server) for server in servers] for _ in range(2 + ROUNDS)][2:]
-        for i, (what, unit) in enumerate((("writes", "req/s"), ("  processor for each", "us"))):
-            ours, other = (statistics.median(result[i] for result in column) for column in zip(*rounds))
-            row(f"{what}, {size:,} bytes, format 19 and 18", ours, unit, other, ours / other)
-        ours, other = (len(request(server.port, "GET", "/v1/snapshot")[1]) / 2**20 for server in servers)
-        row("  backup", ours, "MiB", other, ours / other)
-        started = time.monotonic()
-        request(servers[0].port, "POST", "/v1/history/w/k1?time=1&dry")
-        row("  undo that searches the whole history", (time.monotonic() - started) * 1000, "ms")
-        for server in servers:
-            server.stop()
 
 
 LONG_READS = (("summaries", "GET", "/v1/history/?summary&since=24h&limit=100"),
@@ -268,8 +245,6 @@ def table(directory, arguments, most_files):
         python_client.table(directory)
     if arguments.only in (None, "connections"):
         many_connections(directory, min(9900, most_files - 200))
-    if arguments.only in (None, "undo"):
-        old_values(directory)
     if arguments.only in (None, "long"):
         long_reads(directory)
     if arguments.only in (None, "checkpoints"):
@@ -286,7 +261,7 @@ def parts_of(arguments):
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
               (arguments.watch, watch.PARTS + viewers.PARTS), (arguments.locks, locks.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
-    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "undo", "long", "checkpoints", "million", "footprint"])
+    return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "long", "checkpoints", "million", "footprint"])
 
 
 def main():

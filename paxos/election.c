@@ -496,7 +496,7 @@ void paxos__on_peer_down(struct paxos *paxos, uint16_t node)
 
     peer->replied_round = 0; // it no longer counts as a follower
     peer->down_round = paxos->election.round;
-    peer->trip.reported_us = 0; // it may come back with another release
+    peer->trip.reported_us = 0; // it may come back over other links
     if (paxos->election.round_ends_us == 0 || leads_ballot(paxos) ||
         node != paxos->election.leader_ballot.node)
         return;

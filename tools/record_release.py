@@ -6,8 +6,8 @@ and give the same answers.
 replies.json and offer/ are the interface. They replace those of the previous release, and empty breaks.txt.
 
 - data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
-  rule. The log begins with format 18 and contains each switch. It comes from random requests, from new_rules.py, from
-  the release's own tests of rules, locks, users and quotas, and from a second node that joined and left.
+  rule. The log comes from random requests, from new_rules.py, from the release's own tests of rules, locks, users and
+  quotas, and from a second node that joined and left.
 - slots.txt.xz: the output of replay.c for that directory.
 - numbers.tar.xz and numbers.txt.xz: the same for a cluster whose members pass the highest number.
 - limits.txt: the output of limits.c.
@@ -33,7 +33,7 @@ from harness import released
 from harness.client import Client, expect
 from harness.closed import root_token
 from harness.loopback import loopback_address
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.wait import wait_until
 from harness.zookeeper.secured import DIGEST, Site
 from upgrades import breaks, new_rules, offer, random_requests, replies
@@ -41,7 +41,7 @@ from upgrades import breaks, new_rules, offer, random_requests, replies
 UPGRADES = released.SOURCE / 'tests/upgrades'
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
 NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # these tests need their own data directory
-RANDOM_REQUESTS = {18: 400, 19: 400, 20: 2000}  # for each format
+RANDOM_REQUESTS = 2800
 MEMBERS = '/v1/cluster/members'
 COUNTED_AT_ONCE = 10000  # QUOTA_STEP_NODES of storage/state/quota.h
 OPTIONS = ['--access', 'open', '--key-retention', '168h']
@@ -65,22 +65,15 @@ def run_rules(tree, variant, directory):
                  CURLEW_SHARED=str(directory), CURLEW_SHARED_PROGRAM=str(variant), PYTHONPATH=str(UPGRADES))
 
 
-def walk_the_formats(variant, directory, site):
-    """Under each format, sends random requests as an administrator, as a user and without a credential, and then the
-    requests of new_rules.py. Afterwards lets many Idempotency-Keys expire at the same time."""
-    node = start_recorded(variant, directory, '--access', 'open', '--key-retention', '1s', *IN_FORMAT[18], *site.options(DIGEST, client_auth='want'))
+def send_requests(variant, directory, site):
+    """Sends the requests of new_rules.py, and then random ones as an administrator, as a user and without a credential.
+    Afterwards lets many Idempotency-Keys expire at the same time."""
+    node = start_recorded(variant, directory, '--access', 'open', '--key-retention', '1s', *site.options(DIGEST, client_auth='want'))
     api = Client(node.port, timeout_s=60)
     root, user = ({'Authorization': f'Bearer {token}'} for token in (root_token(node), replies.TOKEN))
     expect(api.request('PUT', '/v1/users/chance', as_json(grants={'/r': 'write'}, token=replies.TOKEN), root), 201)
-    chance = random_requests.Chance(node.port, [root, root, user, {}])
-    chance.send(RANDOM_REQUESTS[18])
-    new_rules.in_format_18(api)
-    node.switch_format(19)
-    chance.send(RANDOM_REQUESTS[19])
-    new_rules.in_format_19(api)
-    node.switch_format(20)
-    new_rules.in_format_20(api, Client(node.port, token=root_token(node)), site)
-    chance.send(RANDOM_REQUESTS[20])
+    new_rules.meet_all(api, Client(node.port, token=root_token(node)), site)
+    random_requests.Chance(node.port, [root, root, user, {}]).send(RANDOM_REQUESTS)
     for path in random_requests.SHORT_PATHS:  # the tests of the release expect none of these
         for kind in ('quotas', 'history'):
             api.request('DELETE', f'/v1/{kind}{path}', headers=root)
@@ -290,7 +283,7 @@ def write_data(tree, target):
         scratch = pathlib.Path(scratch)
         write_log(tools / 'replay', pass_the_highest_number(tools / 'variant', scratch), target / 'numbers.tar.xz', target / 'numbers.txt.xz')
         with Site(scratch / 'site') as site:
-            walk_the_formats(tools / 'variant', scratch / 'data', site)
+            send_requests(tools / 'variant', scratch / 'data', site)
         run_rules(tree, tools / 'variant', scratch / 'data')
         address = loopback_address()
         node = start_recorded(tools / 'variant', scratch / 'data', '--peer-address', f'{address}:2281', *OPTIONS)

@@ -11,7 +11,7 @@
 
 enum {
     // An event closes a client that has more unread bytes than this. The longest list fits.
-    UNREAD_MAX = ZK_LONG_LISTING_MAX + (8 << 20),
+    UNREAD_MAX = ZK_LISTING_MAX + (8 << 20),
     TOUCH_NS = 100000000, // between two reports to the session clock
     KEPT_BYTES = 1024,    // capacity that an empty output buffer may keep
 };

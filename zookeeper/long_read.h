@@ -4,7 +4,7 @@
 //
 // The pages of an open view cannot be reused, so the database grows with every change. Therefore a
 // worker runs only one long read at a time, and others wait for it. A read has at most
-// ZK_LONG_LISTING_MAX bytes, and gets 10 ms in each turn, so the view usually closes within about a
+// ZK_LISTING_MAX bytes, and gets 10 ms in each turn, so the view usually closes within about a
 // second.
 //
 // Events of later changes are held back until after the reply, because the client would not know

@@ -9,7 +9,7 @@
 
 static const uint64_t quiet_ns = 60 * UINT64_C(1000000000);
 
-bool refusal_log_is_due(struct refusal_log *log, uint64_t *left_out)
+static bool is_due(struct refusal_log *log, uint64_t *left_out)
 {
     uint64_t now_ns = clock_monotonic_ns();
     uint_fast64_t next_ns = atomic_load(&log->next_ns);
@@ -29,7 +29,7 @@ void refusal_log_write(struct refusal_log *log, const struct client_address *cli
     char host[INET6_ADDRSTRLEN], quoted_reason[LOG_QUOTED_MAX], quoted_action[LOG_QUOTED_MAX];
     uint64_t left_out;
 
-    if (!refusal_log_is_due(log, &left_out))
+    if (!is_due(log, &left_out))
         return;
     client_address_write(client, host);
     log_write(LOG_WARNING, message, "client=%s reason=%s action=%s left_out=%" PRIu64, host,

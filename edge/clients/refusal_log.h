@@ -18,6 +18,3 @@ struct refusal_log {
 // says what the operator can do, and names the option. Thread: any.
 void refusal_log_write(struct refusal_log *log, const struct client_address *client,
                        const char *message, const char *reason, const char *action);
-// The same decision for a line with other keys: returns whether it is due, and then sets
-// `*left_out`. Thread: any.
-bool refusal_log_is_due(struct refusal_log *log, uint64_t *left_out);

@@ -165,8 +165,7 @@ static uint16_t unused_number(const struct registration *registration,
 {
     static const uint8_t none[sizeof joiner->incarnation];
 
-    if (members->last < MEMBER_NUMBER_MAX || members->format < FORMAT_19 ||
-        memcmp(joiner->incarnation, none, sizeof none) == 0)
+    if (members->last < MEMBER_NUMBER_MAX || memcmp(joiner->incarnation, none, sizeof none) == 0)
         return 0;
     return members_unused(members, &registration->first_voters);
 }

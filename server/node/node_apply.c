@@ -103,7 +103,9 @@ static void note_format(struct node *node, uint32_t format)
     if (format == before)
         return;
     replica_note_format(node->replica, format);
-    log_write(LOG_INFO, "the cluster has switched its format", "before=%u now=%u", before, format);
+    if (atomic_load(&node->zxid) != 0) // otherwise the node or the cluster is new
+        log_write(LOG_INFO, "the cluster has switched its format", "before=%u now=%u", before,
+                  format);
 }
 
 static void require_sessions(enum error error)

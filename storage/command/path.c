@@ -27,10 +27,9 @@ static enum error check_component(const char *name, size_t length, size_t digits
     if (digits == 0 && length == 2 && name[0] == '.' && name[1] == '.')
         return illegal(reason, "a component is exactly \"..\"");
     if (length + digits > ZNODE_NAME_MAX && format < FORMAT_19)
-        return illegal(reason, "a component is longer than 500 bytes; format 19 allows 8,192");
+        return illegal(reason, "a component is longer than 500 bytes");
     if (length + digits > ZNODE_LONG_NAME_MAX)
-        return illegal(reason,
-                       "a component is longer than 8,192 bytes (500 bytes before format 19)");
+        return illegal(reason, "a component is longer than 8,192 bytes");
     return ERROR_OK;
 }
 

@@ -309,7 +309,7 @@ static enum error execute_command(struct state *state, const struct entry *entry
 {
     struct command command;
 
-    // Older nodes cannot decode a command that is too new. No node submits one (replica_submit).
+    // No node submits a command that is too new (replica_submit).
     if (command_decode(data, length, &command) != ERROR_OK ||
         command.format > state->position.format)
         return ERROR_CORRUPT;

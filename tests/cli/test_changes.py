@@ -7,7 +7,6 @@ import signal
 import pytest
 
 from harness.command import Curlew
-from harness.node import IN_FORMAT
 from harness.wait import wait_until
 from .relay import Relay
 from .terminal import Shell
@@ -84,17 +83,15 @@ def test_log_warns_if_older_changes_are_gone(start, tmp_path):
 
 
 def test_log_erases_values_or_everything(start, tmp_path):
-    node = start(*IN_FORMAT[18])
+    node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     curlew('put', '/oops', 'hunter2')
     curlew('rm', '/oops')
-    assert 'format 19' in curlew.run('log', '--erase', '/oops').stderr
-    node.switch_format()
     for wrong in (['--erase'], ['--erase', ''], ['--erase-all', '/oops'], ['--erase', '--erase-all'], ['--erase', '/oops', '--since', '1h']):
         assert curlew.run('log', *wrong).returncode == 64
     assert curlew('log', '--erase', '--dry-run', '/oops') == 'would erase the old values at and below /oops\n'
     assert b'hunter2' in curlew.run('backup', '-').stdout
-    assert 'history: 0.' in curlew('log', '--erase', '/ooops') and 'history: 1.' in curlew('log', '--erase', '/oops')
+    assert 'history: 0.' in curlew('log', '--erase', '/ooops') and 'history: 2.' in curlew('log', '--erase', '/oops')
     assert b'hunter2' not in curlew.run('backup', '-').stdout and '/oops' in curlew('log')
     curlew('log', '--erase-all')
     assert curlew('log') == ''

@@ -4,11 +4,8 @@ import pytest
 
 from harness.client import Client, expect
 from harness.command import Curlew
-from harness.node import IN_FORMAT
 
 pytestmark = pytest.mark.optimised
-
-OTHERS = 'history of other subtrees'
 
 
 def prepare(node, tmp_path):
@@ -18,22 +15,20 @@ def prepare(node, tmp_path):
     return Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
 
 
-@pytest.mark.parametrize('number', [19, 20])
-def test_rm_warns_before_and_after_a_deletion_that_is_too_large(start, tmp_path, number):
-    curlew = prepare(start(*IN_FORMAT[18]).switch_format(number), tmp_path)
+def test_rm_warns_before_and_after_a_deletion_that_is_too_large(start, tmp_path):
+    curlew = prepare(start(), tmp_path)
     assert curlew.run('rm', '-r', '--dry-run', '/big/0').stderr == ''
     for words in (['--dry-run'], []):
         ended = curlew.run('rm', '-r', *words, '/big')
         assert ended.returncode == 0 and 'cannot be undone' in ended.stderr
-        assert (OTHERS in ended.stderr) == (number == 19)
+        assert 'history of other subtrees' not in ended.stderr
 
 
-@pytest.mark.parametrize('number, reason', [(19, 'several transactions'), (20, 'too large for the history')])
-def test_rm_in_several_transactions_warns_only_if_there_is_no_way_back(start, tmp_path, number, reason):
-    node = start('--max-transaction-nodes', 1000, *IN_FORMAT[18]).switch_format(number)
+def test_rm_in_several_transactions_warns_only_if_there_is_no_way_back(start, tmp_path):
+    node = start('--max-transaction-nodes', 1000)
     curlew = prepare(node, tmp_path)
     ended = curlew.run('rm', '-r', '/big')
-    assert ended.returncode == 0 and f'{reason} and cannot be undone' in ended.stderr
+    assert ended.returncode == 0 and 'too large for the history and cannot be undone' in ended.stderr
     prepare(node, tmp_path)
     for i in range(10):
         curlew('rm', f'/big/{i}')

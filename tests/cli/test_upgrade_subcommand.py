@@ -5,13 +5,13 @@ import json
 import pytest
 
 from harness.command import Curlew
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from .terminal import at_terminal
 
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    server = Daemon(module_path / 'data', *IN_FORMAT[18]).start()
+    server = Daemon(module_path / 'data', state_format=18).start()
     yield server
     server.stop()
 
@@ -47,15 +47,15 @@ def test_status_shows_the_upgrade_line_only_at_a_terminal(curlew, start, tmp_pat
 
 
 def test_upgrade_asks_at_a_terminal_before_the_switch(start, tmp_path):
-    curlew = Curlew(f'http://127.0.0.1:{start(*IN_FORMAT[18]).port}', home=tmp_path)
+    curlew = Curlew(f'http://127.0.0.1:{start(state_format=18).port}', home=tmp_path)
     at_terminal(curlew.environ, 'upgrade', '20', answers=[('[y/N]', 'n\n')])
     assert format_of(curlew) == 18
     at_terminal(curlew.environ, 'upgrade', '20', answers=[('[y/N]', 'y\n')])
     assert curlew('upgrade') == 'Upgrade: the cluster uses format 20, the newest of this release.\n'
 
 
-def test_a_script_that_finishes_an_earlier_upgrade_succeeds(start, tmp_path):
+def test_a_script_that_finishes_an_upgrade_can_be_repeated(start, tmp_path):
     curlew = Curlew(f'http://127.0.0.1:{start().port}', home=tmp_path)
     for words in (['--yes'], ['--dry-run']):
-        assert curlew('upgrade', *words, '19') == 'Upgrade: the cluster uses format 20, the newest of this release.\n'
+        assert curlew('upgrade', *words, '20') == 'Upgrade: the cluster uses format 20, the newest of this release.\n'
     assert 'cannot go back to 18' in curlew.run('upgrade', '--yes', '18').stderr

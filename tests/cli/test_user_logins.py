@@ -12,7 +12,7 @@ from .terminal import at_terminal
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    node = Daemon(module_path / 'data', '--access', 'closed', '--way-back', '0s').start()
+    node = Daemon(module_path / 'data', '--access', 'closed').start()
     yield node
     node.stop()
 
@@ -28,10 +28,7 @@ def root(daemon, tmp_path):
 def test_logins_change_only_on_request(root):
     def shown():
         return json.loads(root('user', 'ops', '--json'))
-    root('user', 'ops', '/=read', '--no-logins')  # works with every format
-    refused = root.run('user', 'ops', '--login', 'sasl:super')
-    assert refused.returncode != 0 and 'needs format 20' in refused.stderr
-    root('upgrade', '20')
+    root('user', 'ops', '/=read', '--no-logins')
     root('user', 'ops', '--login', 'sasl:super', '--login', 'sasl:hbase')
     assert (shown()['grants'], shown()['logins']) == ({'/': 'read'}, ['sasl:super', 'sasl:hbase'])
     root('user', 'ops', '/=admin')

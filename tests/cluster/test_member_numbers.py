@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster whose initial members have the highest numbers replaces lost directories with format 19."""
+"""A cluster whose initial members have the highest numbers replaces lost directories."""
 import shutil
 
 import pytest
 
-from .members import MEMBERS, why
+from .members import MEMBERS
 
 OFFSET = 65532
 
@@ -33,13 +33,11 @@ def await_members(cluster, expected):
 
 @pytest.mark.long
 def test_initial_members_with_the_highest_numbers_replace_lost_directories(make_cluster):
-    cluster = make_cluster(3, '--way-back', '0s')
+    cluster = make_cluster(3)
     give_highest_numbers(cluster)
     cluster.start()
     assert cluster[1].ask('PUT', '/v1/znodes/before', b'kept').status == 201
     lose_directory(cluster[3])
-    cluster.wait(lambda: 'switch the cluster to format 19' in why(cluster[3]), 'the refusal says what to do')
-    cluster[1].switch_format(without=[65535])
     await_members(cluster, [8, 65533, 65534])
     lose_directory(cluster[2])  # the replacement replays the removal of another member
     await_members(cluster, [8, 9, 65533])

@@ -107,7 +107,7 @@ def patient(make_cluster, tmp_path, pytestconfig, illness, role):
         if role == 'spare':
             ok(cluster[1], 'POST', '/v1/cluster/members', json.dumps({'peer': node.peer}))
             node.expected_faults += '|is not invited'  # it can be faster than a follower's execution
-        cluster.start()[1].switch_format()
+        cluster.start()
         wanted = json.dumps({'id': 3 if role == 'leader' else 1})
         cluster.wait(lambda: cluster[1].ask('PUT', '/v1/cluster/leader', wanted).status == 200, 'the wanted leader')
         yield node

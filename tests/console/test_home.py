@@ -10,7 +10,6 @@ import pytest
 from harness.client import Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.wait import wait_until
 from .hands import button, click, has, labelled, log_in, reach, shows
 
@@ -26,11 +25,10 @@ def take(api, path, label='', more=''):
     return expect(api.request('POST', f'/v1/locks{path}?ttl=10m{more}', label.encode(), {'Accept': 'application/json'}), 200).json['token']
 
 
-@pytest.mark.parametrize('state_format', [18, 20])
 @pytest.mark.parametrize('by', ['keys', 'mouse'])
-def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, state_format):
+def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by):
     """Frequent changes of locks, a heartbeat and a queue must not push the one important change off the screen."""
-    node = alone(*IN_FORMAT[state_format])
+    node = alone()
     api = Client(node.port)
     expect(api.put('/config/report/limits', limits(), parents=True), 201)
     expect(api.put('/config/report/limits', limits(backoff_ms=250)), 200)

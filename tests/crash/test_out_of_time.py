@@ -8,7 +8,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.faults.powerloss import PowerLoss
-from harness.node import IN_FORMAT
 
 FORMAT = '/v1/cluster/format'
 
@@ -32,7 +31,7 @@ def ask_while_hanging(api, disk, method, url, body=None):
 
 
 def test_a_switch_that_is_not_decided_in_time_may_still_happen(make, disk):
-    api = Client(make(*IN_FORMAT[18], directory=disk.directory, environ=disk.environment()).start().port)
+    api = Client(make(state_format=18, directory=disk.directory, environ=disk.environment()).start().port)
     expect(api.put('/a'), 201)
     detail = ask_while_hanging(api, disk, 'PUT', FORMAT, b'{"format":19}')
     assert 'has not seen the switch to format 19 in time, and it may still happen' in detail

@@ -3,9 +3,7 @@
 import itertools
 import json
 import os
-import pathlib
 import random
-import subprocess
 import threading
 import time
 import uuid
@@ -14,7 +12,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.faults.cramped import MIB, exfat, ext4, fill, memory_limit, tmpfs
-from harness.node import IN_FORMAT, binary, environment
 from harness.processes import database_of
 from harness.wait import wait_until
 
@@ -129,30 +126,18 @@ def test_a_start_needs_no_more_room_than_the_running_node(make, live):
     assert metric(restarted(node), 'curlew_store_bytes') <= running
 
 
-@pytest.mark.parametrize('limit, number', [('map', 19), ('disk', 19), ('disk', 20)])
-def test_a_full_database_can_be_emptied_in_one_delete(make, live, tmp_path, limit, number):
-    """In format 19, the delete first copies the values to two histories. In 20 it is too large for them, and leaves a gap."""
+@pytest.mark.parametrize('limit', ['map', 'disk'])
+def test_a_full_database_can_be_emptied_in_one_delete(make, live, tmp_path, limit):
+    """The delete is too large for the two histories, and leaves a gap in them."""
     with tmpfs(tmp_path / 'small', '128m') as small:
         options = [*live[0], '--map-size', '64MiB'] if limit == 'map' else ['--live-dir', small / 'live']
-        node, api = started(make, *options, *IN_FORMAT[18], directory=live[1])
-        node.switch_format(number)
+        node, api = started(make, *options, directory=live[1])
         expect(api.request('PUT', '/v1/history/big'), 201)
         write_until_refused(api, '/big')
         expect(api.delete('/big', recursive=True), 204)
         api = restarted(node)
         assert api.stat('/big') is None
-        if number == 20:
-            wait_until(lambda: is_writable(api), what='room')
-            node.stop()
-            return
-        # A refusal shows the last measurement, and a start takes one before it executes the delete again.
-        wait_until(lambda: 'old values in the histories 6' in refusal(api), what='a new measurement', details=lambda: refusal(api))
-        detail = refusal(api)
-        assert '`curlew api DELETE /v1/old-changes`' in detail
-        command = detail.split('`')[1].split()
-        subprocess.run([pathlib.Path(binary()).with_name(command[0]), *command[1:]], env=environment(CURLEW_URL=f'http://127.0.0.1:{node.port}'), check=True)
         wait_until(lambda: is_writable(api), what='room')
-        assert 'waits for space' not in node.log() and 'are dropped' not in node.log()
         node.stop()
 
 

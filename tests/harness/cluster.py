@@ -15,7 +15,7 @@ import time
 from harness.client import Client
 from harness.connection import Connection, Lost, NotSent
 from harness.loopback import OneAddress
-from harness.node import FAULTS, LISTENING, VERSION, Daemon, binary
+from harness.node import FAULTS, LISTENING, Daemon, binary
 from harness.pace import leisure, patience
 from harness.processes import is_suspended
 from harness.wait import wait_until
@@ -133,11 +133,6 @@ class Node(Daemon):
             return reply is not None and reply.status == 200
         self.cluster.wait(switched, f'{self} switches to format {number}')
 
-    def is_new(self):
-        """Returns whether today's program has begun with an empty directory, and does not hold the format back."""
-        log = self.log()
-        return self.serves() and 'starting as a new node' in log and VERSION in log and not re.search(r'--way-back\W+value\W+0s', log)
-
     def describe(self):
         if not self.alive():
             ended = 'never started' if self.process is None else f'ended with {self.process.returncode}'
@@ -246,16 +241,12 @@ class Cluster:
         return self[number].spawn()
 
     def start(self, *numbers):
-        """Starts those of these nodes (by default all) that are not running, and waits until they are ready. In a new
-        cluster it also waits for the first switch of the format, which can follow a moment later."""
+        """Starts those of these nodes (by default all) that are not running, and waits until they are ready."""
         nodes = [self[number] for number in numbers or self.nodes]
-        created = [node for node in nodes if node.boots == 0 and node.number in self.initial]
         for node in nodes:
             if not node.alive():
                 node.spawn()
         self.wait_ready(nodes)
-        if created and all(number in self.nodes and self[number].is_new() for number in self.initial):
-            self.wait(lambda: all('the cluster has switched its format' in node.log() for node in created), 'the first switch')
         return self
 
     def stop(self, *numbers):

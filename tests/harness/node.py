@@ -25,7 +25,6 @@ ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
 STOP_DEADLINE_S = longest(30)
 NEXT_START = '---- start ----\n'  # separates the starts in a log file
-IN_FORMAT = {18: ('--way-back', '0s'), 20: ()}  # the options with which a new node uses a format; for 19, switch from 18
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
 # Output that fails a test. Only level=error can be allowed, with `expected_errors`.
 FAULTS = re.compile(
@@ -44,6 +43,11 @@ def binary():
     return str(path)
 
 
+def variant(program=None):
+    """Returns the program that was built with this curlewd, and has the differences that tests/upgrades/variant.c lists."""
+    return pathlib.Path(program or binary()).parent / 'tests/upgrades/variant'
+
+
 def environment(**more):
     """Returns the environment without the CURLEW* variables, which the daemon would read as options."""
     return {**{k: v for k, v in os.environ.items() if not k.startswith('CURLEW')}, **more}
@@ -60,10 +64,10 @@ def count_descriptors(daemon, kind):
 
 class Daemon:
     """One curlewd process on one data directory. It can be started again after it has exited. Its log goes to
-    `log_file`, or else to memory."""
+    `log_file`, or else to memory. With an older `state_format`, it stays in that format until switch_format()."""
 
     def __init__(self, directory, *options, environ=None, listen='127.0.0.1:0', host='127.0.0.1',
-                 prefix=(), log_file=None):
+                 prefix=(), log_file=None, state_format=20):
         self.directory = pathlib.Path(directory)
         self.options = [str(option) for option in options]
         self.environ = environ or {}
@@ -72,6 +76,9 @@ class Daemon:
         self.prefix = list(prefix)
         self.log_file = log_file
         self.program = own_program  # None means binary()
+        if state_format < 20:
+            self.program = variant(own_program)
+            self.environ = {**self.environ, 'OLDEST_FORMAT': str(state_format), 'CURLEW_WAY_BACK': '0s'}
         self.process = None
         self.port = None
         self.address = None

@@ -131,7 +131,6 @@ static void post(struct cluster *cluster, const struct cluster_node *node,
     struct buffer bytes = {0};
 
     if (cluster->cut[message->from][message->to] ||
-        (cluster->old == message->from && message->type == MESSAGE_TRIP) ||
         (cluster->mute == message->from && !is_heartbeat(message)))
         return;
     ASSERT(cluster->queue_count < CLUSTER_QUEUE);

@@ -57,7 +57,6 @@ struct cluster {
     uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1];  // [from][to]: when the link is idle again
     unsigned delay_ms[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: of every message
     uint64_t stalled_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: messages wait until then
-    uint16_t old; // this node sends no TRIP, as an older release; 0: no such node
     uint64_t now_us;
     uint64_t random;
     struct hash128 executed[CLUSTER_SLOTS_MAX]; // hash of the entry executed at each slot

@@ -8,7 +8,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.sessions import Session
 from harness.streams import Stream
 from harness.wait import wait_until
@@ -27,9 +27,6 @@ class Shared:
 
     def stream(self, path, **query):
         return Stream(self.server.port, path, headers={'Authorization': self.bob.authorization}, data=True, **query)
-
-    def switch(self, number):
-        expect(self.closed.root.request('PUT', '/v1/cluster/format', json.dumps({'format': number}).encode()), 200)
 
     def has_a_poll(self):
         return b'curlew_watchers{kind="long_poll"} 1' in self.closed.root.request('GET', '/metrics').body
@@ -178,14 +175,11 @@ def test_the_past_stays_hidden(shared, top, story):
     assert_kept_secret(shared, top, since)
 
 
-@pytest.mark.parametrize('number', [19, 20])
-def test_the_past_stays_hidden_after_a_restart(start, number):
-    """Only format 20 keeps a list in a checkpoint if no change of its znode has it."""
-    shared = Shared(start('--access', 'closed', *IN_FORMAT[18]))
-    shared.switch(number)
+def test_the_past_stays_hidden_after_a_restart(start):
+    shared = Shared(start('--access', 'closed'))
     expect(shared.closed.root.request('PUT', '/v1/history/1'), 201)
     begun = []
-    for i, story in enumerate(STORIES if number == 20 else STORIES[:-1]):
+    for i, story in enumerate(STORIES):
         begun.append(shared.alice.put(f'/{i}').zxid)
         story(shared, f'/{i}')
     shared.restart_from_checkpoint()
@@ -258,10 +252,8 @@ def test_a_resumed_stream_names_a_replaced_subtree_as_denied_until_its_reset(sha
         assert copy_after_reset(stream) == {top: 'next'}
 
 
-@pytest.mark.parametrize('number', [19, 20])
-def test_a_stream_that_resumes_after_a_restart_is_reset_only_if_a_list_was_set(start, number):
-    shared = Shared(start('--access', 'closed', *IN_FORMAT[18]))
-    shared.switch(number)
+def test_a_stream_that_resumes_after_a_restart_is_reset_only_if_a_list_was_set(start):
+    shared = Shared(start('--access', 'closed'))
     alice = shared.alice
     since = alice.multi(*(create(path, acl=OPEN) for path in ('/opened', '/deleted', '/deleted/a', '/quiet')), create('/opened/a')).zxid
     expect(protect(alice, '/opened/a', OPEN), 200)

@@ -32,7 +32,7 @@ def test_a_wrong_duration_gets_the_same_reason_everywhere(api, curlew, text, wan
 
 
 @pytest.mark.parametrize('text, sent', [('90', 'since=90000ms'), ('1m0.5s', 'since=60500ms'), ('12d0.5s', 'since=1036801s')])
-def test_the_command_sends_only_what_old_nodes_know(curlew, text, sent):
+def test_the_command_sends_a_duration_as_one_number(curlew, text, sent):
     assert sent in curlew.run('log', '/', '--since', text, '--curl').stderr
 
 

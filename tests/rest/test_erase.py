@@ -6,7 +6,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.streams import Stream
 from harness.wait import wait_until
@@ -41,12 +40,11 @@ def replayed(api, path, count):
 
 
 @pytest.mark.parametrize('url', ['/v1/old-values/oops', '/v1/old-changes'])
-def test_format_18_refuses_and_format_19_erases_its_rows(start, url):
-    server = start(*IN_FORMAT[18])
+def test_rows_of_format_18_are_erased(start, url):
+    server = start(state_format=18)
     api = Client(server.port)
     api.put('/oops', SECRET)
     api.delete('/oops')
-    expect(api.request('DELETE', url), 409, 'upgrade-unfinished')
     assert SECRET.encode() in backup(api)
     server.switch_format()
     erase(api, url)

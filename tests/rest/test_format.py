@@ -6,26 +6,29 @@ import json
 import pytest
 
 from harness.client import Client, expect
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 
 FORMAT = '/v1/cluster/format'
 
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    server = Daemon(module_path / 'data', *IN_FORMAT[18]).start()
+    server = Daemon(module_path / 'data', state_format=18).start()
     yield server
     server.stop()
 
 
-def test_a_new_node_uses_the_newest_format_as_soon_as_it_is_ready(start):
-    api = Client(start().port)
+def test_a_new_node_begins_in_format_20_whatever_its_way_back(start):
+    node = start('--way-back', '0s')
+    api = Client(node.port)
     expect(api.put('/' + 'n' * 501), 201)
     upgrade = expect(api.request('GET', FORMAT), 200).json
     assert upgrade == {'format': 20, 'state': 'finished', 'next_format': None, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
+    assert 'switched' not in node.log()
+    assert 'cannot go back to 18' in expect(api.request('PUT', FORMAT, b'{"format":18}'), 400, 'bad-arguments').json['detail']
 
 
-def test_a_new_node_can_hold_the_switch_back(api):
+def test_a_node_can_hold_the_switch_back(api):
     upgrade = expect(api.request('GET', FORMAT), 200).json
     assert upgrade == {'format': 18, 'state': 'held', 'next_format': 20, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
     cluster = expect(api.request('GET', '/v1/cluster'), 200).json
@@ -52,8 +55,8 @@ def test_preconditions_do_not_apply(api):
     expect(api.request('PUT', FORMAT, b'{"format":19}', headers={'If-Match': '"1"'}), 400, 'bad-header')
 
 
-def test_the_switch_survives_a_crash_and_cannot_be_undone(start):
-    node = start(*IN_FORMAT[18])
+def test_the_switch_survives_a_crash(start):
+    node = start(state_format=18)
     api = Client(node.port)
     zxid = expect(api.request('PUT', '/v1/znodes/a', b'1'), 201).json['stat']['mzxid']
     for _ in range(2):
@@ -61,12 +64,11 @@ def test_the_switch_survives_a_crash_and_cannot_be_undone(start):
     node.kill()
     api = Client(node.start().port)
     assert expect(api.request('GET', FORMAT), 200).json['format'] == 20
-    assert 'cannot go back to 18' in expect(api.request('PUT', FORMAT, b'{"format":18}'), 400, 'bad-arguments').json['detail']
     assert expect(api.request('PUT', '/v1/znodes/a', b'2'), 200).json['stat']['mzxid'] == zxid + 1
 
 
 def test_a_request_can_name_a_format_between(start):
-    api = Client(start(*IN_FORMAT[18]).port)
+    api = Client(start(state_format=18).port)
     upgrade = expect(api.request('PUT', FORMAT, b'{"format":19}'), 200).json
     assert upgrade == {'format': 19, 'state': 'held', 'next_format': 20, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
     assert 'a node can go back to 0.3.0' in upgrade['detail']

@@ -8,7 +8,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 
 
@@ -202,13 +201,12 @@ def test_nested_histories_and_invalid_restores_are_refused(api, kept):
     expect(api.request('POST', f'/v1/history{kept}'), 400, 'bad-query')
 
 
-@pytest.mark.parametrize('number, statuses', [(18, [410, 410, 410]), (20, [404, 200, 200])])
-def test_only_the_default_history_reaches_beyond_a_kept_one(start, number, statuses):
-    api = Client(start(*IN_FORMAT[number]).port)
+def test_the_default_history_reaches_beyond_a_kept_one(start):
+    api = Client(start().port)
     expect(api.put('/kept'), 201)
     expect(api.request('PUT', '/v1/history/kept'), 201)
     zxid = expect(api.put('/kept/a'), 201).zxid
-    assert [reply.status for reply in (api.get('/kept/a', at=1), api.get('/zookeeper', at=zxid), go_back(api, '/zookeeper', 1))] == statuses
+    assert [reply.status for reply in (api.get('/kept/a', at=1), api.get('/zookeeper', at=zxid), go_back(api, '/zookeeper', 1))] == [404, 200, 200]
 
 
 def test_a_kept_history_outlives_a_restart(start):

@@ -10,20 +10,20 @@ import pytest
 from harness.client import PATIENT, Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.wait import wait_until
 
 
 @pytest.fixture(params=[18, 20])
 def state_format(request):
+    """Only the history of watches has the changes from format 18."""
     return request.param
 
 
 @pytest.fixture
 def launch(start, state_format):
     def run(*options):
-        return Client(start('--container-retention', '50ms', *IN_FORMAT[state_format], *options).port, timeout_s=60)
+        return Client(start('--container-retention', '50ms', *options, state_format=state_format).port, timeout_s=60)
     return run
 
 
@@ -34,7 +34,7 @@ def api(launch):
 
 @pytest.fixture
 def closed(start, state_format):
-    return Closed(start('--access', 'closed', *IN_FORMAT[state_format]))
+    return Closed(start('--access', 'closed', state_format=state_format))
 
 
 def summary(api, path='', **query):
@@ -142,7 +142,7 @@ def test_from_time_says_how_far_the_histories_of_a_path_go_back(api, state_forma
 
 
 def test_erased_values_are_left_out(start):
-    server = start(*IN_FORMAT[18])
+    server = start(state_format=18)
     api = Client(server.port)
     write(api, '/a', 'secret 1', 'secret 2')
     server.switch_format()
@@ -155,7 +155,7 @@ def test_erased_values_are_left_out(start):
 
 
 def test_a_container_from_before_the_switch_is_known_by_its_later_changes(start):
-    server = start(*IN_FORMAT[18])
+    server = start(state_format=18)
     api = Client(server.port)
     expect(api.multi({'op': 'create', 'path': '/box', 'data': 'v', 'container': True}), 200)
     server.switch_format()
@@ -339,7 +339,7 @@ class Model:
 @pytest.mark.parametrize('seed, steps', enumerate(['record forget_watches switch', 'record switch forget_watches',
                                                    'switch record forget_default forget_watches']))
 def test_random_changes_give_the_summary_of_a_model(start, seed, steps):
-    model = Model(start(*IN_FORMAT[18]), seed)
+    model = Model(start(state_format=18), seed)
     model.run(40)
     for step in steps.split():
         getattr(model, step)()

@@ -3,16 +3,15 @@
 import pytest
 
 from harness.client import Client, expect
-from harness.node import IN_FORMAT
 
 pytestmark = pytest.mark.optimised
 
 BIG = [f'/app/big/{i}' for i in range(34)]
 
 
-def prepare(start, number):
-    """Starts a node in this format, changes /cfg, and fills /app/big."""
-    api = Client(start(*IN_FORMAT[18]).switch_format(number).port)
+def prepare(start):
+    """Starts a node, changes /cfg, and fills /app/big."""
+    api = Client(start().port)
     api.put('/cfg', b'good')
     api.put('/cfg', b'bad')
     for path in BIG:
@@ -24,18 +23,8 @@ def summary(api, path):
     return expect(api.request('GET', f'/v1/history{path}?summary'), 200).json
 
 
-@pytest.mark.parametrize('number, recorded, header', [(18, False, None), (18, True, 'subtree'), (19, False, 'all')])
-def test_the_reply_to_a_deletion_says_that_it_is_not_kept(start, number, recorded, header):
-    api = prepare(start, number)
-    if recorded:
-        expect(api.request('PUT', '/v1/history/app'), 201)
-    assert expect(api.delete('/app/big', recursive=True), 204).headers.get('Curlew-Not-Kept') == header
-    checks = [{'op': 'check', 'path': '/cfg', 'version': 1}] * 100
-    assert 'Curlew-Not-Kept' not in expect(api.multi(*checks, {'op': 'check', 'path': '/app', 'version': 0}), 200).headers
-
-
 def test_a_multi_is_kept_up_to_the_limit(start):
-    api = prepare(start, 20)
+    api = prepare(start)
     deletes = [{'op': 'delete', 'path': path} for path in BIG]
     assert 'Curlew-Not-Kept' not in expect(api.multi(*deletes[1:]), 200).headers
     for path in BIG[1:]:
@@ -45,11 +34,13 @@ def test_a_multi_is_kept_up_to_the_limit(start):
 
 
 def test_a_large_deletion_leaves_the_history_of_other_subtrees(start):
-    api = prepare(start, 20)
+    api = prepare(start)
     api.put('/app/big/small', b'first')
     before = api.put('/app/big/small', b'second').zxid
     deleted = expect(api.delete('/app/big', recursive=True), 204)
     assert deleted.headers['Curlew-Not-Kept'] == 'subtree'
+    checks = [{'op': 'check', 'path': '/cfg', 'version': 1}] * 100
+    assert 'Curlew-Not-Kept' not in expect(api.multi(*checks, {'op': 'check', 'path': '/app', 'version': 0}), 200).headers
     for path in ('/app/big/small', '/app/big', '/app'):
         expect(api.get(path, at=before), 410, 'history-gone')
         expect(api.request('POST', f'/v1/history{path}?at={before}'), 410, 'history-gone')
@@ -68,7 +59,7 @@ def test_a_large_deletion_leaves_the_history_of_other_subtrees(start):
 
 @pytest.mark.parametrize('too_large', [True, False])
 def test_the_pieces_of_a_deletion_are_kept_only_if_all_of_them_fit(start, too_large):
-    api = prepare(start, 20)
+    api = prepare(start)
     for path in [] if too_large else BIG[:10]:
         api.delete(path)
     before = api.put('/app/big', b'').zxid

@@ -8,7 +8,6 @@ import pytest
 from harness.client import Client, expect
 from harness.command import Curlew, command
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.wait import wait_until
 from harness.zookeeper import raw
 from .helpers import protect
@@ -17,15 +16,10 @@ SET_DATA, SET_ACL, CREATE_CONTAINER, CONTAINER_MODE = 5, 7, 19, 4  # of ZooKeepe
 LIST = ['world:anyone:cdrw']
 
 
-@pytest.fixture(params=[18, 19, 20])
-def state_format(request):
-    return request.param
-
-
 @pytest.fixture
-def launch(start, state_format):
+def launch(start):
     def run(retention):
-        return start('--container-retention', retention, *IN_FORMAT[18]).switch_format(state_format)
+        return start('--container-retention', retention)
     return run
 
 
@@ -123,7 +117,7 @@ def test_a_value_stays_after_later_locks_and_a_restart(start, node, api):
     with held(api, '/job'):
         pass
     node.stop()
-    api = Client(start('--container-retention', '20ms', *IN_FORMAT[18], directory=node.directory).port)
+    api = Client(start('--container-retention', '20ms', directory=node.directory).port)
     await_cleanup(api)
     assert api.data('/job') == b'kept'
 
@@ -136,17 +130,6 @@ def test_a_value_after_the_last_entry_counts_too(launch, tmp_path):
     assert is_container(curlew, '/job')
     expect(api.put('/job', 'kept'), 200)
     assert not is_container(curlew, '/job')
-
-
-def test_a_value_stays_across_the_switches_of_the_format(start):
-    node = start('--container-retention', '0s', *IN_FORMAT[18])
-    api = Client(node.port)
-    with held(api, '/job'):
-        expect(api.put('/job', 'kept'), 200)
-    for number in 19, 20:
-        node.switch_format(number)
-        await_cleanup(api)
-        assert api.data('/job') == b'kept'
 
 
 @pytest.mark.parametrize('retention', ['20ms', '21ms'])
@@ -187,7 +170,6 @@ def test_undo_takes_back_the_value_and_keeps_the_znode(api, curlew):
         assert api.data('/jobs/cursor') == value
 
 
-@pytest.mark.parametrize('state_format', [19, 20])
 @pytest.mark.parametrize('claim', ['put', 'list'])
 def test_undo_brings_the_deleted_znode_back_for_good(api, curlew, claim):
     with held(api, '/jobs/cursor'):

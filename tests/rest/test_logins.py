@@ -33,7 +33,7 @@ def test_a_body_without_logins_keeps_them_only_with_if_match(root):
     logins = ['sasl:super', 'sasl:hbase/rs1@EXAMPLE.COM', 'sasl:Zoë']
     assert expect(put(root, 'ops', grants=WRITE, logins=logins), 201).json['logins'] == logins
     tag = root.request('GET', '/v1/users/ops').headers['ETag']
-    expect(root.request('PUT', '/v1/users/ops', b'{"grants":{}}', {'If-Match': tag}), 200)  # as the command of 0.3.0 does
+    expect(root.request('PUT', '/v1/users/ops', b'{"grants":{}}', {'If-Match': tag}), 200)
     expect(root.request('POST', '/v1/tokens', b'{"user":"ops"}'), 201)
     assert logins_of(root, 'ops') == logins
     expect(put(root, 'ops', logins=['sasl:other']), 200)
@@ -67,16 +67,6 @@ def test_the_largest_user_fits(root):
     ('bad', 'sasl:a', 'an array'), ('bad', None, 'an array'), ('bad', [1], 'strings'), ('anonymous', ['sasl:a'], 'cannot have')])
 def test_bad_logins_are_explained(root, name, logins, words):
     assert words in expect(put(root, name, logins=logins), 400, 'bad-json').json['detail']
-
-
-def test_logins_need_format_20(tmp_path):
-    node = Daemon(tmp_path / 'data', '--way-back', '0s').start()
-    try:
-        root = Closed(node.switch_format(19)).root
-        assert 'curlew upgrade 20' in expect(put(root, 'ops', logins=['sasl:super']), 409, 'upgrade-unfinished').json['detail']
-        expect(root.request('GET', '/v1/users/ops'), 404)
-    finally:
-        node.stop()
 
 
 def test_whoami_shows_the_presented_subject_even_if_no_user_has_it(tmp_path):

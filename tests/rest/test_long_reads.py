@@ -9,7 +9,6 @@ import pytest
 
 from harness.client import PATIENT, Client, Wire, expect
 from harness.exposition import gauge
-from harness.node import IN_FORMAT
 from harness.wait import wait_until
 
 SUMMARY = '/v1/history/?summary&since=24h'
@@ -25,8 +24,8 @@ def write_all(api, op, numbers, data='v'):
 class Node:
     """A node with `count` znodes below /big, which were created after the zxid `empty`."""
 
-    def __init__(self, start, count, *options):
-        self.port = start(*options).port
+    def __init__(self, start, count, *options, **more):
+        self.port = start(*options, **more).port
         self.api = Client(self.port, check=False, timeout_s=60)
         self.empty = expect(self.api.put('/big', 'top'), 201).zxid
         self.zxids = write_all(self.api, 'create', range(count))
@@ -67,7 +66,7 @@ def test_reads_of_recent_changes_stop_early_and_stay_on_their_worker(start):
 
 
 def test_a_summary_of_the_watch_history_finds_the_value_before_its_period(start):
-    node = Node(start, 2000, *IN_FORMAT[18])
+    node = Node(start, 2000, state_format=18)
     pause()
     when = expect(node.api.put('/big', 'new'), 200).json['stat']['mtime']
     recent = node.get(f'/v1/history/?summary&since=1ms&time={when}')
@@ -151,7 +150,7 @@ def test_a_greedy_client_waits_for_others_and_its_reads_end_with_it(start):
 @pytest.fixture(params=[18, 20])
 def mistake(request, start):
     """Returns a node after 5,000 changes of all kinds, and the query that undoes a part of them."""
-    node = Node(start, 3500, *IN_FORMAT[request.param])
+    node = Node(start, 3500, state_format=request.param)
     lease = expect(node.api.post('/big/lease', 'old', ttl='1h'), 201).zxid
     write_all(node.api, 'set', range(2000), 'wrong')
     write_all(node.api, 'delete', range(2000, 3500))
@@ -183,7 +182,7 @@ def test_a_change_between_two_parts_stops_the_next_one(mistake, name):
 
 
 def test_values_that_are_erased_between_two_parts_do_not_come_back(start):
-    server = start(*IN_FORMAT[18])
+    server = start(state_format=18)
     node = Node(lambda: server, 5000)
     write_all(node.api, 'set', range(5000), 'public')
     server.switch_format()

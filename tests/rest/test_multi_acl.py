@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The operation `set_acl` of a multi, which needs format 19."""
+"""The operation `set_acl` of a multi."""
 import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from .helpers import Audit
 
 ALL = 'world:anyone:cdrwa'
@@ -47,20 +47,6 @@ def path(web, request):
     made = '/' + request.node.originalname
     assert web.put(made, 'old').status in (200, 201)
     return made
-
-
-def test_format_18_refuses_set_acl_and_changes_nothing(start):
-    server = start(*IN_FORMAT[18])
-    api = Client(server.port)
-    ops = {'op': 'create', 'path': '/a'}, set_acl('/a', 'world:anyone:r')
-    assert expect(api.multi(*ops), 409, 'upgrade-unfinished').json['outcome'] == 'not_applied'
-    expect(api.get('/a'), 404)
-    server.switch_format()
-    expect(api.multi(*ops), 200)
-    api.close()
-    server.stop()
-    server.start()
-    assert acl_of(Client(server.port), '/a') == (['world:anyone:r'], 1)
 
 
 def test_a_list_and_a_value_change_at_one_zxid(closed, web, path):

@@ -67,7 +67,6 @@ def test_closing_ends_the_entry(api, top, kind):
 
 @pytest.mark.parametrize('first, second', [('&passive', ''), ('', '&passive')])
 def test_a_repeated_request_may_add_or_drop_the_flag(api, top, first, second):
-    """A client drops it for a node of an earlier release."""
     url, headers = f'/v1/locks{top}', {**LINES, 'Idempotency-Key': top}
     with LockEntry(api.port, url, query='timeout=1h' + first, headers=headers) as old:
         token = until(old, 'held')['token']

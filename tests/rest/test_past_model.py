@@ -12,7 +12,6 @@ import pytest
 
 from harness.client import PATIENT, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT
 from harness.streams import Stream
 from .past_model import TOP, UNGRANTED, Model, Znode, chain, is_within, parent_of, values_for, words_in
 
@@ -86,13 +85,12 @@ class Follower:
 
 
 class World:
-    def __init__(self, server, seed, number):
+    def __init__(self, server, seed):
         self.server, self.random = server, random.Random(seed)
         self.numbers, self.seen = itertools.count(), collections.Counter()
         closed = Closed(server)
         self.clients = {user: closed.user(user, {'/': 'write', **({UNGRANTED[1]: 'none'} if user == UNGRANTED[0] else {})}) for user in USERS}
         self.root = closed.root
-        expect(self.root.request('PUT', '/v1/cluster/format', json.dumps({'format': number}).encode()), 200)
         self.model = Model(expect(self.root.multi(*({'op': 'create', 'path': path, 'data': ''} for path in (TOP, '/mark', '/noise'))), 200).zxid)
         self.eager, self.lazy = ([Follower(self, user) for user in USERS] for _ in range(2))
 
@@ -264,9 +262,9 @@ class World:
             follower.close()
 
 
-def play(server, seed, number, steps):
+def play(server, seed, steps):
     print(f'seed {seed}')
-    world = World(server, seed, number)
+    world = World(server, seed)
     try:
         for step in range(1, steps + 1):
             world.step()
@@ -274,7 +272,7 @@ def play(server, seed, number, steps):
                 world.overflow()
             if step == 150:
                 expect(world.root.request('PUT', f'/v1/history{PATHS[0]}'), 201)
-            if step % 100 == 0 and number >= 20:  # an earlier format forgets some lists
+            if step % 100 == 0:
                 world.restart()
     finally:
         world.close()
@@ -283,15 +281,13 @@ def play(server, seed, number, steps):
 
 
 @pytest.mark.deep
-@pytest.mark.parametrize('number', [19, 20])
-def test_users_and_the_model_agree(start, number):
-    seen = play(start('--access', 'closed', *IN_FORMAT[18]), number, number, 230)
+def test_users_and_the_model_agree(start):
+    seen = play(start('--access', 'closed'), 20, 230)
     assert all(seen[what] for what in ('undo 200', 'undo 403', 'undo 410', 'undone znodes', 'spared leases', 'reset for access', 'reset for history'))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize('number', [19, 20])
-def test_users_and_the_model_agree_with_other_seeds(start, number):
+def test_users_and_the_model_agree_with_other_seeds(start):
     seed = int(os.environ.get('CURLEW_SEED', 1))
-    for offset in range(2):
-        play(start('--access', 'closed', *IN_FORMAT[18]), 100 * seed + 2 * number + offset, number, 500)
+    for offset in range(4):
+        play(start('--access', 'closed'), 100 * seed + offset, 500)

@@ -7,7 +7,6 @@ import json
 import pytest
 
 from harness.client import Client, expect, target
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 
 
@@ -82,18 +81,12 @@ def test_a_value_that_is_not_a_number_is_not_changed(api, top):
     expect(patch(api, top, add=2**53), 400, 'bad-query')
 
 
-def test_a_counter_can_have_a_line_end_since_format_20(start):
-    node = start(*IN_FORMAT[18]).switch_format(19)
-    api = Client(node.port)
-    api.put('/n', b'41\r\n')
-    detail = expect(patch(api, '/n', add=1), 422, 'wrong-value').json['detail']
-    assert 'has a line end' in detail and 'store only the number 41' in detail
-    node.switch_format(20)
-    assert expect(patch(api, '/n', add=1, raw=True), 200).body == b'42\n'
-    api.put('/full', b'9007199254740991\n')
-    assert 'outside the range' in expect(patch(api, '/full', add=1), 422, 'wrong-value').json['detail']
-    node.kill()
-    assert Client(node.start().port).data('/n') == b'42\r\n'  # the replay refuses the first addition again
+def test_a_counter_keeps_its_line_end(api):
+    api.put('/ended', b'41\r\n')
+    assert expect(patch(api, '/ended', add=1, raw=True), 200).body == b'42\n'
+    assert api.data('/ended') == b'42\r\n'
+    api.put('/ended', b'9007199254740991\n')
+    assert 'outside the range' in expect(patch(api, '/ended', add=1), 422, 'wrong-value').json['detail']
 
 
 def test_an_addition_obeys_preconditions(api, top):

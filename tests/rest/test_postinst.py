@@ -64,7 +64,7 @@ def test_the_service_does_not_wait_for_a_port_in_use(tmp_path, bound):
     bound.listen()
     asked, told = install(tmp_path, bound, {})
     assert asked == [] and 'another program listens' in told and 'curlewd take-over FILE' in told
-    assert 'take-over' not in install(tmp_path, bound, {}, old='0.3.0')[1]
+    assert 'take-over' not in install(tmp_path, bound, {}, old='0.6.0')[1]
 
 
 @pytest.mark.parametrize('unit, text', [

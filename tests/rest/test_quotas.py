@@ -6,7 +6,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT
 from harness.sessions import session_in_time
 from harness.wait import wait_until
 
@@ -121,37 +120,27 @@ def test_a_large_subtree_is_counted_and_outlives_a_restart(start):
 
 @pytest.fixture
 def full(start):
-    """A node at format 18 and its client. /q has as many znodes and bytes as its quota allows."""
-    server = start(*IN_FORMAT[18])
-    api = Client(server.port)
+    """A client of a new node. /q has as many znodes and bytes as its quota allows."""
+    api = Client(start().port)
     expect(api.multi({'op': 'create', 'path': '/q'}, {'op': 'create', 'path': '/q/old', 'data': 'abc'}), 200)
     expect(limit(api, '/q', max_nodes=2, max_bytes=3), 201)
-    yield server, api
+    yield api
     api.close()
 
 
 def test_a_refused_write_names_its_quota(full):
-    _, api = full
+    api = full
     for reply in api.put('/q/old', 'longer'), api.post('/q/', sequential=True):
         assert 'the quota of /q: GET /v1/quotas/q shows' in expect(reply, 403, 'quota-exceeded').json['detail']
 
 
-def test_format_18_checks_each_operation_and_19_only_the_result(full):
-    server, api = full
-    replace = {'op': 'create', 'path': '/q/new', 'data': 'xyz'}, {'op': 'delete', 'path': '/q/old'}
-    refused = expect(api.multi(*replace), 403, 'quota-exceeded').json
-    assert refused['failed_op'] == 0 and 'the quota of /q:' in refused['detail']
-    server.switch_format()
-    expect(api.multi(*replace), 200)
-    api.close()
-    server.stop()
-    server.start()
-    assert Client(server.port).children('/q') == ['new']
+def test_only_the_result_of_a_transaction_must_fit(full):
+    expect(full.multi({'op': 'create', 'path': '/q/new', 'data': 'xyz'}, {'op': 'delete', 'path': '/q/old'}), 200)
+    assert full.children('/q') == ['new']
 
 
 def test_a_transaction_that_ends_above_a_quota_fails_whole(full):
-    server, api = full
-    server.switch_format()
+    api = full
     reply = api.multi({'op': 'set', 'path': '/q', 'data': 'x'}, {'op': 'set', 'path': '/q/old', 'data': 'ab'},
                       {'op': 'create', 'path': '/q/new'}, {'op': 'create', 'path': '/outside'})
     refused = expect(reply, 403, 'quota-exceeded').json
@@ -162,14 +151,11 @@ def test_a_transaction_that_ends_above_a_quota_fails_whole(full):
     expect(api.get('/outside'), 404)
 
 
-def test_a_revert_may_grow_one_value_and_shrink_another_with_format_19(full):
-    server, api = full
+def test_a_revert_may_grow_one_value_and_shrink_another(full):
+    api = full
     at = expect(api.request('PUT', '/v1/history/q'), 201).json['from']
     expect(api.put('/q/old', ''), 200)
     moved = expect(api.put('/q', 'abc'), 200).zxid
     expect(api.request('POST', f'/v1/history/q?at={at}'), 200)
-    refused = expect(api.request('POST', f'/v1/history/q?at={moved}'), 403, 'quota-exceeded').json
-    assert 'the quota of /q:' in refused['detail']
-    server.switch_format()
     assert expect(api.request('POST', f'/v1/history/q?at={moved}'), 200).json['changed'] == 2
     assert api.data('/q') == b'abc' and usage(api, '/q') == (2, 3)

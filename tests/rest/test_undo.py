@@ -8,14 +8,13 @@ import pytest
 from harness.client import PATIENT, Client, expect
 from harness.closed import Closed
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.wait import wait_until
 
 
 @pytest.fixture
 def node(start, request):
-    return start(*IN_FORMAT[getattr(request, 'param', 20)])
+    return start(state_format=getattr(request, 'param', 20))
 
 
 @pytest.fixture
@@ -25,6 +24,7 @@ def api(node):
     client.close()
 
 
+# Only the history of watches has the changes from format 18.
 both_formats = pytest.mark.parametrize('node', [18, 20], indirect=True)
 format_18 = pytest.mark.parametrize('node', [18], indirect=True)
 
@@ -201,7 +201,6 @@ def test_a_large_undo_goes_in_parts(api):
 @pytest.mark.parametrize('name, value', [('n', 'x' * 100_000), ('n' * 3000, '')], ids=['large values', 'long names'])
 def test_the_parts_of_an_undo_fit_into_a_transaction(start, name, value):
     server = start('--max-transaction-nodes', '100')
-    server.switch_format()
     api = Client(server.port)
     zxid = expect(api.put('/big'), 201).zxid
     for i in range(20):
@@ -227,7 +226,7 @@ def test_undo_needs_exactly_one_valid_moment(daemon, query):
 
 
 @format_18
-def test_format_18_reports_missing_values_and_ttls(node, api):
+def test_the_watch_history_lacks_some_values_and_all_ttls(node, api):
     api.put('/old', 'written long ago')
     fill_history_of_watchers(api)
     api.put('/old', 'bad')
@@ -249,7 +248,7 @@ def test_format_18_reports_missing_values_and_ttls(node, api):
 
 
 @pytest.mark.deep
-def test_format_19_keeps_old_and_large_values_and_ttls(node, api):
+def test_the_default_history_keeps_old_and_large_values_and_ttls(node, api):
     api.put('/app/large', 'x' * 500000, parents=True)
     zxid = api.post('/app/beat', 'x', ttl='1h').zxid
     was = api.get('/app', view='tree', detail='data').json['nodes']
@@ -295,7 +294,7 @@ def test_an_erased_value_cannot_come_back(api, url):
 
 @pytest.mark.parametrize('number', [18, 20])
 def test_a_user_cannot_restore_values_that_were_hidden_from_it(start, number):
-    closed = Closed(start('--access', 'closed', *IN_FORMAT[number]))
+    closed = Closed(start('--access', 'closed', state_format=number))
     root = closed.root
     root.put('/web/early', 'secret', parents=True)
     root.put('/web/early', 'public')

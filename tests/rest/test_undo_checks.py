@@ -6,7 +6,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT
 from harness.wait import wait_until
 
 
@@ -44,10 +43,9 @@ def test_a_dry_run_reports_a_missing_parent(start):
     assert assert_refused(api, '/t/a', at, 404, 'no-node')['detail'] == 'the parent of /t/a does not exist'
 
 
-@pytest.mark.parametrize('number', [18, 20])
 @pytest.mark.parametrize('limits', [{'max_nodes': 3}, {'max_bytes': 29}])
-def test_quotas_are_checked_first(start, number, limits):
-    api = Client(start(*IN_FORMAT[number]).port)
+def test_quotas_are_checked_first(start, limits):
+    api = Client(start().port)
     for name in 'abc':
         at = api.put(f'/t/{name}', '0123456789', parents=True).zxid
     for name in 'abc':

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from harness.client import Client, expect
-from harness.node import IN_FORMAT
 from harness.sessions import Session
 from harness.wait import wait_until
 
@@ -14,7 +13,7 @@ HOUR = 3600000
 
 @pytest.fixture
 def api(start, request):
-    client = Client(start(*IN_FORMAT[getattr(request, 'param', 20)], '--container-retention', '100ms').port)
+    client = Client(start('--container-retention', '100ms', state_format=getattr(request, 'param', 20)).port)
     client.put('/app/config', 'good', parents=True)
     yield client
     client.close()

@@ -6,14 +6,13 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT
 
 PRIVATE, OPEN = ['sasl:alice:cdrwa'], ['world:anyone:cdrwa']
 
 
 @pytest.fixture
 def users(start, request):
-    closed = Closed(start('--access', 'closed', *IN_FORMAT[getattr(request, 'param', 20)]))
+    closed = Closed(start('--access', 'closed', state_format=getattr(request, 'param', 20)))
     alice, bob = closed.user('alice', {'/': 'write'}), closed.user('bob', {'/': 'write'})
     alice.put('/u/config', 'good', parents=True)
     return alice, bob
@@ -82,17 +81,6 @@ def test_a_secret_comes_back_with_its_list(users, placeholder, paged):
     expect(bob.get('/u/pw'), 403)
     assert alice.data('/u/pw') == b'secret'
     assert 'lists' not in expect(undo(alice, 'last&dry'), 200).json
-
-
-@pytest.mark.parametrize('users', [18], indirect=True)
-def test_format_18_refuses_to_restore_a_secret_into_an_open_znode(users):
-    alice, bob = users
-    at = create(alice, '/u/pw', 'secret', PRIVATE)
-    bob.delete('/u/pw')
-    bob.put('/u/pw', 'placeholder')
-    expect(undo(alice, f'at={at}'), 409, 'upgrade-unfinished')
-    set_list(alice, '/u/pw', PRIVATE)
-    expect(undo(alice, f'at={at}'), 200)
 
 
 BOTH = PRIVATE + ['sasl:bob:r']

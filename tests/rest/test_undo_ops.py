@@ -7,7 +7,6 @@ import pytest
 
 from harness.client import Client, expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT
 
 
 def send(api, ops):
@@ -37,7 +36,7 @@ def exported(api, top):
 
 @pytest.mark.parametrize('number', [18, 20])
 def test_the_pages_undo_random_changes(start, number):
-    api, generator, moments = Client(start(*IN_FORMAT[number]).port), random.Random(5), []
+    api, generator, moments = Client(start(state_format=number).port), random.Random(5), []
     for i in range(120):
         path = '/t' + ''.join(f'/{generator.choice("abc")}' for _ in range(generator.randint(1, 3)))
         if generator.random() < 0.3:

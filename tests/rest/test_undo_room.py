@@ -3,7 +3,6 @@
 import pytest
 
 from harness.client import Client, expect
-from harness.node import IN_FORMAT
 
 pytestmark = pytest.mark.optimised
 
@@ -58,7 +57,7 @@ def test_parts_that_would_push_out_large_values_are_refused(start, count, fits):
 
 @pytest.mark.parametrize('count, fits', [(270, True), (340, False)])
 def test_parts_that_would_push_values_out_of_the_watch_history_are_refused(start, count, fits):
-    api = Client(start(*IN_FORMAT[18]).port, check=False)
+    api = Client(start(state_format=18).port, check=False)
     at = write_all(api, count, 'a' * 60000)
     query = f'at={at}&seen={api.delete("/t", recursive=True).zxid}&inexact'
     if fits:
@@ -86,7 +85,7 @@ def test_the_watch_history_cannot_take_over_a_change_of_kind(start):
 
 def test_parts_that_would_push_out_many_changes_are_refused(start):
     """A recorded history holds 10,000 changes. With format 18 there is no default history."""
-    api = Client(start(*IN_FORMAT[18]).port, check=False)
+    api = Client(start(state_format=18).port, check=False)
     api.put('/t')
     at = expect(api.request('PUT', '/v1/history/t'), 201).json['from']
     for first in range(0, 6000, 1000):

@@ -3,8 +3,7 @@
 are in test_multi.py."""
 import pytest
 
-from harness.client import Client, expect, target
-from harness.node import IN_FORMAT
+from harness.client import expect, target
 
 ILLEGAL = {
     'trailing-slash': '/a/', 'empty-component': '/a//b', 'dot': '/a/./b',
@@ -71,10 +70,8 @@ def test_unusual_but_legal_names_are_accepted(api, top, rule):
     expect(api.delete(top + LEGAL[rule]), 204)
 
 
-@pytest.mark.parametrize('number, limit', [(18, 500), (20, 8192)])
-def test_the_name_limit_includes_the_digits_of_a_sequential_name(start, number, limit):
-    api = Client(start(*IN_FORMAT[number]).port)
-    for length, more in ((limit, {}), (limit - 10, {'sequential': True})):
+def test_the_name_limit_includes_the_digits_of_a_sequential_name(api):
+    for length, more in ((8192, {}), (8182, {'sequential': True})):
         expect(api.multi({'op': 'create', 'path': '/' + 'x' * length, **more}), 200)
         expect(api.multi({'op': 'create', 'path': '/' + 'x' * (length + 1), **more}), 400, 'bad-path')
 

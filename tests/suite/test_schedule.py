@@ -11,7 +11,6 @@ import sys
 import pytest
 
 from harness import scratch
-from harness.cluster import Cluster
 from harness.exposition import gauge
 from harness.node import SOURCE, environment
 
@@ -140,8 +139,3 @@ def test_a_started_node_counts_no_connection_of_the_harness(start):
         node = start()
         assert gauge(node.port, 'curlew_connections') == 1
         node.stop()
-
-
-def test_a_started_cluster_has_switched_its_format(tmp_path):
-    with Cluster(3, tmp_path) as cluster:
-        assert ['the cluster has switched its format' in node.log() for node in cluster] == [True] * 3

@@ -16,7 +16,7 @@ DEFAULT_HISTORY_CHANGES = 100000
 LISTED = ['world:anyone:cdrwa', 'ip:127.0.0.1:r']
 GAPS_MAX = 8
 DEEP = ('/' + 'd' * 49) * 1200  # the paths of its znodes exceed the 32 MiB of a history
-COUNTERS = {'1\n': 200, '\ufeff \t-7\r\n': 200, ' \n': 200, '5' + ' ' * 32: 200, '5' + ' ' * 33: 422, '1 2': 422, ' \ufeff1': 422}  # statuses in format 20
+COUNTERS = {'1\n': 200, '\ufeff \t-7\r\n': 200, ' \n': 200, '5' + ' ' * 32: 200, '5' + ' ' * 33: 422, '1 2': 422, ' \ufeff1': 422}
 
 
 def create(path, **more):
@@ -42,17 +42,17 @@ def enter(api, queue):
     return reply
 
 
-def in_format_18(api):
-    """Meets the old form of the rules, and leaves rows of format 18 for the new ones."""
+def prepare(api):
     expect(api.multi(create('/n/last', parents=True, next_sequence=LAST_NUMBER), create('/n/full'), create('/n/full/old'), create('/n/secret')), 200)
     enter(api, 'locks/n/last?shared')
     for _ in range(2):
         enter(api, 'locks/n/last')
     expect(api.request('PUT', '/v1/quotas/n/full', b'{"max_nodes":2,"max_bytes":4}'), 201)
-    expect(api.multi(create('/n/full/new'), delete('/n/full/old')), 403)
     expect(api.request('PUT', '/v1/history/n/secret'), 201)
     for value in ('one', 'two' * 2000, 'three' * 20000):
         expect(api.put('/n/secret', value), 200)
+    expect(api.request('PUT', '/v1/history/n/gaps'), 201)
+    expect(api.multi(create(f'/n/gaps{DEEP}', parents=True)), 200)
 
 
 def judge_quotas_at_the_end(api):
@@ -135,24 +135,15 @@ def fill_the_default_history(api):
     expect(api.request('DELETE', '/v1/old-changes'), 200)
 
 
-def add_to_counters(api, padding_counts):
+def add_to_counters(api):
     for value, status in COUNTERS.items():
         api.put('/n/counter', value)
-        expect(api.request('PATCH', '/v1/znodes/n/counter?add=9', b''), status if padding_counts else 422)
+        expect(api.request('PATCH', '/v1/znodes/n/counter?add=9', b''), status)
 
 
 def delete_in_pieces(api, path, limit):
     while (reply := api.delete(path, recursive=True, limit=limit)).status == 200 and reply.json['more']:
         pass
-
-
-def in_format_19(api):
-    """Meets the old form of the rules of format 20, and leaves histories of format 19 for the new ones."""
-    add_to_counters(api, False)
-    expect(api.multi(create('/n/counter/listed'), set_acl('/n/counter/listed', LISTED)), 200)
-    expect(api.request('PUT', '/v1/history/n/gaps'), 201)
-    expect(api.multi(create(f'/n/gaps{DEEP}', parents=True)), 200)
-    expect(api.put('/n/gaps', 'kept'), 200)
 
 
 def leave_gaps(api):
@@ -210,9 +201,9 @@ def prove_names(api, root, site):
         expect(root.request('DELETE', f'/v1/users/{name}'), 204)
 
 
-def in_format_20(api, root, site):
-    """The rules of format 19 run here too. The log of release 0.3.0 has them under that format."""
-    add_to_counters(api, True)
+def meet_all(api, root, site):
+    prepare(api)
+    add_to_counters(api)
     prove_names(api, root, site)
     for rule in (leave_gaps, fill_the_log_of_lists, judge_quotas_at_the_end, set_lists_in_transactions, use_long_names, pass_the_last_number, erase,
                  fill_the_default_history):

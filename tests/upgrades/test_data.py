@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from harness.client import Client
+from harness.client import Client, expect
 from harness.closed import root_token
 from harness.command import Curlew
 from harness.node import Daemon, binary, environment
@@ -89,36 +89,50 @@ def test_a_node_recognises_old_requests_sessions_and_tokens(release, directory):
     node.stop()
 
 
-def test_a_directory_keeps_its_data_through_the_switch(directory):
-    def persistent_znodes():
-        """Reads the persistent znodes from a backup, so that the state is also written and read as a checkpoint.
-        Other kinds of znodes are left out, because they can expire at any moment."""
-        backup = Client(node.port, token=root_token(node)).request('GET', '/v1/snapshot').body
-        znodes = map(json.loads, run(binary(), 'export', '-', stdin=backup).splitlines())
-        return {znode['path']: (znode['data'], znode.get('acl'), znode['stat']['mzxid'])
-                for znode in znodes if not {'ephemeral', 'container', 'ttl_ms'} & set(znode)}
+def persistent_znodes(export):
+    """Other kinds of znodes are left out, because they can expire at any moment."""
+    return {znode['path']: (znode['data'], znode.get('acl'), znode['stat']['mzxid'])
+            for znode in map(json.loads, export.splitlines()) if not {'ephemeral', 'container', 'ttl_ms'} & set(znode)}
 
-    node = Daemon(directory, '--access', 'open').start()
-    before = persistent_znodes()
-    node.switch_format().kill()
-    node.start()
-    assert len(before) > 30 and persistent_znodes() == before
+
+def assert_follows_the_manual(api):
+    """Each of these requests fails in format 18 or 19."""
+    expect(api.put('/' + 'n' * 600), 201)
+    api.put('/counted', '41\n')
+    assert expect(api.request('PATCH', '/v1/znodes/counted?add=1', b''), 200).json['number'] == 42
+    at = api.put('/large', 'x' * 100_000).zxid
+    api.put('/large', 'mistake')
+    assert expect(api.get('/large', at=at), 200).json['data'] == 'x' * 100_000
+    expect(api.multi({'op': 'set', 'path': '/large', 'data': ''}, {'op': 'set_acl', 'path': '/large', 'acl': ['world:anyone:r']}), 200)
+    expect(api.request('PUT', '/v1/users/newcomer', b'{"grants":{},"logins":["sasl:newcomer"]}'), 201)
+
+
+def assert_serves_whole(release, directory):
+    """The znodes are read from a backup, so that the state is also written and read as a checkpoint."""
+    node = Daemon(directory, '--access', 'open', '--way-back', '0s').start()
+    node.kill()
+    api = Client(node.start().port, token=root_token(node))
+    old, new = unpacked(release / 'export.xz'), run(binary(), 'export', '-', stdin=api.request('GET', '/v1/snapshot').body)
+    assert len(persistent_znodes(old)) > 30 and persistent_znodes(new) == persistent_znodes(old)
+    assert_follows_the_manual(api)
     node.stop()
+
+
+def test_a_directory_opens_whole_and_follows_the_manual_at_once(release, directory):
+    assert_serves_whole(release, directory)
 
 
 def test_an_old_backup_passes_the_check_and_exports_the_same_znodes(release):
     backup = unpacked(release / 'backup.xz')
-    run(binary(), 'check', '-', stdin=backup)
+    assert run(binary(), 'check', '-', stdin=backup).endswith(f', format {release.name[:2]}\n'.encode())
     old, new = unpacked(release / 'export.xz'), run(binary(), 'export', '-', stdin=backup)
     for before, after in itertools.zip_longest(old.splitlines(), new.splitlines()):
         assert keeps(json.loads(before), json.loads(after))
 
 
-def test_a_backup_becomes_a_new_cluster(release, tmp_path):
+def test_a_backup_opens_whole_and_follows_the_manual_at_once(release, tmp_path):
     run(binary(), 'restore', '-', '--data-dir', tmp_path / 'data', stdin=unpacked(release / 'backup.xz'))
-    node = Daemon(tmp_path / 'data', '--access', 'open').start()
-    assert Client(node.port, token=root_token(node)).data('/tagged') == b'z'
-    node.stop()
+    assert_serves_whole(release, tmp_path / 'data')
 
 
 def what_an_import_makes(lines):

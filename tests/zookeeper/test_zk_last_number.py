@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A lock whose sequence counter has reached its maximum, shared by HTTP clients and kazoo, before and after the
-switch to format 19."""
+"""A lock whose sequence counter has reached its maximum, shared by HTTP clients and kazoo. Its first
+entries are from format 18, which gave them the same number."""
 import json
 
 import pytest
@@ -8,7 +8,7 @@ from kazoo.exceptions import LockTimeout
 
 from harness.client import expect
 from harness.lock_entries import LockEntry
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 
@@ -18,7 +18,7 @@ LOCK = '/v1/locks/last'
 
 @pytest.fixture
 def daemon(tmp_path):
-    server = Daemon(tmp_path / 'data', *IN_FORMAT[18]).start()
+    server = Daemon(tmp_path / 'data', state_format=18).start()
     yield server
     server.stop()
 

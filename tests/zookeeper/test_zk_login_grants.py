@@ -9,9 +9,8 @@ from kazoo.security import CREATOR_ALL_ACL
 
 from harness.client import expect
 from harness.closed import Closed
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.pace import patience
-from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, CREATE, GET, PING, Raw, create, integer, text, watch
 from harness.zookeeper.secured import DIGEST, Site
 
@@ -164,26 +163,11 @@ def test_open_node_gives_its_rights_unless_a_user_has_the_login(start, site):
     assert user_of(Login(node.port, BOB).finish()) == ' '.join((*USERS, 'ann'))
 
 
-@pytest.mark.deep
-def test_certificate_counts_only_with_the_option_and_format_20(start, site, web, tmp_path):
-    options = '--access', 'closed', *IN_FORMAT[18], *site.options(client_auth='want')
-    node = start(*options[:-2], directory=tmp_path / 'data')
+def test_certificate_counts_only_with_the_option(start, site, web):
+    node = start('--access', 'closed', *site.options(client_auth='want')[:-2])
     users = Users(node)
     users.put('anonymous')
     users.put('of-certificate', certificate='CN=web')
-
-    def connect(node):
-        client = site.connect(node.port, web)
-        assert user_of(client) == 'anonymous'
-        return client
-    connect(node).stop()
-    wait_until(lambda: users.root.request('PUT', '/v1/cluster/format', b'{"format":19}').status == 200)
-    node.stop()
-    node = start(*options, directory=tmp_path / 'data')
-    client = connect(node)
-    warning(node, 'format 20', 'curlew upgrade 20')
-    expect(Users(node).root.request('PUT', '/v1/cluster/format', b'{"format":20}'), 200)
-    wait_until(lambda: 'of-certificate' in user_of(client))
+    client = site.connect(node.port, web)
+    assert user_of(client) == 'anonymous'
     client.stop()
-    node.stop()
-    connect(start(*options[:-2], directory=tmp_path / 'data')).stop()

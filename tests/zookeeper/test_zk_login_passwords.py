@@ -12,7 +12,7 @@ from harness.client import Client, expect
 from harness.cluster import Cluster
 from harness.exposition import gauge
 from harness.needs import needs
-from harness.node import IN_FORMAT, Daemon, binary, environment
+from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper.raw import CREATE, GET, MULTI, PING, SASL, Raw, integer, text, watch
@@ -219,13 +219,3 @@ def test_status_warns_of_a_node_without_the_option(tmp_path):
         cluster.start(2)
         for node in cluster:
             wait_until(lambda: 'node 2 has --sasl-passwords, and node 1 does not' in ' '.join(node.status()['warnings']))
-
-
-def test_older_format_refuses_logins_until_the_upgrade(start, tmp_path):
-    start(*IN_FORMAT[18], directory=tmp_path / 'data').switch_format(19).stop()
-    node = start(*Site(tmp_path).options(DIGEST), *IN_FORMAT[18], directory=tmp_path / 'data')
-    assert 'curlew upgrade 20' in warnings_of(node)
-    assert_cannot_log_in(node.port, ANN)
-    warning(node, 'format 20', 'curlew upgrade 20')
-    assert warnings_of(node.switch_format(20)) == ''
-    assert names_of(Login(node.port, ANN).finish()) == {'sasl:ann'}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Names of more than 500 bytes, which format 19 allows: over both protocols, across the switch, restarts and backups."""
+"""Names of more than 500 bytes: over both protocols, and across restarts and backups."""
 import json
 import queue
 import select
@@ -7,11 +7,10 @@ import subprocess
 from urllib.parse import quote
 
 import pytest
-from kazoo.exceptions import BadArgumentsError, NoNodeError
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
 from harness.client import Client, expect, target
-from harness.node import IN_FORMAT, Daemon, binary
+from harness.node import Daemon, binary
 from harness.pace import patience
 from harness.streams import Stream
 from harness.wait import wait_until
@@ -57,23 +56,12 @@ def pages(api, top, **query):
     pytest.fail('the listing does not end')
 
 
-def test_dubbo_registers_after_the_switch(start, connect):
-    server = start('data', *IN_FORMAT[18])
+def test_dubbo_registers(start, connect):
+    server = start('data')
     provider, consumer, api = connect(server.port), connect(server.port), Client(server.port)
     path, events = f'/providers/{DUBBO}', queue.Queue()
     provider.create('/providers')
-    with pytest.raises(BadArgumentsError):
-        provider.create(path, ephemeral=True)
-    with pytest.raises(BadArgumentsError):
-        provider.set_acls(path, [])  # the path is checked before the list
-    with pytest.raises(NoNodeError):
-        provider.get(path)
-    assert 'format 19 allows 8,192' in expect(api.put(path), 400, 'bad-path').json['detail']
-    for url in (target(path).replace('znodes', 'watch', 1), target(path).replace('znodes', 'quotas', 1)):
-        expect(api.request('GET', url), 400, 'bad-path')
     consumer.get_children('/providers', watch=events.put)
-
-    server.switch_format()
     provider.create(path, ephemeral=True)
     provider.set_acls(path, READ_ACL_UNSAFE + OPEN_ACL_UNSAFE)
     assert events.get(timeout=patience(10)).path == '/providers'
@@ -89,11 +77,10 @@ def test_names_survive_a_restart_and_a_backup(start, connect, tmp_path):
     def curlewd(*words):
         return subprocess.run([binary(), *words], check=True, capture_output=True, timeout=patience(60)).stdout
 
-    server = start('data', *IN_FORMAT[18])
+    server = start('data')
     zk = connect(server.port)
     names = ['n' * 500, 'n' * 500 + '!', 'n' * 8192, 'o']
     zk.create(f'/d/{names[0]}', b'0', makepath=True)
-    server.switch_format()
     for number, name in enumerate(names[1:], 1):
         zk.create(f'/d/{name}', b'%d' % number)
     zk.stop()

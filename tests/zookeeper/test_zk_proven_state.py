@@ -6,14 +6,12 @@ import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import CREATOR_ALL_ACL
 
-from harness.client import Client, expect
+from harness.client import expect
 from harness.closed import Closed, root_token
 from harness.cluster import Cluster
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.wait import wait_until
 from harness.zookeeper.secured import DIGEST, Site
-
-WAITS = 'logins wait for its first format switch'
 
 
 @pytest.fixture
@@ -22,47 +20,15 @@ def site(tmp_path):
         yield made
 
 
-def format_of(node):
-    return expect(Client(node.port, host=node.host).request('GET', '/v1/cluster'), 200).json['upgrade']['format']
-
-
-def test_a_new_node_is_ready_with_format_20_and_records_proven_names(site, tmp_path):
+def test_a_new_node_records_proven_names(site, tmp_path):
     audit = tmp_path / 'audit.log'
     node = Daemon(tmp_path / 'data', *site.options(DIGEST, client_auth='want'), '--audit', audit).start()
     site.callback(node.stop)
-    assert format_of(node) == 20
     expect(Closed(node).root.request('PUT', '/v1/users/ops', b'{"grants":{"/":"write"},"logins":["sasl:ann"]}'), 201)
     site.connect(node.port, site.password('ann') | site.certificate('CN=web')).create('/audited')
     line = json.loads(wait_until(lambda: next((line for line in audit.read_text().splitlines(True) if '/audited' in line and line[-1] == '\n'), None),
                                  10, 'the line is in the audit log'))
     assert (line['user'], line['sasl'], line['x509']) == ('ops', 'ann', 'CN=web')
-
-
-@pytest.mark.parametrize('before, after, number', [(19, [], 19), (18, [], 18), (None, IN_FORMAT[18], 18)])
-def test_other_clusters_keep_their_format_and_admit_sessions(site, tmp_path, before, after, number):
-    if before is not None:
-        node = Daemon(tmp_path / 'data', *IN_FORMAT[18]).start().switch_format(before)
-        expect(Client(node.port).put('/old', 'v'), 201)
-        node.stop()
-    node = Daemon(tmp_path / 'data', *site.options(DIGEST), *after).start()
-    site.callback(node.stop)
-    site.connect(node.port).create('/new')
-    assert format_of(node) == number
-
-
-def test_a_missing_member_delays_sessions_only_for_seconds(site, tmp_path):
-    """A cluster of format 18 in which nothing was written looks new to its followers."""
-    cluster = Cluster(3, tmp_path / 'cluster', ['--way-back', '0s'])
-    site.callback(cluster.close)
-    cluster.start().stop()
-    cluster.options = [*map(str, site.options(DIGEST))]
-    node = cluster.spawn(1)
-    cluster.spawn(2)
-    cluster.wait(lambda: WAITS in str(getattr(node.ask('GET', '/readyz'), 'body', '')), 'the node waits for the switch')
-    site.connect(node.listen).stop()
-    assert WAITS not in str(node.ask('GET', '/readyz').body), 'the node has admitted a session while it waited'
-    cluster.wait_ready([node])
-    assert format_of(node) == 18
 
 
 def test_nodes_without_the_options_reach_the_same_state(site, tmp_path):
@@ -71,7 +37,6 @@ def test_nodes_without_the_options_reach_the_same_state(site, tmp_path):
     for node in cluster:
         node.options = site.options(DIGEST)
     secured = cluster.start()[1]
-    assert [format_of(node) for node in cluster] == [20] * 3
     follower = next(node for node in cluster.others(cluster.leader()) if node is not secured)
     follower.terminate()
     follower.options = []

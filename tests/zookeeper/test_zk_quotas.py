@@ -7,7 +7,7 @@ import struct
 import pytest
 
 from harness.client import expect
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.zookeeper.raw import CREATE, DELETE, MULTI, Raw, create, integer, text
 
 NOT_TRIED, QUOTA_EXCEEDED = -2, -125
@@ -15,7 +15,7 @@ NOT_TRIED, QUOTA_EXCEEDED = -2, -125
 
 @pytest.fixture
 def daemon(tmp_path):
-    server = Daemon(tmp_path / 'data', *IN_FORMAT[18]).start()
+    server = Daemon(tmp_path / 'data').start()
     yield server
     server.stop()
 
@@ -34,13 +34,11 @@ def failure(*errors):
     return b''.join(header(-1, error=error) + integer(error) for error in errors) + header(-1, True)
 
 
-def test_format_19_checks_quotas_at_the_end_of_a_transaction(daemon, api):
+def test_quotas_are_checked_at_the_end_of_a_transaction(daemon, api):
     expect(api.multi({'op': 'create', 'path': '/q/old', 'parents': True}), 200)
     expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)
     with contextlib.closing(Raw(daemon.port)) as client:
         client.hello()
-        assert replace(client, '/q/old', '/q/a') == failure(QUOTA_EXCEEDED, NOT_TRIED)
-        daemon.switch_format()
         assert replace(client, '/q/old', '/q/a').startswith(header(CREATE, error=0) + text('/q/a'))
         assert replace(client, '/q/a', '/q/b', '/q/c') == failure(QUOTA_EXCEEDED, NOT_TRIED, NOT_TRIED)
     assert api.children('/q') == ['a']

@@ -235,7 +235,7 @@ def test_with_need_every_handshake_needs_a_certificate(files, start):
     health = subprocess.run([binary(), 'health', '--listen', f'127.0.0.1:{node.port}'], env=environment(), capture_output=True, timeout=patience(20))
     assert health.stdout == b'ready\n'
     [line] = warnings(node)
-    assert re.search('address=127.0.0.1 .*action=.*--tls-client-auth want', line)
+    assert re.search('client=127.0.0.1 .*action=.*--tls-client-auth want', line)
 
 
 def has_session(port, context):

@@ -7,9 +7,10 @@ import subprocess
 import pytest
 from kazoo.security import make_acl, make_digest_acl
 
+from harness import released
 from harness.closed import root_token
 from harness.needs import need, needs
-from harness.node import IN_FORMAT, Daemon, binary, environment
+from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.zookeeper import ensemble
 
@@ -35,8 +36,10 @@ def theirs(old, connect):
 
 @pytest.fixture
 def daemon(tmp_path, request):
-    server = Daemon(tmp_path / 'data', *IN_FORMAT[getattr(request, 'param', 20)]).start()
-    yield server
+    server = Daemon(tmp_path / 'data', '--way-back', '0s')
+    if getattr(request, 'param', 20) == 18:  # only the previous release stays in that format
+        server.program = released.programs() / 'curlewd'
+    yield server.start()
     server.stop()
 
 

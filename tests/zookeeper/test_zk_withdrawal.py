@@ -13,7 +13,7 @@ from harness.client import Client, Response, connection_to, expect
 from harness.closed import root_token
 from harness.cluster import Cluster
 from harness.jwt_guide import BRIEF_S, Issuers, pod, wait_refused
-from harness.node import IN_FORMAT, Daemon
+from harness.node import Daemon
 from harness.pace import patience
 from harness.wait import wait_until
 from harness.zookeeper.raw import AUTH, GET, SET, Raw, integer, put, text, watch
@@ -437,18 +437,6 @@ def test_streams_keep_no_lock_or_session_of_a_user_that_has_lost_the_certificate
     wait_until(lambda: not sessions() and not daemon.root.stat('/t/held')['numChildren'], 15, 'the sessions and the lock end', sessions)
     for client in clients:
         client.close()
-
-
-def test_removed_certificate_cannot_write_in_format_18(start, site):
-    node = start(*site.closed, *IN_FORMAT[18])
-    node.root = Client(node.port, token=root_token(node))
-    expect(node.root.put('/t'), 201)
-    put_user(node.root, 'web', grants=GRANTS, certificate='CN=web')
-    client = Http(node.port, context(site, True))
-    assert client.may('write')
-    put_user(node.root, 'web', grants=GRANTS)
-    assert not client.may('write')
-    client.close()
 
 
 def test_removed_certificate_cannot_write_at_a_follower_that_lags(tmp_path, site):

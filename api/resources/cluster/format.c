@@ -124,8 +124,8 @@ static enum error parse(const struct request *request, struct format_request *wi
 }
 
 // Refuses a request that cannot succeed, however long it waits. A request for a format that the
-// cluster has passed succeeds, because scripts for an earlier release finish their upgrade with it.
-// No upgrade leads to the first format, so that request can only mean to go back.
+// cluster has passed succeeds, so that a script can be repeated. No upgrade leads to the first
+// format, so that request can only mean to go back.
 static enum error check_switch_request(const struct node_status *status,
                                        const struct format_request *wish, struct problem *problem)
 {

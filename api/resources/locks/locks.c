@@ -64,7 +64,7 @@ static bool is_held(struct listing *listing, const struct lock_entry_info *entry
 
     if (queue->is_hidden)
         return false;
-    // In format 18, two entries can share LOCK_ENTRY_NUMBER_MAX.
+    // Two entries from format 18 can share LOCK_ENTRY_NUMBER_MAX.
     if (!queue->is_long && own->number != LOCK_ENTRY_NUMBER_MAX)
         return own->number <= queue->count.last;
     listing->error = view_lock_entry_ahead(listing->view, entry->node.stat.czxid,

@@ -272,16 +272,13 @@ static void keep_pace(struct node *node)
     replica_set_pace(node->replica, node->pace.bytes_per_ms, local_ns(node));
 }
 
-// Takes the place of the reports between nodes, without their delay. Nodes of the old release have
-// no window for bulk.
+// Takes the place of the reports between nodes, without their delay.
 static void send_reports(struct node *node)
 {
     struct world *world = node->world;
     struct bulk_report report = {.node = node->id,
                                  .executed = node->status.applied,
-                                 .gate = replica_gate(node->replica),
-                                 .has_window =
-                                     world->swarm.locks_last || releases_knows(node, FORMAT_19)};
+                                 .gate = replica_gate(node->replica)};
 
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         struct node *peer = &world->nodes[i];

@@ -339,19 +339,16 @@ static void candidate_that_lacks_much_forfeits_soon_although_replies_were_late(v
 
 static void leader_with_bad_links_is_replaced(void **state)
 {
+    struct cluster *cluster = cluster_new(3);
+    uint16_t leader = cluster_elect(cluster);
+
     (void)state;
-    for (int is_old = 0; is_old <= 1; is_old++) {
-        struct cluster *cluster = cluster_new(3);
-        uint16_t leader = cluster->old = is_old ? 1 : 0;
-        assert_true(cluster_elect(cluster) == leader || !is_old);
-        leader = cluster_leader(cluster);
-        stutter(cluster, leader, 12);
-        assert_int_not_equal(cluster_leader(cluster), leader);
-        uint64_t round = round_of_ballot(cluster);
-        stutter(cluster, leader, 30);
-        assert_int_equal(round_of_ballot(cluster), round);
-        cluster_free(cluster);
-    }
+    stutter(cluster, leader, 12);
+    assert_int_not_equal(cluster_leader(cluster), leader);
+    uint64_t round = round_of_ballot(cluster);
+    stutter(cluster, leader, 30);
+    assert_int_equal(round_of_ballot(cluster), round);
+    cluster_free(cluster);
 }
 
 static void far_leader_with_bad_links_is_replaced(void **state)

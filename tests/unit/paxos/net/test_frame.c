@@ -184,12 +184,12 @@ static void peer_with_another_secret_format_or_protocol_is_refused(void **state)
     assert_true(hello_is_compatible(&own, true, &theirs, sentence));
     own.format = 8;
     assert_false(hello_is_compatible(&own, true, &theirs, sentence));
-    assert_non_null(strstr(sentence, "node 2 runs a release that does not know format 8"));
+    assert_non_null(strstr(sentence, "node 2 runs a release that is too old for format 8"));
     theirs.hello.newest_format = 9; // it has not executed the switch yet
     assert_true(hello_is_compatible(&own, true, &theirs, sentence));
     theirs.hello.format = 9;
     assert_false(hello_is_compatible(&own, true, &theirs, sentence));
-    assert_non_null(strstr(sentence, "a new node runs a release that does not know format 9"));
+    assert_non_null(strstr(sentence, "a new node runs a release that is too old for format 9"));
     theirs.hello.protocol = 0;
     assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "protocol 0"));

@@ -354,7 +354,7 @@ static void a_node_that_does_not_know_the_active_format_is_refused(void **state)
     party_start(party, 1);
     party_start(party, 2);
     WAIT_FOR(party, strstr(party_refusal(party, 1, 2), "node 1 runs a release that") != NULL &&
-                        strstr(party_refusal(party, 2, 1), "does not know format 1") != NULL);
+                        strstr(party_refusal(party, 2, 1), "too old for format 1") != NULL);
     assert_false(party_connected(party, 1, 2));
     assert_int_equal(party->members[1].questions + party->members[2].questions, 0);
 }

@@ -110,7 +110,7 @@ static void piece_in_flight_is_not_sent_again(void **context)
     assert_int_equal(net->sent_again, 2);
 }
 
-// A node of release 0.3.0 drops the entries for which it has no room.
+// The receiver drops the entries for which it has no room.
 static void rest_of_a_piece_is_sent_once_a_probe_is_taken(void **context)
 {
     struct net *net = *context;

@@ -7,7 +7,7 @@
 
 static void dropping_histories_is_advised_only_if_they_take_space(void **state)
 {
-    struct database_usage usage = {.znode_bytes = 60000000, .recorded = 1, .can_erase = true};
+    struct database_usage usage = {.znode_bytes = 60000000, .recorded = 1};
     char text[DATABASE_USAGE_TEXT_MAX];
 
     (void)state;

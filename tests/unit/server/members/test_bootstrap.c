@@ -66,7 +66,7 @@ static void choose_addresses(struct initial_member *initial_member)
         member->self.port = (uint16_t)(initial_member->self.port + node - 1);
         member->hello.address = initial_member->self;
         member->hello.address.port = member->self.port;
-        member->hello.format = member->hello.newest_format = FORMAT_FIRST;
+        member->hello.format = member->hello.newest_format = FORMAT_NEWEST;
     }
 }
 

@@ -119,7 +119,7 @@ static void joining_needs_a_free_address_and_room_for_a_member(void **state)
     expect(&members, &hello, true, NOW_MS, NULL); // it is node 8 itself
 }
 
-static void the_refusal_says_which_numbers_are_left(void **state)
+static void a_node_is_refused_when_no_number_is_left(void **state)
 {
     const struct hello invited = blank("d"), other = blank("e");
     struct identity high = self;
@@ -127,14 +127,9 @@ static void the_refusal_says_which_numbers_are_left(void **state)
     struct joining_view view = {.identity = &high, .members = &members, .expected = true};
 
     (void)state;
-    members.last = 65000;
-    expect(&members, &other, true, NOW_MS, "only 535 member numbers are left");
-    expect(&members, &invited, true, NOW_MS, NULL);
     members.last = 65535;
     expect(&members, &invited, true, NOW_MS, "all member numbers are used up");
     high.initial_members[high.initial_member_count++] = 65535;
-    expect_of(&view, &other, "switch the cluster to format 19");
-    members.format = FORMAT_19;
     expect_of(&view, &other, NULL);
     expect(&members, &other, true, NOW_MS, "all member numbers are used up");
     members.freed = 9;
@@ -221,7 +216,7 @@ int main(void)
         cmocka_unit_test(node_with_a_certificate_or_an_invitation_joins),
         cmocka_unit_test(listed_node_needs_no_invitation),
         cmocka_unit_test(joining_needs_a_free_address_and_room_for_a_member),
-        cmocka_unit_test(the_refusal_says_which_numbers_are_left),
+        cmocka_unit_test(a_node_is_refused_when_no_number_is_left),
         cmocka_unit_test(member_that_answers_cannot_be_replaced),
         cmocka_unit_test(admitted_node_has_a_minute_to_connect),
         cmocka_unit_test(no_node_is_admitted_if_the_quorum_is_lost),

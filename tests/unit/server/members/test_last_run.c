@@ -55,8 +55,6 @@ static void all_other_hellos_are_accepted(void **state)
     struct hello hello = next_start();
 
     (void)state;
-    hello.log_end = LOG_END_UNKNOWN;
-    assert_false(is_refused(&hello));
     hello.log_end = 0;
     hello.incarnation[0]++; // an empty directory replaces it
     assert_false(is_refused(&hello));

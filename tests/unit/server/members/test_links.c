@@ -28,8 +28,7 @@ static void init(struct fixture *fixture, uint16_t size)
         *peer(fixture, node) = (struct core_loop_peer){.node = node,
                                                        .index = (size_t)(size - node),
                                                        .connection.connected = true,
-                                                       .heard_ns = fixture->links.now_ns,
-                                                       .report.has_links = true};
+                                                       .heard_ns = fixture->links.now_ns};
         struct report_links *links = &peer(fixture, node)->report.links;
         for (uint16_t to = 1; to <= size; to++)
             links->to[links->count++] = (struct report_link){to, to != node};
@@ -97,10 +96,7 @@ static void one_end_is_enough_and_only_the_warning_waits(void **state)
 
     (void)state;
     init(&fixture, 3);
-    peer(&fixture, 2)->report.has_links = peer(&fixture, 3)->report.has_links = false;
     say(&fixture, 3, 2, false);
-    assert_int_equal(tolerated(&fixture), 1);
-    peer(&fixture, 3)->report.has_links = true;
     assert_int_equal(tolerated(&fixture), 0);
     pass(&fixture, 2);
     assert_false(links_stays_missing(&fixture.links, 2, 3));

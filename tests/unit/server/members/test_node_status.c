@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // When a node reports that it is ready, and which reason it gives when it is not.
 #include "server/members/node_status.h"
+#include "storage/command/format.h"
 
 #include <string.h>
 
@@ -31,6 +32,7 @@ static void init(struct fixture *fixture)
                                                      .row = {{.node = 1}, {.node = 2}, {.node = 3}},
                                                      .given = 7,
                                                      .last = 3},
+                                         .format = FORMAT_20,
                                          .zxid = 5000,
                                          .age_us = 200000,
                                          .client = "",
@@ -41,6 +43,8 @@ static void init(struct fixture *fixture)
         .report = {.role = PAXOS_LEADER, .serving = true, .applied = 5000, .zxid = 5000}};
     fixture->loop.peers[1] = (struct core_loop_peer){
         .node = 3, .heard_ns = NOW_NS - 100000000, .report = {.applied = 5000}};
+    fixture->loop.peers[0].report.links = (struct report_links){2, {{2, true}, {3, true}}};
+    fixture->loop.peers[1].report.links = (struct report_links){2, {{1, true}, {2, true}}};
     fixture->loop.peers[0].connection.connected = true;
     fixture->loop.peers[1].connection.connected = true;
 }
@@ -61,6 +65,16 @@ static void a_follower_that_is_caught_up_is_ready(void **state)
     assert_string_equal(reason(&fixture), "");
     assert_string_equal(fixture.status.members[2].reason, "");
     assert_int_equal(fixture.status.tolerates, 1);
+}
+
+static void a_follower_in_an_old_format_says_what_to_run(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    init(&fixture);
+    fixture.facts.format = FORMAT_19;
+    assert_non_null(strstr(reason(&fixture), "run `curlew upgrade 20`"));
 }
 
 static void only_a_voting_follower_waits_for_a_link_to_a_voter(void **state)
@@ -406,6 +420,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_follower_that_is_caught_up_is_ready),
+        cmocka_unit_test(a_follower_in_an_old_format_says_what_to_run),
         cmocka_unit_test(only_a_voting_follower_waits_for_a_link_to_a_voter),
         cmocka_unit_test(a_leader_that_executes_nothing_is_not_ready),
         cmocka_unit_test(a_disk_that_is_always_slow_does_not_count_as_hanging),

@@ -63,7 +63,7 @@ static void a_peer_that_is_always_ahead_is_compared_too(void **state)
     assert_in_range(comparison.different_slot, 20, 23);
 }
 
-static void a_difference_ends_with_a_repair_or_an_older_release(void **state)
+static void a_difference_ends_with_a_repair_or_a_digest_without_a_slot(void **state)
 {
     struct comparison comparison = {0};
 
@@ -94,7 +94,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_peer_that_is_behind_is_compared_while_its_slot_is_kept),
         TEST(a_peer_that_is_always_ahead_is_compared_too),
-        TEST(a_difference_ends_with_a_repair_or_an_older_release),
+        TEST(a_difference_ends_with_a_repair_or_a_digest_without_a_slot),
         TEST(the_digest_formula_does_not_change),
     };
 

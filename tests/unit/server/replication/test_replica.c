@@ -355,14 +355,14 @@ static void receive_message(struct fixture *fixture, const struct paxos_message 
 }
 
 // Replaces the fixture's replica with one that follows node OTHER.
-static void follow(struct fixture *fixture)
+static void follow_from_format(struct fixture *fixture, uint32_t least_format)
 {
     struct paxos_config config = {
         .node = NODE,
         .initial_members = {.epoch = 1, .count = 2, .node = {NODE, OTHER}},
         .heartbeat_us = 100000};
     struct identity identity = {.node = NODE, .boot_count = 4};
-    struct replica_settings settings = {.seed = 1, .heartbeat_us = 100000};
+    struct replica_settings settings = {.seed = 1, .heartbeat_us = 100000, .least_format = least_format};
     struct replica_ports ports = {.context = fixture,
                                   .persist = persist,
                                   .apply = apply,
@@ -384,6 +384,33 @@ static void follow(struct fixture *fixture)
         finish_some_persists(fixture);
         finish_some_applies(fixture);
     }
+}
+
+static void follow(struct fixture *fixture)
+{
+    follow_from_format(fixture, FORMAT_FIRST);
+}
+
+static void nothing_is_forwarded_until_the_state_has_a_served_format(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_submission expired, patient;
+    struct origin origin = {.node = NODE, .boot = 4};
+
+    follow_from_format(fixture, FORMAT_20);
+    submit_and_run(fixture, &expired, 10);
+    submit_and_run(fixture, &patient, 10);
+    expired.submission.deadline_ns = fixture->now.monotonic_ns;
+    replica_note_format(fixture->replica, FORMAT_19);
+    replica_tick(fixture->replica, fixture->now);
+    assert_int_equal(expired.error, ERROR_BEHIND);
+    blob_unref(expired.submission.command);
+    assert_int_equal(fixture->forwarded, 0);
+    replica_note_format(fixture->replica, FORMAT_20);
+    replica_run(fixture->replica, fixture->now);
+    assert_int_equal(fixture->forwarded, 1);
+    replica_result(fixture->replica, &origin, patient.submission.command, 0);
+    settle(fixture, &patient, 1);
 }
 
 static void no_more_is_forwarded_than_the_leader_has_room_for(void **state)
@@ -622,6 +649,7 @@ int main(void)
         TEST(command_that_is_forwarded_twice_is_proposed_once),
         TEST(command_that_was_forwarded_after_a_gap_is_proposed_again),
         TEST(more_nodes_forward_in_a_ballot_than_are_members_at_a_time),
+        TEST(nothing_is_forwarded_until_the_state_has_a_served_format),
         TEST(no_more_is_forwarded_than_the_leader_has_room_for),
         TEST(commands_are_resent_if_the_leader_connects_while_it_is_doubted),
         TEST(full_disk_accepts_only_commands_that_free_space),

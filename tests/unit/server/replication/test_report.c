@@ -124,18 +124,8 @@ static enum error decode_resized(const struct report *report, int change, struct
     return error;
 }
 
-static void the_tail_may_be_missing_or_longer(void **state)
+static void the_previous_and_a_later_release_can_report(void **state)
 {
-    enum {
-        RELOAD_BYTES = 1,
-        LOGINS_BYTES = 1 + RELOAD_BYTES,
-        LINKS_BYTES = 7 + LOGINS_BYTES,
-        ROOM_BYTES = 9 + LINKS_BYTES,
-        GATE_BYTES = 1 + ROOM_BYTES,
-        NAME_BYTES = 15 + GATE_BYTES,
-        EXPIRY_BYTES = 18 + NAME_BYTES,
-        TAIL_BYTES = 39 + EXPIRY_BYTES
-    };
     const struct report report = {.release = {.newest = 21, .frozen = 20, .way_back_ms = 1},
                                   .state = {.slot = 2, .digest = 3},
                                   .wish = {.format = 19, .without_count = 1, .without = {4}},
@@ -157,31 +147,15 @@ static void the_tail_may_be_missing_or_longer(void **state)
                 back.wish.without[0] == 4);
     assert_true(back.expiries[0].end_s == 5 && back.expiries[0].part == TLS_AUTHORITY);
     assert_true(back.expiries[1].end_s == 6 && back.expiries[1].part == TLS_OWN);
-    assert_true(back.has_name);
     assert_memory_equal(&back.name, &report.name, sizeof back.name);
-    assert_true(back.has_gate && back.gate == 2);
-    assert_true(back.has_room && back.map_full && back.spare_bytes == 7);
-    assert_true(back.has_links && back.links.count == 2 && back.links.to[0].up);
+    assert_true(back.gate == 2);
+    assert_true(back.map_full && back.spare_bytes == 7);
+    assert_true(back.links.count == 2 && back.links.to[0].up);
     assert_true(back.links.to[1].node == 9 && !back.links.to[1].up);
     assert_true(back.logins == MEMBER_KEYTAB && back.reload_failed);
-    assert_int_equal(decode_resized(&report, -RELOAD_BYTES, &back), ERROR_OK);
+    assert_int_equal(decode_resized(&report, -1, &back), ERROR_OK); // as from 0.6.0
     assert_true(back.logins == MEMBER_KEYTAB && !back.reload_failed);
-    assert_int_equal(decode_resized(&report, -LOGINS_BYTES, &back), ERROR_OK);
-    assert_true(back.has_links && back.logins == 0);
-    assert_int_equal(decode_resized(&report, -LOGINS_BYTES - 1, &back), ERROR_CORRUPT);
-    assert_int_equal(decode_resized(&report, -LINKS_BYTES, &back), ERROR_OK);
-    assert_true(back.has_room && !back.has_links);
-    assert_int_equal(decode_resized(&report, -ROOM_BYTES, &back), ERROR_OK);
-    assert_true(back.has_gate && !back.has_room && !back.map_full);
-    assert_int_equal(decode_resized(&report, -GATE_BYTES, &back), ERROR_OK);
-    assert_true(back.has_name && !back.has_gate);
-    assert_int_equal(decode_resized(&report, -NAME_BYTES, &back), ERROR_OK);
-    assert_true(back.expiries[1].end_s == 6 && !back.has_name);
-    assert_int_equal(decode_resized(&report, -EXPIRY_BYTES, &back), ERROR_OK);
-    assert_true(back.wish.format == 19 && back.expiries[0].end_s == 0);
-    assert_int_equal(decode_resized(&report, -TAIL_BYTES, &back), ERROR_OK);
-    assert_int_equal(back.release.newest, FORMAT_18);
-    assert_true(back.state.slot == 0 && back.wish.format == 0 && back.expiries[0].end_s == 0);
+    assert_int_equal(decode_resized(&report, -2, &back), ERROR_CORRUPT);
 }
 
 int main(void)
@@ -193,7 +167,7 @@ int main(void)
         cmocka_unit_test(a_round_trip_leaves_out_how_long_the_peer_held_it),
         cmocka_unit_test(an_impossible_echo_is_no_round_trip),
         cmocka_unit_test(a_report_survives_encoding_and_decoding),
-        cmocka_unit_test(the_tail_may_be_missing_or_longer),
+        cmocka_unit_test(the_previous_and_a_later_release_can_report),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

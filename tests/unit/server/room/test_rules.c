@@ -12,7 +12,7 @@ static const struct room_facts usual = {
     .disk_free = MUCH,
     .journal_free = MUCH,
     .database = {.map_free_bytes = MUCH, .disk_free_bytes = MUCH, .total_bytes = MUCH},
-    .usage = {.znode_bytes = 24 * MIB, .old_bytes = 8 * MIB, .can_erase = true},
+    .usage = {.znode_bytes = 24 * MIB, .old_bytes = 8 * MIB},
 };
 
 static struct room with_free(uint64_t bytes, struct room before)
