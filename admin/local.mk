@@ -32,6 +32,7 @@ admin_libadmin_a_SOURCES = \
 	admin/service/defaults.c admin/service/defaults.h \
 	admin/service/key_store.c admin/service/key_store.h \
 	admin/service/systemctl.c admin/service/systemctl.h \
+	admin/service/text_file.c admin/service/text_file.h \
 	admin/service/unit.c admin/service/unit.h \
 	admin/service/vacate.c admin/service/vacate.h \
 	admin/takeover/armed.c admin/takeover/armed.h \

@@ -11,6 +11,7 @@ base_libbase_a_SOURCES = \
 	base/exposition.c base/exposition.h \
 	base/failure.c base/failure.h \
 	base/fifo.h \
+	base/file.c base/file.h \
 	base/hash.c base/hash.h \
 	base/hash_bytes.c base/hash_bytes.h \
 	base/host_port.c base/host_port.h \
@@ -25,6 +26,7 @@ base_libbase_a_SOURCES = \
 	base/metrics.c base/metrics.h \
 	base/needle.c base/needle.h \
 	base/random.c base/random.h \
+	base/small_file.c base/small_file.h \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/utf8.c base/utf8.h \
@@ -34,7 +36,6 @@ base_libbase_a_SOURCES = \
 	base/credentials/name_limits.c base/credentials/name_limits.h \
 	base/credentials/reloads.c base/credentials/reloads.h \
 	base/credentials/secret_text.c base/credentials/secret_text.h \
-	base/credentials/small_file.c base/credentials/small_file.h \
 	base/credentials/subject.c base/credentials/subject.h \
 	base/credentials/tls.c base/credentials/tls.h \
 	base/credentials/tls_context.c base/credentials/tls_parts.h \

@@ -6,9 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/service/text_file.h"
 #include "base/memory.h"
+#include "base/small_file.h"
 #include "server/config/paths.h"
-#include "server/config/text_file.h"
 #include "admin/service/key_store.h"
 
 #define BEGIN  "# BEGIN curlewd %s"
@@ -63,18 +64,19 @@ static void warn_of_export(const char *line)
 
 enum error defaults_read(const char *command, struct defaults *defaults, struct failure *failure)
 {
-    char *text, begin[64], end[64];
+    char begin[64], end[64];
     struct properties given = {0};
     bool inside = false, is_given = false;
 
     *defaults = (struct defaults){.command = command};
     snprintf(begin, sizeof begin, BEGIN, command);
     snprintf(end, sizeof end, END, command);
-    enum error error = text_file_read(DEFAULTS_FILE, &text, NULL, failure);
+    struct small_file file = small_file_read(DEFAULTS_FILE);
+    enum error error = small_file_error(&file, failure);
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_OK : error;
-    buffer_text(&defaults->whole, text);
-    for (char *rest = text; rest != NULL && rest[0] != '\0';) {
+    buffer_text(&defaults->whole, file.bytes);
+    for (char *rest = file.bytes; rest != NULL && rest[0] != '\0';) {
         char *line = strsep(&rest, "\n");
         inside |= begins(line, begin);
         if (!inside)
@@ -92,7 +94,7 @@ enum error defaults_read(const char *command, struct defaults *defaults, struct 
             properties_set(&defaults->given, given.items[i].key, given.items[i].value);
     }
     properties_deinit(&given);
-    free(text);
+    small_file_deinit(&file);
     if (!inside)
         return ERROR_OK;
     return failure_set(failure, ERROR_CORRUPT,

@@ -2,8 +2,8 @@
 // Takes a cluster key from the operator, and stores it for the node.
 #pragma once
 
-#include "base/credentials/small_file.h"
 #include "base/failure.h"
+#include "base/small_file.h"
 
 #define KEY_STORE_VARIABLE "CURLEW_CLUSTER_KEY"
 #define KEY_STORE_FILE     "/etc/curlew/cluster.key"

@@ -2,8 +2,8 @@
 // Tries a cluster key at the other nodes, before it is stored.
 #pragma once
 
-#include "base/credentials/small_file.h"
 #include "base/failure.h"
+#include "base/small_file.h"
 #include "paxos/types.h"
 
 struct key_trial {

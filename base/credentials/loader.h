@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/credentials/small_file.h"
+#include "base/small_file.h"
 
 enum { LOADER_PATHS = 4 };
 

@@ -6,8 +6,8 @@
 #include <gnutls/x509.h>
 
 #include "base/bytes.h"
-#include "base/credentials/small_file.h"
 #include "base/failure.h"
+#include "base/small_file.h"
 
 struct chain {
     gnutls_x509_crt_t *certificates;

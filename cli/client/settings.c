@@ -4,6 +4,7 @@
 #include "cli/client/settings.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stddef.h>
@@ -26,8 +27,6 @@
 #define DEFAULT_NODE  "http://127.0.0.1:" DEFAULT_PORT
 
 #define NO_BREAK_SPACE "\xc2\xa0" // comes with text that is copied from a web page
-
-enum { FILE_MAX_BYTES = 16 << 20 };
 
 typedef enum error (*setter)(struct settings *settings, const char *value, struct failure *failure);
 
@@ -424,37 +423,25 @@ static enum error set_from_environment(struct settings *settings, struct failure
 
 struct config {
     char path[PATH_MAX];
-    struct buffer text; // ends with a NUL
+    struct small_file file;
     char *rest;         // the lines that are not read yet; NULL: none
     const char *line_end;
     unsigned line;           // the number of the last line read
     unsigned set[ROW_COUNT]; // the last line that has set each row; 0: none
 };
 
-// Returns NULL, or why the file cannot be used. In both cases the caller frees `text`.
+// Returns NULL, or why the file cannot be used. In both cases the caller frees `file`.
 static const char *config_read(struct config *config)
 {
-    char piece[4096];
-
     *config = (struct config){.line_end = "\n"};
     settings_file_name(config->path);
-    FILE *file = fopen(config->path, "re");
-    if (file == NULL)
-        return strerror(errno);
-    for (size_t got;
-         config->text.length <= FILE_MAX_BYTES && (got = fread(piece, 1, sizeof piece, file)) > 0;)
-        buffer_append(&config->text, piece, got);
-    int cause = ferror(file) ? errno : 0;
-    fclose(file);
-    size_t length = config->text.length;
-    buffer_u8(&config->text, '\0');
-    char *text = (char *)config->text.data;
-    if (cause != 0)
-        return cause == EISDIR ? SMALL_FILE_DIRECTORY : strerror(cause);
+    config->file = small_file_take(config->path, open(config->path, O_RDONLY | O_CLOEXEC));
+    if (config->file.problem != NULL)
+        return config->file.problem;
+    char *text = config->file.bytes;
+    size_t length = config->file.length;
     if (secret_text_is_wide(text, length))
         return SECRET_TEXT_WIDE;
-    if (length > FILE_MAX_BYTES)
-        return "it is larger than 16 MiB; remove what is no setting";
     if (strlen(text) < length && memchr(text + strlen(text), '\n', length - strlen(text)) != NULL)
         return "it has a NUL byte; save it as plain text";
     for (char *at = text; (at = strstr(at, NO_BREAK_SPACE)) != NULL; at += 2) {
@@ -579,7 +566,7 @@ static enum error set_from_file(const char *name, struct settings *settings,
 
     const char *problem = config_read(&config);
     enum error error = read_section(&config, name, settings, &cause);
-    buffer_deinit(&config.text);
+    small_file_deinit(&config.file);
     if (problem != NULL)
         return failure_set(failure, ERROR_USAGE, "cannot look up @%s in %s: %s", name, config.path,
                            problem);
@@ -602,7 +589,7 @@ void settings_list(const char *begin)
         if (section != NULL && strncmp(section, begin, strlen(begin)) == 0)
             printf("@%s\n", section);
     }
-    buffer_deinit(&config.text);
+    small_file_deinit(&config.file);
 }
 
 bool settings_has(const char *name)
@@ -615,7 +602,7 @@ bool settings_has(const char *name)
         const char *section = line[0] == '[' ? section_of(line) : NULL;
         found = section != NULL && strcmp(section, name) == 0;
     }
-    buffer_deinit(&config.text);
+    small_file_deinit(&config.file);
     return found;
 }
 
@@ -624,7 +611,7 @@ const char *settings_file_problem(void)
     struct config config;
     const char *problem = config_read(&config);
 
-    buffer_deinit(&config.text);
+    small_file_deinit(&config.file);
     return access(config.path, F_OK) == 0 ? problem : NULL;
 }
 

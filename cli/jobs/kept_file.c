@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "cli/text/notify.h"
 #include "cli/text/output.h"
 #include "cli/text/source.h"
@@ -70,20 +71,6 @@ static bool follow_links(struct kept_file *file)
     }
     errno = ENAMETOOLONG;
     return false;
-}
-
-// Not every directory can be opened, and not every file system can flush one.
-static bool flush_directory(const struct kept_file *file)
-{
-    char name[BESIDE_MAX];
-
-    snprintf(name, sizeof name, "%.*s.", directory_length(file->path), file->path);
-    int directory = open(name, O_RDONLY | O_CLOEXEC);
-    if (directory < 0)
-        return true;
-    bool flushed = fsync(directory) == 0 || errno == EINVAL;
-    close(directory);
-    return flushed;
 }
 
 // ---- The mark -----------------------------------------------------------------------------------
@@ -178,13 +165,8 @@ static bool copy_attributes(const char *from, const struct stat *old, int to)
 
 static bool fill(int to, const struct buffer *text)
 {
-    for (size_t at = 0; at < text->length;) {
-        ssize_t more = pwrite(to, text->data + at, text->length - at, (off_t)at);
-        if (more <= 0)
-            return false;
-        at += (size_t)more;
-    }
-    return ftruncate(to, (off_t)text->length) == 0;
+    return lseek(to, 0, SEEK_SET) == 0 && file_write(to, text->data, text->length) &&
+           ftruncate(to, (off_t)text->length) == 0;
 }
 
 // Reserves the space first and truncates last, so that a full disk leaves the old text.
@@ -205,12 +187,12 @@ static bool write_in_place(const struct kept_file *file, const struct buffer *te
     return written;
 }
 
-// Gives the new file the old one's attributes, and flushes it. If some cannot be copied, fails with
-// EPERM, so that the caller writes in place. If that is not permitted either, it accepts the loss.
+// Gives the new file the old one's attributes. If some cannot be copied, fails with EPERM, so that
+// the caller writes in place. If that is not permitted either, it accepts the loss.
 static bool prepare(const struct kept_file *file, const struct stat *old, int to)
 {
     if (old == NULL || copy_attributes(file->path, old, to) || access(file->path, W_OK) != 0)
-        return fsync(to) == 0;
+        return true;
     errno = EPERM;
     return false;
 }
@@ -230,18 +212,18 @@ static bool replace(const struct kept_file *file, const struct buffer *text)
     if (to < 0)
         return false;
     bool replaced =
-        fill(to, text) && prepare(file, exists ? &old : NULL, to) && rename(name, file->path) == 0;
+        fill(to, text) && prepare(file, exists ? &old : NULL, to) && file_commit(to, name, file->path);
     int cause = errno;
     close(to);
     if (!replaced)
         unlink(name);
     errno = cause;
-    return replaced && flush_directory(file);
+    return replaced;
 }
 
 bool kept_file_write(const struct kept_file *file, const struct buffer *text)
 {
-    bool marked = file->mark < 0 || (fsync(file->mark) == 0 && flush_directory(file));
+    bool marked = file->mark < 0 || (fsync(file->mark) == 0 && file_flush_name(file->path));
     bool written =
         marked && (replace(file, text) || (is_forbidden() && write_in_place(file, text)));
 

@@ -3,12 +3,12 @@
 // its checksums have been verified.
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "cli/subcommands/subcommands.h"
 #include "cli/text/progress.h"
 #include "storage/durable/backup_check.h"
@@ -120,17 +120,6 @@ static FILE *open_part(const char *part)
     return NULL;
 }
 
-// Makes the new name durable. A directory that may not be read cannot be synced.
-static void sync_directory(char *name)
-{
-    int directory = open(dirname(name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (directory < 0)
-        return;
-    fsync(directory);
-    close(directory);
-}
-
 enum status subcommand_backup(struct call *call)
 {
     char part[NAME_MAX_BYTES];
@@ -153,12 +142,10 @@ enum status subcommand_backup(struct call *call)
     if (file == NULL)
         return complain_of_file(part);
     status = save(call, name, file);
-    if (status == STATUS_DONE && rename(part, name) != 0)
+    if (status == STATUS_DONE && !file_commit(fileno(file), part, name))
         status = complain_of_file(name);
     if (status != STATUS_DONE)
         unlink(part);
-    else
-        sync_directory(part);
     fclose(file); // also releases the lock
     return status;
 }

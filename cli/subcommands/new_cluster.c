@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/credentials/cluster_key.h"
+#include "base/file.h"
 #include "base/host_port.h"
 #include "base/memory.h"
 #include "base/random.h"
@@ -189,8 +190,7 @@ static bool store(const char *path, int flag, mode_t mode, const struct buffer *
     if (fd < 0)
         return false;
     off_t before = lseek(fd, 0, SEEK_END);
-    errno = ENOSPC; // a short write sets none
-    bool stored = write(fd, text->data, text->length) == (ssize_t)text->length && fsync(fd) == 0;
+    bool stored = file_write(fd, text->data, text->length) && fsync(fd) == 0 && file_flush_name(path);
     int saved = errno;
     if (!stored && (flag == O_EXCL ? unlink(path) : ftruncate(fd, before)) != 0)
         notify("%s is incomplete", path);

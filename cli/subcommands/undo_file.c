@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/directory_lock.h"
+#include "base/file.h"
 #include "base/hash_bytes.h"
 #include "base/memory.h"
 #include "cli/client/target.h"
@@ -235,14 +236,14 @@ enum status undo_file_commit(struct undo_file *file, const struct undo_folder *f
     if (status != STATUS_DONE || file->name == NULL)
         return status;
     char *name = memory_format("%s/%" PRId64, folder->name, json_number(file->head, "at"));
-    if (rename(file->name, name) != 0) {
+    if (!file_commit(fileno(file->stream), file->name, name)) {
         status = complain_of_file(name);
         free(name);
         return status;
     }
     free(file->name);
     file->name = name;
-    return fsync(folder->descriptor) == 0 ? STATUS_DONE : complain_of_file(name);
+    return STATUS_DONE;
 }
 
 // ---- Reading ------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "cli/client/grants.h"
 #include "cli/client/pages.h"
@@ -196,6 +197,14 @@ static bool has_own_token(const struct call *call, const char *file)
     return has;
 }
 
+static enum status complain_of_rename(const char *file, const char *part)
+{
+    const char *reason = strerror(errno);
+
+    return complain(STATUS_OUTPUT, "%s: %s; the token is in %s", file, reason,
+                    access(part, F_OK) == 0 ? part : file);
+}
+
 // Creates the user. With `file`, the token is first flushed to a temporary file, which is renamed
 // once the user exists.
 static enum status make(struct call *call, const char *target, struct json_object *body,
@@ -217,12 +226,12 @@ static enum status make(struct call *call, const char *target, struct json_objec
             "%s has your own token; --token-file names the file for the new user's token", file);
     char *part = memory_format("%s.XXXXXX", file);
     int opened = mkstemp(part);
-    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0;
+    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0 && file_flush_name(part);
     enum status status = written ? set(call, target, body, found) : complain_of_file(file);
     if (status == STATUS_UNKNOWN)
         notify("if the user was created, its token is in %s", part);
-    else if (status == STATUS_DONE && rename(part, file) != 0)
-        status = complain(STATUS_OUTPUT, "%s: %s; the token is in %s", file, strerror(errno), part);
+    else if (status == STATUS_DONE && !file_commit(opened, part, file))
+        status = complain_of_rename(file, part);
     else if (status != STATUS_DONE && opened >= 0)
         unlink(part);
     if (opened >= 0)

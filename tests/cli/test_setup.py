@@ -215,7 +215,7 @@ def test_refusals_change_nothing(tmp_path, machines, key):
     header, _, blocks = key.text.partition('-----')
     for text, reason in (('', 'it is empty'), (key.authority.read_text(), 'NAME.pem is for clients'), (key.text[:-60], 'damaged or cut off'),
                          ('-----' + blocks, 'names no hosts'), (key.text.replace(key.token, key.token[:9]), 'its root-token must have'),
-                         (key.text.replace(',', ' '), 'the line "peers" of the cluster key is damaged'), (header * 9000, 'larger than 256 KiB')):
+                         (key.text.replace(',', ' '), 'the line "peers" of the cluster key is damaged'), ('#' * 17_000_000, 'larger than 16 MiB')):
         said = a.refused(text)
         assert reason in said and key.token not in said
     for joint in ' ', '':

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads and writes whole files of settings. Also reads those of /proc, which report no size.
+// Writes the service's files of settings. A symbolic link to such a file stays.
 #pragma once
 
 #include <stddef.h>
@@ -7,9 +7,6 @@
 
 #include "base/failure.h"
 
-// Reads a regular file of less than 1 MiB, and appends a NUL. `length` may be NULL. Errors:
-// MISSING, IO, with a message; *text is then NULL. Ownership: free.
-enum error text_file_read(const char *path, char **text, size_t *length, struct failure *failure);
 // Replaces or creates the file, atomically and durably. It keeps its owner and mode; a new one, and
 // its directory if that is missing, can be read by all. Errors: IO, with a message.
 enum error text_file_replace(const char *path, const void *text, size_t length,
