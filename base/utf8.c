@@ -59,3 +59,18 @@ size_t utf8_back(const void *text, size_t offset, size_t count)
         count -= !utf8_continues(bytes[--offset]);
     return offset;
 }
+
+size_t utf8_mark_length(const void *text, size_t length)
+{
+    const size_t mark = strlen(UTF8_MARK);
+
+    return length >= mark && memcmp(text, UTF8_MARK, mark) == 0 ? mark : 0;
+}
+
+bool utf8_is_wide(const char *text, size_t length)
+{
+    if (length >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
+        return true;
+    return length >= 4 && (text[0] == '\0') != (text[1] == '\0') &&
+           (text[0] == '\0') == (text[2] == '\0') && (text[1] == '\0') == (text[3] == '\0');
+}

@@ -6,6 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define UTF8_MARK "\xef\xbb\xbf" // the byte order mark
+// The refusal of a text for which utf8_is_wide holds. It follows "it", or the name of a file.
+#define UTF8_WIDE "is UTF-16; save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`"
+
+// Returns the length of the byte order mark at the start of the text, or 0 if there is none.
+size_t utf8_mark_length(const void *text, size_t length);
+// Returns whether the text is UTF-16 or UTF-32, with or without a byte order mark.
+bool utf8_is_wide(const char *text, size_t length);
 bool utf8_valid(const void *text, size_t length);
 // Decodes the code point at *at and advances *at past it. Returns false, with *at unchanged, if the
 // bytes are not valid UTF-8. Requires *at < end.

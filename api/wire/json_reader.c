@@ -35,12 +35,6 @@ struct scan {
     char too_deep[80]; // `wrong` may point to it
 };
 
-// Returns the length of a byte order mark at the start (RFC 8259 section 8.1), or 0.
-static size_t mark_length(const void *text, size_t length)
-{
-    return length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-}
-
 bool json_is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
@@ -48,7 +42,7 @@ bool json_is_space(char c)
 
 struct json_string_value json_trim(const void *text, size_t length)
 {
-    const char *start = (const char *)text + mark_length(text, length);
+    const char *start = (const char *)text + utf8_mark_length(text, length);
     const char *end = (const char *)text + length;
 
     while (end > start && json_is_space(end[-1]))
@@ -294,7 +288,7 @@ enum error json_parse(const void *text, size_t length, const struct json_limits 
                       struct json_document **document, struct problem *problem)
 {
     struct json_object *root = NULL;
-    size_t mark = mark_length(text, length);
+    size_t mark = utf8_mark_length(text, length);
 
     *document = NULL;
     if (length == mark)

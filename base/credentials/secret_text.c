@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/utf8.h"
+
 #define LOWER  "abcdefghijklmnopqrstuvwxyz"
 #define UPPER  "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"
@@ -53,7 +55,8 @@ static struct secret_span without(struct secret_span span, const char *start)
 // Removes the indentation, and a byte order mark.
 static struct secret_span bare(struct secret_span span)
 {
-    return without(trim(span), "\xef\xbb\xbf");
+    span = trim(span);
+    return trim(after(span, utf8_mark_length(span.text, span.length)));
 }
 
 // ---- A line ------------------------------------------------------------------------------------
@@ -180,14 +183,6 @@ bool secret_text_is_placeholder(const char *text)
     return is_placeholder(without_quotes(trim((struct secret_span){text, strlen(text)})));
 }
 
-bool secret_text_is_wide(const char *text, size_t length)
-{
-    if (length >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
-        return true;
-    return length >= 4 && (text[0] == '\0') != (text[1] == '\0') &&
-           (text[0] == '\0') == (text[2] == '\0') && (text[1] == '\0') == (text[3] == '\0');
-}
-
 bool secret_text_is_wrapped(const struct secret_line *line)
 {
     return (line->value.length == 64 || line->value.length == 76) &&
@@ -258,8 +253,8 @@ const char *secret_text_token(const char *text, size_t length, struct secret_tok
     struct secret_line line, next;
 
     *token = (struct secret_token){0};
-    if (secret_text_is_wide(text, length))
-        return SECRET_TEXT_WIDE;
+    if (utf8_is_wide(text, length))
+        return "it " UTF8_WIDE;
     bool has_pem = length > 0 && memmem(text, length, "-----BEGIN ", 11) != NULL;
     if (has_pem)
         token->value = secret_text_setting(text, length, SECRET_TEXT_ROOT_TOKEN);

@@ -39,13 +39,10 @@ bool secret_text_next(struct secret_reader *reader, struct secret_line *line);
 struct secret_span secret_text_setting(const char *text, size_t length, const char *name);
 // Returns whether the text is blank, or a template that was not filled in.
 bool secret_text_is_placeholder(const char *text);
-// Returns whether the text is UTF-16 or UTF-32, with or without a byte order mark.
-bool secret_text_is_wide(const char *text, size_t length);
 // Returns whether the line is a full line of base64 as `openssl` or `base64` wrap it.
 bool secret_text_is_wrapped(const struct secret_line *line);
 
 // These messages and the ones below follow a colon, after the name of the file.
-#define SECRET_TEXT_WIDE   "it is UTF-16; save it as UTF-8"
 #define SECRET_TEXT_BINARY "it is not text; for random bytes, save the output of `base64 -w0`"
 #define SECRET_TEXT_WRAPPED                                                                        \
     "it looks like base64 that is wrapped; join its lines with `tr -d '\\n'`"

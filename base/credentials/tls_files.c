@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/credentials/secret_text.h"
+#include "base/utf8.h"
 
 enum {
     KEY_ID_MAX = 64,
@@ -140,8 +141,8 @@ static const char *foreign_form(const struct small_file *file)
 {
     if (strspn(file->bytes, " \t\r\n") == file->length)
         return "it is empty; check the step that writes it";
-    if (secret_text_is_wide(file->bytes, file->length))
-        return SECRET_TEXT_WIDE;
+    if (utf8_is_wide(file->bytes, file->length))
+        return "it " UTF8_WIDE;
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
         if (has(file, signs[i].sign))
             return signs[i].problem;

@@ -18,6 +18,7 @@
 #include "base/credentials/secret_text.h"
 #include "base/credentials/tls_files.h"
 #include "base/memory.h"
+#include "base/utf8.h"
 #include "cli/text/notify.h"
 
 #define BLANKS        " \t\r\n"
@@ -35,7 +36,7 @@ typedef enum error (*setter)(struct settings *settings, const char *value, struc
 // Removes a byte order mark, and the characters of `set` at both ends.
 static char *strip(char *text, const char *set)
 {
-    text += strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    text += utf8_mark_length(text, strlen(text));
     text += strspn(text, set);
     size_t length = strlen(text);
     while (length > 0 && strchr(set, text[length - 1]) != NULL)
@@ -440,8 +441,8 @@ static const char *config_read(struct config *config)
         return config->file.problem;
     char *text = config->file.bytes;
     size_t length = config->file.length;
-    if (secret_text_is_wide(text, length))
-        return SECRET_TEXT_WIDE;
+    if (utf8_is_wide(text, length))
+        return "it " UTF8_WIDE;
     if (strlen(text) < length && memchr(text + strlen(text), '\n', length - strlen(text)) != NULL)
         return "it has a NUL byte; save it as plain text";
     for (char *at = text; (at = strstr(at, NO_BREAK_SPACE)) != NULL; at += 2) {

@@ -108,8 +108,6 @@ static enum error take_text(struct token_source *source, const char *name, const
 {
     struct secret_token token;
 
-    if (secret_text_is_wide(text, length))
-        return failure_set(failure, ERROR_USAGE, "%s is UTF-16; save it as UTF-8", name);
     const char *problem = secret_text_token(text, length, &token);
     if (problem == NULL && (token.value.length >= SECRET_MAX_BYTES ||
                             token.value.text + token.value.length == text + TEXT_MAX))

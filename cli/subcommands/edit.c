@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/utf8.h"
 #include "cli/text/process.h"
 #include "cli/text/source.h"
 #include "cli/client/target.h"
@@ -48,7 +49,7 @@ static bool write_file(const char *name, const char *mode, const struct buffer *
 
 static bool is_json(const struct buffer *value)
 {
-    size_t mark = value->length >= 3 && memcmp(value->data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t mark = utf8_mark_length(value->data, value->length);
 
     if (value->length == mark)
         return false;

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/utf8.h"
+
 // Returns whether `text` begins or ends with one of `marks`.
 static bool has_at_an_end(const char *text, const char *const *marks)
 {
@@ -34,7 +36,7 @@ const char *debris_find(const char *text)
 {
     static const char *const quotes[] = {"\"",     "'",      "`",      "\u2018", "\u2019",
                                          "\u201c", "\u201d", "\u201e", NULL};
-    static const char *const blanks[] = {" ", "\t", "\u00a0", "\u200b", "\ufeff", NULL};
+    static const char *const blanks[] = {" ", "\t", "\u00a0", "\u200b", UTF8_MARK, NULL};
 
     if (strchr(text, '\r') != NULL)
         return "has a carriage return: save the settings with Unix line ends";

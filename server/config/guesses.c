@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 enum { STEM_MAX_BYTES = 64 };
 
@@ -89,8 +90,9 @@ const char *guess_option(const char *name, const char *const *options)
 const char *guess_after_prefix(const char *variable)
 {
     static const char *const prefixes[] = {"CURLEW_", "CURLEWD_"};
-    const char *at = variable + strspn(variable, "\xef\xbb\xbf \t");
+    const char *at = variable + utf8_mark_length(variable, strlen(variable));
 
+    at += strspn(at, " \t");
     at += strncmp(at, "export ", 7) == 0 ? 7 : 0;
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         if (strncasecmp(at, prefixes[i], strlen(prefixes[i])) == 0)

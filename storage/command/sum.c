@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "storage/command/format.h"
 
 enum { DIGITS_MAX = 16 }; // as in SUM_MAX; this many digits cannot overflow
@@ -49,8 +50,7 @@ bool sum_parse_counter(const uint8_t *value, size_t length, uint32_t format,
     if (value == NULL)
         return false;
     if (format >= FORMAT_20) {
-        if (length >= 3 && memcmp(value, "\xef\xbb\xbf", 3) == 0)
-            start = 3;
+        start = utf8_mark_length(value, length);
         while (end > start && is_space(value[end - 1]))
             end--;
         while (start < end && is_space(value[start]))

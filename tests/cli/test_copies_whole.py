@@ -200,7 +200,7 @@ def test_lines_are_read_in_any_layout_and_get_their_parents(curlew, api, top, te
 
 
 @pytest.mark.parametrize('text, status, says', [
-    (LINES.encode('utf-16'), 74, 'line 1 is not UTF-8'),
+    (LINES.encode('utf-16'), 74, 'line 1 is UTF-16'),
     ('{"path":"/a"}\n{"path":"/a/b","data":"ß","encoding":"utf8"}'.encode('latin-1'), 74, 'line 2 is not UTF-8'),
     ('{"path":"/a"}\n{"path":"/a/ß"}'.encode('latin-1'), 64, '/\\xdf cannot be a znode'),
     (b'key,value\na,1\n', 74, 'line 1 is not a znode. Expected a line like'),

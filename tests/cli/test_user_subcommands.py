@@ -207,7 +207,7 @@ def test_config_and_token_files_may_have_comments_crlf_and_a_bom(known, tmp_path
     (folder / 'root.token').write_text(f'\n# since Monday\n{token}', encoding='utf-8-sig', newline='\r\n')
     assert curlew('@prod', 'whoami').startswith('root\n')
     (folder / 'root.token').write_text(token, encoding='utf-16')
-    assert 'root.token is UTF-16' in curlew.run('@prod', 'whoami').stderr
+    assert 'root.token: it is UTF-16' in curlew.run('@prod', 'whoami').stderr
 
 
 @pytest.mark.parametrize('access', ['open', 'closed'])

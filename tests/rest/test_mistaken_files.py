@@ -27,7 +27,7 @@ def archived(backup):
 KINDS = {
     'gzip -dc': gzip.compress, 'xz -dc': lzma.compress, 'bzip2 -dc': bz2.compress, 'tar archive': archived, 'base64 -d': base64.b64encode,
     'zstd -dc': lambda backup: b'\x28\xb5\x2f\xfd' + backup,
-    'UTF-16': lambda backup: backup.decode('latin-1').encode('utf-16'),
+    'PowerShell': lambda backup: backup.decode('latin-1').encode('utf-16'),
     'curl -i': lambda backup: b'HTTP/1.1 200 OK\r\n\r\n' + backup,
     'HTML': lambda _: b'\r\n<!DOCTYPE html><title>Maintenance</title>',
     'curlew import': lambda _: b'{"path":"/a","data":"1"}\n',

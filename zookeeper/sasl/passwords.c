@@ -14,9 +14,8 @@
 #include "base/credentials/secret_text.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/utf8.h"
 #include "storage/command/acl.h"
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 struct account {
     const char *name, *password; // in the table's `text`
@@ -109,14 +108,13 @@ static const char *parse(const struct small_file *file, struct table *table, uns
 {
     const char *problem = NULL;
 
-    if (secret_text_is_wide(file->bytes, file->length))
-        return SECRET_TEXT_WIDE;
+    if (utf8_is_wide(file->bytes, file->length))
+        return "it " UTF8_WIDE;
     if (strlen(file->bytes) != file->length)
         return "it is not text";
     char *rest = table->text = memory_string(file->bytes);
     table->length = file->length;
-    if (strncmp(rest, BYTE_ORDER_MARK, 3) == 0)
-        rest += 3;
+    rest += utf8_mark_length(rest, file->length);
     if (rest[strspn(rest, " \t\r\n")] == '\0')
         return "it is empty; write lines of NAME:PASSWORD, or only a comment with # to have none";
     while (rest != NULL && problem == NULL)
