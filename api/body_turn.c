@@ -9,8 +9,6 @@
 #include "api/submit.h"
 #include "base/clock.h"
 
-static const uint64_t ns_per_ms = 1000000;
-
 // A body without a length counts as the largest possible, once it has turned out to be large.
 static uint64_t expected_bytes(const struct request *request, size_t arriving)
 {
@@ -59,7 +57,7 @@ bool body_turn_resume(struct request *request)
 // With HTTP/1.1, the end of a connection arrives only after the whole body.
 void body_turn_check_client(struct request *request)
 {
-    if (request->turn.waited_ns > SUBMISSION_ABANDONED_MS * ns_per_ms &&
+    if (request->turn.waited_ns > SUBMISSION_ABANDONED_MS * NS_PER_MS &&
         request->reply.status == STATUS_NONE && request->carrier->inspect(request).closed)
         refuse(request, ERROR_OVERLOADED);
 }

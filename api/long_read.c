@@ -21,7 +21,6 @@ enum {
     NICER = 5, // a third of a worker's share of a busy processor, so views still close soon
     MEMO_MS = 2000,
     RUNNING_MS = 10000, // limits how long a view stays open, unless the request has more time
-    NS_PER_MS = 1000000,
 };
 
 struct long_read {

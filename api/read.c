@@ -12,8 +12,6 @@
 #include "storage/view/lock_entries.h"
 #include "storage/view/sessions.h"
 
-enum { NS_PER_MS = 1000000 };
-
 static bool is_local(const struct request *request)
 {
     return request->query.value[QUERY_CONSISTENCY] == CONSISTENCY_LOCAL;

@@ -7,6 +7,7 @@
 
 #include "api/wire/decimal.h"
 #include "api/request.h"
+#include "base/clock.h"
 #include "base/log.h"
 
 enum {
@@ -14,8 +15,6 @@ enum {
     DIGITS_MAX = DECIMAL_MAX + 5,
     LINES_MAX = 10, // log lines about slow requests, per second
 };
-
-static const uint64_t ns_per_ms = 1000000;
 
 struct phase {
     const char *name;
@@ -55,9 +54,9 @@ static unsigned list_phases(const struct request *request, struct phase phases[P
 // Writes `ns` as milliseconds with three decimals, and a NUL. Returns a pointer to the NUL.
 static char *put_ms(char *at, uint64_t ns)
 {
-    uint64_t us = ns % ns_per_ms / 1000;
+    uint64_t us = ns % NS_PER_MS / 1000;
 
-    at = decimal_put(at, ns / ns_per_ms);
+    at = decimal_put(at, ns / NS_PER_MS);
     *at++ = '.';
     *at++ = (char)('0' + us / 100);
     *at++ = (char)('0' + us / 10 % 10);
@@ -111,7 +110,7 @@ void timing_log(const struct request *request, uint64_t sent_ns)
 {
     struct service *service = request->service;
     const struct timing *timing = &request->timing;
-    uint64_t limit_ns = service->limits.slow_request_ms * ns_per_ms;
+    uint64_t limit_ns = service->limits.slow_request_ms * NS_PER_MS;
     struct buffer pairs = {0};
     uint64_t left_out;
 

@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { SECONDS_MAX = 32 };
+#include "base/clock.h"
 
-static const uint64_t ns_per_s = 1000000000;
+enum { SECONDS_MAX = 32 };
 
 void exposition_family(struct buffer *text, const char *name, const char *type, const char *help)
 {
@@ -17,7 +17,7 @@ void exposition_family(struct buffer *text, const char *name, const char *type, 
 static const char *seconds(char into[SECONDS_MAX], uint64_t ns)
 {
     int length =
-        snprintf(into, SECONDS_MAX, "%" PRIu64 ".%09" PRIu64, ns / ns_per_s, ns % ns_per_s);
+        snprintf(into, SECONDS_MAX, "%" PRIu64 ".%09" PRIu64, ns / NS_PER_S, ns % NS_PER_S);
 
     while (into[length - 1] == '0')
         length--;

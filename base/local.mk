@@ -25,6 +25,7 @@ base_libbase_a_SOURCES = \
 	base/memory.c base/memory.h \
 	base/metrics.c base/metrics.h \
 	base/needle.c base/needle.h \
+	base/numbers.h \
 	base/random.c base/random.h \
 	base/small_file.c base/small_file.h \
 	base/text.c base/text.h \

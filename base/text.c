@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/numbers.h"
+
 enum { COMPARED_MAX = 64 };
 
 bool text_amount(const char *text, const struct text_unit *units, uint64_t *amount)
@@ -114,11 +116,6 @@ const char *text_duration(const char *text, int64_t *ms)
 
 // ---- Misspelt names ----------------------------------------------------------------------------
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 size_t text_distance(const char *a, const char *b)
 {
     size_t row[COMPARED_MAX + 1];
@@ -132,7 +129,7 @@ size_t text_distance(const char *a, const char *b)
         for (size_t j = 1; j <= b_length; j++) {
             size_t replaced = diagonal + (a[i - 1] != b[j - 1]);
             diagonal = row[j];
-            row[j] = least(replaced, least(row[j], row[j - 1]) + 1);
+            row[j] = smaller(replaced, smaller(row[j], row[j - 1]) + 1);
         }
     }
     return row[b_length];

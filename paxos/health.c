@@ -5,6 +5,7 @@
 // Health is relative. If all nodes are slow, an election does not help. A slow node yields only to
 // a clearly faster node that could lead. That also holds for links. A far leader yields. One that
 // loses packets could not say so in time, so its followers judge it.
+#include "base/numbers.h"
 #include "paxos/core.h"
 
 #define USUAL_MAX_US 3600000000u // cap on the flush time that a peer reports
@@ -20,11 +21,6 @@ enum {
     PROGRESS_HEARTBEATS =
         100, // time allowed without progress: a checkpoint counts only when complete
 };
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static uint64_t timeout_us(const struct paxos *paxos)
 {

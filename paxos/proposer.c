@@ -4,14 +4,10 @@
 // The node's own promise counts only when its record is durable. Like every promise, it waits for
 // PAXOS_PERSISTED.
 #include "base/assert.h"
+#include "base/numbers.h"
 #include "paxos/core.h"
 
 enum { FETCH_HEARTBEATS = 3 }; // timeout for fetching entries from another node
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void paxos__step_down(struct paxos *paxos)
 {

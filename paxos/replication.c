@@ -2,6 +2,7 @@
 // Phase 2 of this node's own ballot: propose, synchronise every follower's log, count durable
 // votes, decide. Accepts are pipelined, and acknowledgements are cumulative.
 #include "base/assert.h"
+#include "base/numbers.h"
 #include "paxos/core.h"
 
 enum {
@@ -221,11 +222,6 @@ static paxos_slot may_keep(const struct paxos *paxos, const struct peer *peer)
     return keep < paxos->log.last ? keep : paxos->log.last;
 }
 
-static paxos_slot lower(paxos_slot a, paxos_slot b)
-{
-    return a < b ? a : b;
-}
-
 // One ACCEPT_SYNC must bring the follower up to the end of the log that this leader adopted in
 // phase 1. Otherwise the follower's log would carry our ballot, but could lack entries decided in
 // earlier ballots. Entries appended since the adoption may follow later.
@@ -234,7 +230,7 @@ void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
     paxos_slot keep = may_keep(paxos, peer);
     paxos_slot whole =
         keep > paxos->leadership.adopted_last ? keep : paxos->leadership.adopted_last;
-    paxos_slot most = lower(peer->decided + PAXOS_WINDOW, keep + MESSAGE_ENTRIES_MAX);
+    paxos_slot most = smaller(peer->decided + PAXOS_WINDOW, keep + MESSAGE_ENTRIES_MAX);
 
     ASSERT(paxos->role == PAXOS_LEADER);
     if (!paxos_log_knows(&paxos->log, keep) || whole > most ||
@@ -244,7 +240,7 @@ void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
         return;
     }
     size_t bytes = paxos_log_bytes(&paxos->log, keep, whole);
-    paxos_slot end = whole + count_entries(paxos, whole + 1, lower(most, paxos->log.last),
+    paxos_slot end = whole + count_entries(paxos, whole + 1, smaller(most, paxos->log.last),
                                            bytes < ACCEPT_BYTES ? ACCEPT_BYTES - bytes : 0);
     await(paxos, peer, 1, paxos_log_bytes(&paxos->log, keep, end));
     struct paxos_message *message =
@@ -445,7 +441,7 @@ static uint64_t pause_us(const struct paxos *paxos, const struct peer *successor
     uint64_t heartbeat_us = paxos->config.heartbeat_us;
 
     return heartbeat_us + paxos__wait_us(paxos, successor) +
-           lower(flushes_us(successor), heartbeat_us);
+           smaller(flushes_us(successor), heartbeat_us);
 }
 
 void paxos__transfer(struct paxos *paxos, uint16_t successor)
@@ -511,7 +507,7 @@ uint64_t paxos__replication_deadline_us(const struct paxos *paxos)
     if (paxos->leadership.transferring)
         deadline_us = paxos->leadership.transfer_ends_us;
     if (paxos->leadership.spaced_us != 0)
-        deadline_us = lower(deadline_us, paxos->leadership.spaced_us);
+        deadline_us = smaller(deadline_us, paxos->leadership.spaced_us);
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (behind(paxos, peer) && due_us(peer) < deadline_us)

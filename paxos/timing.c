@@ -6,6 +6,7 @@
 // The distance is the shortest round trip. Replies are later than that if a packet is lost, a link
 // is full, or one of the two nodes is throttled. The spread is how late they are at worst, and sets
 // the waits. The lag is how late they were on average in the last second, and compares the nodes.
+#include "base/numbers.h"
 #include "paxos/core.h"
 
 enum {
@@ -19,16 +20,6 @@ enum {
     SILENT_HEARTBEATS_MAX = 3,  // see update_lag
     FIRST_FLIGHT_BYTES = 14000, // what TCP sends in the first round trip after a pause
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool is_noted(const struct paxos *paxos, uint64_t round)
 {

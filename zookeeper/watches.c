@@ -10,6 +10,7 @@
 #include "base/fifo.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "base/numbers.h"
 #include "base/random.h"
 #include "edge/hub/path_hash.h"
 #include "storage/command/path.h"
@@ -101,19 +102,14 @@ void zk_watches_charge(struct zk_watches *watches, struct zk_watcher *watcher, u
     watcher->payer = payer;
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 // A path that several connections of a user watch is charged to each of them but stored once, so
 // the user's bytes can exceed the table's.
 bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watcher *watcher)
 {
-    size_t left = watches->limit - least(watches->bytes, watches->limit);
+    size_t left = watches->limit - smaller(watches->bytes, watches->limit);
 
     if (watcher->payer != NULL)
-        left -= least(least(watcher->payer->bytes, watches->bytes), left);
+        left -= smaller(smaller(watcher->payer->bytes, watches->bytes), left);
     return watcher->bytes < left;
 }
 

@@ -10,8 +10,6 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-static const uint64_t ns_per_s = 1000000000;
-
 // ---- Callbacks for handlers -------------------------------------------------------------------
 
 static struct connection *connection_of(struct request *request)
@@ -238,7 +236,7 @@ void connection_refuse(struct connection *connection, enum connection_phase phas
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,
                         uint64_t idle_before_ns)
 {
-    uint64_t pause_ns = PAUSE_MAX_S * ns_per_s;
+    uint64_t pause_ns = PAUSE_MAX_S * NS_PER_S;
     uint64_t pause_before_ns = idle_before_ns > pause_ns ? idle_before_ns - pause_ns : 0;
 
     pthread_mutex_lock(&connections->lock);

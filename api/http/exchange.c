@@ -7,8 +7,6 @@
 #include "api/reply.h"
 #include "base/clock.h"
 
-static const uint64_t ns_per_s = 1000000000;
-
 // ---- The request -------------------------------------------------------------------------------
 
 void exchange_begin(struct request *request)
@@ -46,7 +44,7 @@ uint64_t exchange_credit(uint64_t since_ns, size_t bytes)
 {
     uint64_t now_ns = clock_monotonic_ns();
 
-    since_ns += bytes * ns_per_s / BODY_LEAST_RATE;
+    since_ns += bytes * NS_PER_S / BODY_LEAST_RATE;
     return since_ns < now_ns ? since_ns : now_ns;
 }
 

@@ -25,8 +25,6 @@ enum {
     SECOND_MS = 1000,
 };
 
-static const uint64_t ns_per_ms = 1000000;
-
 // ---- The end of a connection -------------------------------------------------------------------
 
 // Until it accepts no more requests, a connection counts as in flight, so that a stop waits for it.
@@ -124,7 +122,7 @@ static uint64_t note_awake(struct h2 *h2)
 {
     uint64_t now_ns = clock_monotonic_ns();
 
-    if (!LIST_EMPTY(&h2->connections) && now_ns > h2->awake_ns + PAUSE_MS * ns_per_ms) {
+    if (!LIST_EMPTY(&h2->connections) && now_ns > h2->awake_ns + PAUSE_MS * NS_PER_MS) {
         h2->paused_ns = h2->awake_ns;
         h2->resumed_ns = now_ns;
     }
@@ -136,7 +134,7 @@ static void note_arrival(struct h2_connection *connection)
 {
     struct h2 *h2 = connection->h2;
     uint64_t now_ns = note_awake(h2);
-    bool waited = now_ns < h2->resumed_ns + H2_TICK_MS * ns_per_ms;
+    bool waited = now_ns < h2->resumed_ns + H2_TICK_MS * NS_PER_MS;
 
     connection->earliest_ns = connection->arrived_ns;
     if (!waited)
@@ -281,7 +279,7 @@ static void announce_stop(struct h2_connection *connection, uint64_t now_ns)
         nghttp2_submit_shutdown_notice(session);
         enter_state(connection, H2_WARNED);
     } else if (connection->state == H2_WARNED &&
-               now_ns > connection->state_ns + WARNING_MS * ns_per_ms) {
+               now_ns > connection->state_ns + WARNING_MS * NS_PER_MS) {
         nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
                               nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR,
                               NULL, 0);
@@ -292,7 +290,7 @@ static void announce_stop(struct h2_connection *connection, uint64_t now_ns)
 // Input after a close would reset the connection, and the kernel would drop what it has not sent.
 static bool lingers(const struct h2_connection *connection, uint64_t now_ns)
 {
-    return now_ns < connection->state_ns + CONNECTION_TIMEOUT_MS * ns_per_ms &&
+    return now_ns < connection->state_ns + CONNECTION_TIMEOUT_MS * NS_PER_MS &&
            (connection->unsent.length > 0 || !client_host_has_taken_all(connection->transport.fd));
 }
 
@@ -302,9 +300,9 @@ static void tick(struct h2 *h2, uint64_t now_ns)
     bool thorough = now_ns >= h2->second_ns;
     struct h2_connection *connection;
 
-    h2->tick_ns = now_ns + H2_TICK_MS * ns_per_ms;
+    h2->tick_ns = now_ns + H2_TICK_MS * NS_PER_MS;
     if (thorough)
-        h2->second_ns = now_ns + SECOND_MS * ns_per_ms;
+        h2->second_ns = now_ns + SECOND_MS * NS_PER_MS;
     LIST_FOREACH (connection, &h2->connections, link) {
         if (connection->state == H2_LINGERING && !lingers(connection, now_ns))
             disconnect(connection, false);
@@ -325,7 +323,7 @@ int h2_finish(struct h2 *h2)
         tick(h2, now_ns);
         serve_touched(h2);
     }
-    return (int)((h2->tick_ns - now_ns) / ns_per_ms) + 1;
+    return (int)((h2->tick_ns - now_ns) / NS_PER_MS) + 1;
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------

@@ -4,11 +4,10 @@
 #include "api/access.h"
 #include "api/http/exchange.h"
 #include "api/http/h2_parts.h"
+#include "base/clock.h"
 #include "edge/protocol.h"
 
 enum { SILENT_MS = 2000 }; // without an acknowledgement of data that was sent
-
-static const uint64_t ns_per_ms = 1000000;
 
 // One check of a connection.
 struct check {
@@ -23,7 +22,7 @@ struct check {
 
 static bool has_passed(const struct check *check, uint64_t since_ns, uint64_t limit_ms)
 {
-    return check->now_ns > since_ns + limit_ms * ns_per_ms;
+    return check->now_ns > since_ns + limit_ms * NS_PER_MS;
 }
 
 // ---- Streams -----------------------------------------------------------------------------------

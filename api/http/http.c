@@ -22,8 +22,6 @@ enum {
     STOP_QUIET_MS = 250,  // http_stop treats a connection that is idle for this long as unused
 };
 
-static const uint64_t ns_per_ms = 1000000;
-
 struct lane {
     struct worker *worker;
     struct http1 *http1;
@@ -74,7 +72,7 @@ static void stop_lane(struct worker_task *task)
 {
     struct lane *lane = CONTAINER_OF(task, struct lane, stop);
 
-    lane->end_ns = clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms;
+    lane->end_ns = clock_monotonic_ns() + STOP_GRACE_MS * NS_PER_MS;
     http1_stop(lane->http1);
     h2_stop(lane->h2);
 }
@@ -190,7 +188,7 @@ static int tick_ms(const struct api_limits *limits)
 // must first read what has arrived. Never skips two checks in a row.
 static bool should_skip_expiry(struct http *http, uint64_t now_ns)
 {
-    uint64_t usual_ns = (uint64_t)tick_ms(&http->service->limits) * ns_per_ms;
+    uint64_t usual_ns = (uint64_t)tick_ms(&http->service->limits) * NS_PER_MS;
     bool late = now_ns - http->checked_ns > 2 * usual_ns;
 
     http->checked_ns = now_ns;
@@ -206,7 +204,7 @@ static void check_readers(struct http *http, uint64_t now_ns)
 
     if (now_ns < http->readers_ns)
         return;
-    http->readers_ns = now_ns + (uint64_t)CONNECTION_TIMEOUT_MS / PAUSING_READER_CHECKS * ns_per_ms;
+    http->readers_ns = now_ns + (uint64_t)CONNECTION_TIMEOUT_MS / PAUSING_READER_CHECKS * NS_PER_MS;
     connections_check_readers(&http->connections, now_ns, spared);
 }
 
@@ -217,8 +215,8 @@ static int expire(void *context)
     struct http *http = context;
     const struct api_limits *limits = &http->service->limits;
     uint64_t now_ns = clock_monotonic_ns();
-    uint64_t reading_ns = limits->request_timeout_ms * ns_per_ms;
-    uint64_t idle_ns = reading_ns + (limits->idle_timeout_ms + 1000) * ns_per_ms;
+    uint64_t reading_ns = limits->request_timeout_ms * NS_PER_MS;
+    uint64_t idle_ns = reading_ns + (limits->idle_timeout_ms + 1000) * NS_PER_MS;
 
     if (!should_skip_expiry(http, now_ns))
         connections_expire(&http->connections, now_ns > reading_ns ? now_ns - reading_ns : 0,
@@ -250,7 +248,7 @@ static void wait_for_zero(const atomic_size_t *count, uint64_t deadline_ns)
 // Checks in the order in which a request advances, so that it cannot slip between two checks.
 static bool has_work(struct http *http)
 {
-    uint64_t quiet_ns = clock_monotonic_ns() - STOP_QUIET_MS * ns_per_ms;
+    uint64_t quiet_ns = clock_monotonic_ns() - STOP_QUIET_MS * NS_PER_MS;
 
     return connections_expect(&http->connections, quiet_ns) ||
            atomic_load(&http->service->in_flight) > 0;
@@ -274,11 +272,11 @@ static void wait_until_served(struct http *http, uint64_t deadline_ns)
 // them. A client that does not read its reply is disconnected.
 void http_stop(struct http *http)
 {
-    wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
+    wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * NS_PER_MS);
     connections_expire(&http->connections, UINT64_MAX, 0);
     atomic_store(&http->service->closed, true);
     wait_for_zero(&http->service->parked, UINT64_MAX);
-    wait_for_zero(&http->service->in_flight, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
+    wait_for_zero(&http->service->in_flight, clock_monotonic_ns() + STOP_GRACE_MS * NS_PER_MS);
     stop_lanes(http);
     http_free(http);
 }

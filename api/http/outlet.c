@@ -21,8 +21,6 @@ enum {
     EARLY_BYTES_MAX = 16 << 10,
 };
 
-static const uint64_t ns_per_ms = 1000000;
-
 enum outlet_state {
     FLOWING,
     ENDING,   // `unsent` has the rest of the reply
@@ -114,7 +112,7 @@ static void wait_for_client(struct outlet *outlet, uint32_t events)
     if (!watch(outlet, events) || outlet->deadline_ns != 0)
         return;
     outlet->deadline_ns =
-        clock_monotonic_ns() + outlets->service->limits.idle_timeout_ms * ns_per_ms;
+        clock_monotonic_ns() + outlets->service->limits.idle_timeout_ms * NS_PER_MS;
     TAILQ_INSERT_TAIL(&outlets->waiting, outlet, link);
 }
 
@@ -379,7 +377,7 @@ int outlets_finish(struct outlets *outlets)
     const struct outlet *first = expire(outlets, now_ns);
 
     free_closed(outlets);
-    return first != NULL ? (int)((first->deadline_ns - now_ns) / ns_per_ms) + 1 : WORKER_FOR_EVER;
+    return first != NULL ? (int)((first->deadline_ns - now_ns) / NS_PER_MS) + 1 : WORKER_FOR_EVER;
 }
 
 void outlets_stop(struct outlets *outlets)

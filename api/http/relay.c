@@ -13,8 +13,6 @@
 #include "edge/clients/budget.h"
 #include "edge/protocol.h"
 
-static const uint64_t ns_per_ms = 1000000;
-
 struct relay {
     struct relays *relays;
     struct transport transport;
@@ -40,7 +38,7 @@ static void set_deadline(struct relay *relay)
         relay->deadline_ns = 0;
         TAILQ_INSERT_HEAD(&relay->relays->leaving, relay, link);
     } else {
-        relay->deadline_ns = clock_monotonic_ns() + CONNECTION_TIMEOUT_MS * ns_per_ms;
+        relay->deadline_ns = clock_monotonic_ns() + CONNECTION_TIMEOUT_MS * NS_PER_MS;
         TAILQ_INSERT_TAIL(&relay->relays->leaving, relay, link);
     }
 }
@@ -176,7 +174,7 @@ int relays_finish(struct relays *relays)
         return WORKER_FOR_EVER;
     uint64_t now_ns = clock_monotonic_ns();
     const struct relay *first = expire(relays, now_ns);
-    return first != NULL ? (int)((first->deadline_ns - now_ns) / ns_per_ms) + 1 : WORKER_FOR_EVER;
+    return first != NULL ? (int)((first->deadline_ns - now_ns) / NS_PER_MS) + 1 : WORKER_FOR_EVER;
 }
 
 bool relays_are_leaving(const struct relays *relays)

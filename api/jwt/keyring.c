@@ -15,8 +15,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 
-static const uint64_t second_ns = 1000000000;
-
 enum {
     USUAL_PAUSE_S = 300,
     SHORT_PAUSE_S = 5, // after a failure, or if a JWT has asked for a key
@@ -69,7 +67,7 @@ static void warn(struct key_source *source, const char *reason)
     char issuer[LOG_QUOTED_MAX], quoted[LOG_QUOTED_MAX];
     uint64_t now_ns = clock_monotonic_ns();
 
-    if (source->warned_ns != 0 && now_ns - source->warned_ns < WARNING_PAUSE_S * second_ns)
+    if (source->warned_ns != 0 && now_ns - source->warned_ns < WARNING_PAUSE_S * NS_PER_S)
         return;
     source->warned_ns = now_ns;
     source->has_warned = true;
@@ -137,8 +135,8 @@ static void refresh(struct key_source *source)
 static uint64_t pause_ns(const struct key_source *source)
 {
     if (fetch_is_from_file(&source->place))
-        return FILE_PAUSE_S * second_ns;
-    return (source->hurries ? SHORT_PAUSE_S : USUAL_PAUSE_S) * second_ns;
+        return FILE_PAUSE_S * NS_PER_S;
+    return (source->hurries ? SHORT_PAUSE_S : USUAL_PAUSE_S) * NS_PER_S;
 }
 
 // Returns false if the source is dropped. Requires the lock.
@@ -195,7 +193,7 @@ struct keyring *keyring_new(void)
 // The wait keeps the threads out of the libraries while the process exits.
 void keyring_close(struct keyring *keyring)
 {
-    struct timespec until = condition_after(CLOSE_S * second_ns);
+    struct timespec until = condition_after(CLOSE_S * NS_PER_S);
 
     pthread_mutex_lock(&keyring->lock);
     while (keyring->references > 1 &&
@@ -276,7 +274,7 @@ static bool is_current_for(const struct key_source *source, const struct signed_
 
     value_member_number(jwt->claims, "iat", &issued_s);
     return source->fetched_ns != 0 && issued_s < (double)source->asked_s &&
-           clock_monotonic_ns() - source->fetched_ns <= SHORT_PAUSE_S * second_ns;
+           clock_monotonic_ns() - source->fetched_ns <= SHORT_PAUSE_S * NS_PER_S;
 }
 
 static void hurry(struct key_source *source)

@@ -66,8 +66,6 @@ static void write_value(struct watch *watch, const uint8_t *data, size_t length,
 
 // ---- Samples ------------------------------------------------------------------------------------
 
-static const uint64_t second_ns = 1000000000;
-
 static void report_skipped(struct watch *watch, uint64_t zxid)
 {
     struct sample *sample = &watch->sample;
@@ -89,7 +87,7 @@ static bool take_sample(struct watch *watch, uint32_t events, uint64_t zxid)
     if (sample->most == 0)
         return true;
     uint64_t now_ns = clock_monotonic_ns();
-    if (now_ns - sample->begun_ns >= second_ns) {
+    if (now_ns - sample->begun_ns >= NS_PER_S) {
         report_skipped(watch, zxid);
         sample->begun_ns = now_ns;
         sample->written = 0;
@@ -127,7 +125,7 @@ bool watch_is_current(const struct watch *watch)
         return backend->read_at_once(backend->context);
     return backend->in_contact(backend->context) ||
            (atomic_load(&watch->barrier_state) == BARRIER_PASSED &&
-            clock_monotonic_ns() - watch->barrier_ended_ns < 2 * second_ns);
+            clock_monotonic_ns() - watch->barrier_ended_ns < 2 * NS_PER_S);
 }
 
 void watch_bookmark(struct watch *watch)

@@ -15,7 +15,6 @@
 #include "base/memory.h"
 
 enum { ADDRESSES_MAX = 32, CHECK_INTERVAL_MS = 20 };
-#define MS_NS 1000000ull
 
 struct found {
     unsigned count;
@@ -113,7 +112,7 @@ void addresses_refresh(struct addresses *entry, unsigned age_ms)
 {
     pthread_mutex_lock(&mutex);
     uint64_t now = clock_monotonic_ns();
-    if (!entry->running && (entry->ended_ns == 0 || now - entry->ended_ns >= age_ms * MS_NS)) {
+    if (!entry->running && (entry->ended_ns == 0 || now - entry->ended_ns >= age_ms * NS_PER_MS)) {
         entry->began_ns = now;
         entry->running = start_lookup(entry);
     }
@@ -123,10 +122,10 @@ void addresses_refresh(struct addresses *entry, unsigned age_ms)
 void addresses_await(struct addresses *entry, unsigned most_ms, const atomic_bool *stop)
 {
     pthread_mutex_lock(&mutex);
-    uint64_t until_ns = entry->began_ns + most_ms * MS_NS;
+    uint64_t until_ns = entry->began_ns + most_ms * NS_PER_MS;
     while (entry->running && clock_monotonic_ns() < until_ns &&
            (stop == NULL || !atomic_load(stop))) {
-        const struct timespec look = condition_after(CHECK_INTERVAL_MS * MS_NS);
+        const struct timespec look = condition_after(CHECK_INTERVAL_MS * NS_PER_MS);
         pthread_cond_timedwait(&entry->ended, &mutex, &look);
     }
     pthread_mutex_unlock(&mutex);

@@ -29,7 +29,6 @@ enum {
     LIMITED_PAUSE_MAX_MS = 30000,
     CHECK_INTERVAL_MS = 20, // interval for checking `stop` during a pause
 };
-#define MS_NS 1000000ull
 
 void client_init(struct client *client, const struct settings *settings,
                  const struct client_options *options)
@@ -176,7 +175,7 @@ static bool is_stopped(const struct client *client)
 static bool is_short(const struct client *client, const struct request *request)
 {
     return request->short_ms != 0 && client->settings->node_count == 1 &&
-           clock_monotonic_ns() + request->short_ms * MS_NS <= client->haste_ns;
+           clock_monotonic_ns() + request->short_ms * NS_PER_MS <= client->haste_ns;
 }
 
 // The last node of a round gets all the time that is left. If another node has answered in this
@@ -249,8 +248,8 @@ static bool is_done(const struct reply *reply)
 // Sleeps for `ms`. Returns false if the client was stopped.
 static bool pause_for(const struct client *client, unsigned ms)
 {
-    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * (long)MS_NS};
-    uint64_t until_ns = clock_monotonic_ns() + ms * MS_NS;
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * (long)NS_PER_MS};
+    uint64_t until_ns = clock_monotonic_ns() + ms * NS_PER_MS;
 
     while (!is_stopped(client) && clock_monotonic_ns() < until_ns)
         nanosleep(&look, NULL);
@@ -267,7 +266,7 @@ static bool wait_out_limit(const struct client *client, const struct reply *repl
     unsigned ms = at_most(asked_ms, at_most(client->options.wait_ms / 4, LIMITED_PAUSE_MAX_MS));
 
     ms += (unsigned)(random_u64() % (ms / 2 + 1));
-    return clock_monotonic_ns() + (ms + PAUSE_MS) * MS_NS < until_ns && pause_for(client, ms);
+    return clock_monotonic_ns() + (ms + PAUSE_MS) * NS_PER_MS < until_ns && pause_for(client, ms);
 }
 
 // Copies the source's newest token. Returns whether it differs from the previous one.
@@ -319,7 +318,7 @@ static bool renew_token(struct client *client, const struct request *request, ui
 bool client_send_to(struct client *client, unsigned node, const struct request *request,
                     struct reply *reply)
 {
-    uint64_t until_ns = clock_monotonic_ns() + client->options.wait_ms * MS_NS;
+    uint64_t until_ns = clock_monotonic_ns() + client->options.wait_ms * NS_PER_MS;
 
     client->key[0] = '\0';
     take_token(client);
@@ -449,11 +448,11 @@ static enum round ask_nodes(struct client *client, const struct request *request
         client->at = i == 0 ? first : node_after(client, client->at);
         if (reply->status == 507)
             move_reply(&causes->no_space, reply);
-        else if (reply->status == 503 && now + CONNECT_MS * MS_NS > until_ns)
+        else if (reply->status == 503 && now + CONNECT_MS * NS_PER_MS > until_ns)
             move_reply(&causes->unready, reply); // the deadline may cut the next attempt short
         enum others others = i + 1 < count ? OTHERS_LEFT : before_last;
         attempt_node(client, request, client->at, request->patient ? OTHERS_NONE : others,
-                     now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
+                     now < until_ns ? (until_ns - now) / NS_PER_MS : 0, reply);
         note_cause(causes, reply);
         if (reply->status == 507)
             before_last = OTHERS_FULL;
@@ -504,7 +503,7 @@ static enum round ask_round(struct client *client, const struct request *request
 static bool wait_for_round(struct client *client, enum round round, const struct reply *reply,
                            uint64_t began_ns, uint64_t round_ns)
 {
-    uint64_t now = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+    uint64_t now = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * NS_PER_MS;
 
     if (round == ROUND_FULL)
         return false;
@@ -518,21 +517,21 @@ static bool wait_for_round(struct client *client, enum round round, const struct
         return wait_out_limit(client, reply, until_ns);
     if (now >= until_ns || (round == ROUND_UNREACHABLE && !client->options.retry_connect))
         return false;
-    if (round_ns < client->haste_ns && now - round_ns >= PAUSE_MS * MS_NS)
+    if (round_ns < client->haste_ns && now - round_ns >= PAUSE_MS * NS_PER_MS)
         return !is_stopped(client); // the short attempt was pause enough
-    return pause_for(client, now - began_ns < LONG_WAIT_MS * MS_NS ? PAUSE_MS : LONG_PAUSE_MS);
+    return pause_for(client, now - began_ns < LONG_WAIT_MS * NS_PER_MS ? PAUSE_MS : LONG_PAUSE_MS);
 }
 
 static bool send_until_known(struct client *client, const struct request *request,
                              struct reply *reply)
 {
-    uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+    uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * NS_PER_MS;
     uint64_t round_ns = began_ns;
     struct causes causes = {0};
     bool renewed = false;
     enum round round;
 
-    client->haste_ns = began_ns + request->haste_ms * MS_NS;
+    client->haste_ns = began_ns + request->haste_ms * NS_PER_MS;
     client->in_doubt = false;
     client->key[0] = '\0';
     if (request->key != NULL)

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 
 enum { CHECK_INTERVAL_MS = 5 };
-#define MS_NS 1000000l
 
 // In a pipeline, leave the terminal to the other processes, such as a pager, until the command
 // needs it.
@@ -97,7 +96,7 @@ static void stop(bool all)
 // not stopped with the job, and closes the job's files.
 static _Noreturn void wake(const struct foreground *foreground, uint64_t until_ns)
 {
-    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * MS_NS};
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * NS_PER_MS};
 
     setpgid(0, 0);
     dup2(foreground->terminal, STDIN_FILENO);

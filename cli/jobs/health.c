@@ -27,7 +27,6 @@ enum {
     NO_PROGRAM = 127,
     STOP_MS = 200, // how long health_stop waits for the supervisor
 };
-#define MS_NS 1000000ull
 
 // The supervisor's only message.
 struct result {
@@ -137,7 +136,7 @@ static void end_run(struct health *health, bool passed, uint64_t now)
         close(health->line);
     health->runs = false;
     health->state = passed ? HEALTH_PASSES : HEALTH_FAILS;
-    health->due_ns = now + (uint64_t)health->pause_ms * MS_NS;
+    health->due_ns = now + (uint64_t)health->pause_ms * NS_PER_MS;
 }
 
 static void take_result(struct health *health, uint64_t now)
@@ -169,7 +168,7 @@ static void start_run(struct health *health, uint64_t now)
         health->runs = true;
         health->line = ends[0];
         health->supervisor = child > 0 ? child : 0;
-        health->due_ns = now + (uint64_t)health->timeout_ms * MS_NS;
+        health->due_ns = now + (uint64_t)health->timeout_ms * NS_PER_MS;
     }
     if (health->supervisor != 0)
         return;
@@ -201,5 +200,5 @@ void health_stop(struct health *health)
         return;
     end_run(health, false, 0);
     for (int waited_ms = 0; waited_ms < STOP_MS && has_supervisor(health); waited_ms++)
-        nanosleep(&(struct timespec){.tv_nsec = (long)MS_NS}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = (long)NS_PER_MS}, NULL);
 }

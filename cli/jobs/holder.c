@@ -2,6 +2,7 @@
 // See the header. A step records its event, and then starts or cancels the requests that are due.
 #include "cli/jobs/holder.h"
 
+#include "base/numbers.h"
 #include "storage/state/lock_entries.h"
 
 enum {
@@ -17,14 +18,9 @@ enum {
     ROUND_TRIPS = 4,  // a new connection with TLS needs as many for its first reply
 };
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t holder_timeout_ms(const struct holder *holder)
 {
-    return least(holder->rules.timeout_ms,
+    return smaller(holder->rules.timeout_ms,
                  holder->state == HOLDER_HELD ? HOLDER_NEVER : LOCK_ENTRY_WAITING_MS);
 }
 
@@ -37,7 +33,7 @@ bool holder_has_lease(const struct holder *holder)
 // Returns how long a holder puts a new stream off, and then waits for it.
 static uint64_t stream_patience_ms(const struct holder *holder)
 {
-    return least(holder->rules.timeout_ms, LOCK_ENTRY_WAITING_MS) / 3;
+    return smaller(holder->rules.timeout_ms, LOCK_ENTRY_WAITING_MS) / 3;
 }
 
 static bool is_wanted(const struct holder_request *request)
@@ -166,11 +162,11 @@ static void take_line(struct holder *holder, const struct holder_event *event, u
     }
     stream->silent_ms =
         now_ms + (holder->state < HOLDER_GRANTED ? WAITING_SILENCE_MS
-                                                 : least(holder->rules.timeout_ms / 2, SILENCE_MS));
+                                                 : smaller(holder->rules.timeout_ms / 2, SILENCE_MS));
     holder->heard_ms = now_ms;
     // The node renews a member, so its own renewals begin only when the heartbeats stop.
     uint64_t due_ms = now_ms + holder_timeout_ms(holder) / RENEWALS;
-    holder->renew_ms = holder->rules.member ? due_ms : least(holder->renew_ms, due_ms);
+    holder->renew_ms = holder->rules.member ? due_ms : smaller(holder->renew_ms, due_ms);
 }
 
 static void take_attempt(struct holder *holder, unsigned index, unsigned node, uint64_t now_ms)
@@ -241,7 +237,7 @@ static void end_renewal(struct holder *holder, const struct holder_request *rene
     holder->node = event->node;
     if (event->kind != HOLDER_UNKNOWN) // if it was slow, other holders still wait for theirs
         holder->defer_ms =
-            least(holder->defer_ms, now_ms + YIELD_FACTOR * (now_ms - renewal->began_ms));
+            smaller(holder->defer_ms, now_ms + YIELD_FACTOR * (now_ms - renewal->began_ms));
     if (event->kind == HOLDER_ENDED) {
         end_entry(holder, now_ms);
     } else if (event->kind == HOLDER_DONE) {
@@ -252,9 +248,9 @@ static void end_renewal(struct holder *holder, const struct holder_request *rene
     } else if (holder_has_lease(holder)) {
         due_ms = now_ms + PAUSE_MS;
     } else if (event->kind == HOLDER_UNKNOWN) {
-        due_ms = renewal->began_ms + least(holder->rules.timeout_ms, LOCK_ENTRY_WAITING_MS) / 8;
+        due_ms = renewal->began_ms + smaller(holder->rules.timeout_ms, LOCK_ENTRY_WAITING_MS) / 8;
     }
-    holder->renew_ms = least(holder->renew_ms, due_ms);
+    holder->renew_ms = smaller(holder->renew_ms, due_ms);
 }
 
 static void end_request(struct holder *holder, const struct holder_event *event, uint64_t now_ms)
@@ -297,7 +293,7 @@ static void leave(struct holder *holder, bool reached)
 static bool is_due(struct holder *holder, uint64_t due_ms, uint64_t now_ms)
 {
     if (due_ms > now_ms)
-        holder->wake_ms = least(holder->wake_ms, due_ms);
+        holder->wake_ms = smaller(holder->wake_ms, due_ms);
     return due_ms <= now_ms;
 }
 
@@ -316,7 +312,7 @@ static void start(struct holder *holder, unsigned index, enum holder_work work, 
 // cancelled, unless it may be a member's: a node that wakes up would end the entry (rule 6).
 static unsigned make_room(struct holder *holder)
 {
-    unsigned most = (unsigned)least(STREAMS_PER_NODE * holder->rules.nodes, HOLDER_RENEWAL);
+    unsigned most = (unsigned)smaller(STREAMS_PER_NODE * holder->rules.nodes, HOLDER_RENEWAL);
     struct holder_request *oldest = &holder->requests[0];
 
     for (unsigned i = 0; i < most; i++) {
@@ -358,7 +354,7 @@ static uint64_t plan_renewal(struct holder *holder, uint64_t now_ms)
         (timeout_ms / 50 > PAUSE_MS ? timeout_ms / 50 : PAUSE_MS) + ROUND_TRIPS * holder->took_ms;
     holder->haste_ms = now_ms + (is_first ? 2 * sixth_ms : sixth_ms);
     return now_ms +
-           (is_first || holder->rules.nodes > 1 ? sixth_ms : least(holder->short_ms, sixth_ms));
+           (is_first || holder->rules.nodes > 1 ? sixth_ms : smaller(holder->short_ms, sixth_ms));
 }
 
 // Returns the index for a renewal that is due, or HOLDER_REMOVAL. *slow is the one that is open.

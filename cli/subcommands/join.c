@@ -29,7 +29,6 @@ enum {
     CHECK_MOST_MS = 86400000,
     SIGNALLED = 128,
 };
-#define MS_NS 1000000ull
 
 struct join {
     struct call *call;
@@ -68,7 +67,7 @@ static enum holder_state state_of(const struct join *join)
 // Leaves the group for good.
 static void leave(struct join *join)
 {
-    uint64_t until_ns = clock_monotonic_ns() + LEAVE_MS * MS_NS;
+    uint64_t until_ns = clock_monotonic_ns() + LEAVE_MS * NS_PER_MS;
 
     set_membership(join, false);
     health_stop(&join->health);
@@ -106,7 +105,7 @@ static bool await_signal(struct join *join, uint64_t most_ns, siginfo_t *receive
 {
     uint64_t check_ns = join->health.command != NULL ? follow_check(join) : UINT64_MAX;
     uint64_t ns = check_ns < most_ns ? check_ns : most_ns;
-    const struct timespec look = {(time_t)(ns / (1000 * MS_NS)), (long)(ns % (1000 * MS_NS))};
+    const struct timespec look = {(time_t)(ns / (1000 * NS_PER_MS)), (long)(ns % (1000 * NS_PER_MS))};
     int number = sigtimedwait(&join->waited, received, ns != UINT64_MAX ? &look : NULL);
 
     return number > 0 && number != SIGCHLD && number != LOCK_ENTRY_SIGNAL;
@@ -139,14 +138,14 @@ static void stay(struct join *join)
 // Waits until the command may start, or joining fails.
 static void await_membership(struct join *join, int64_t most_ms)
 {
-    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)most_ms * MS_NS;
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)most_ms * NS_PER_MS;
 
     while (state_of(join) < HOLDER_HELD) {
         if (clock_monotonic_ns() >= until_ns) {
             notify("not a member of %s yet; starting the command anyway", join->spec.path);
             return;
         }
-        wait_alone(join, LOOK_MS * MS_NS);
+        wait_alone(join, LOOK_MS * NS_PER_MS);
     }
 }
 

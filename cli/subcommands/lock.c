@@ -23,14 +23,13 @@ enum {
     CHECK_INTERVAL_MS = 250,
     SIGNALLED = 128
 };
-#define MS_NS              1000000ull
 #define YEAR_MS            (365 * 86400000ll)
-#define RELEASE_TIMEOUT_NS (2000 * MS_NS) // time allowed for releasing the entry after a signal
+#define RELEASE_TIMEOUT_NS (2000 * NS_PER_MS) // time allowed for releasing the entry after a signal
 // Two signals within this time count as one: timeout(1) sends two, and so does closing a terminal
 // window.
-#define SAME_SIGNAL_NS     (200 * MS_NS)
+#define SAME_SIGNAL_NS     (200 * NS_PER_MS)
 // After Ctrl-Z, the job stays stopped for at most this long, so that the shell can notice the stop.
-#define STOPPED_MAX_NS     (2000 * MS_NS)
+#define STOPPED_MAX_NS     (2000 * NS_PER_MS)
 
 struct lock {
     struct call *call;
@@ -96,7 +95,7 @@ static bool reach_cluster(struct lock *lock)
             call_fail(lock->call, &(struct request){.method = "GET"}, &reply);
             break;
         }
-        uint64_t pause_ns = (uint64_t)pause_ms * MS_NS, left_ns = lock->spec.until_ns - now;
+        uint64_t pause_ns = (uint64_t)pause_ms * NS_PER_MS, left_ns = lock->spec.until_ns - now;
         usleep((useconds_t)((pause_ns < left_ns ? pause_ns : left_ns) / 1000));
     }
     reply_deinit(&reply);
@@ -133,8 +132,8 @@ static void move_to_background(void)
 // takes effect immediately.
 static bool take_signal(struct lock *lock, uint64_t within_ns)
 {
-    const struct timespec time = {.tv_sec = (time_t)(within_ns / (1000 * MS_NS)),
-                                  .tv_nsec = (long)(within_ns % (1000 * MS_NS))};
+    const struct timespec time = {.tv_sec = (time_t)(within_ns / (1000 * NS_PER_MS)),
+                                  .tv_nsec = (long)(within_ns % (1000 * NS_PER_MS))};
     int received = sigtimedwait(&lock->waited, NULL, &time);
 
     if (received == SIGTSTP)
@@ -157,7 +156,7 @@ static bool is_overdue(const struct lock *lock)
 {
     if (lock->spec.until_ns == UINT64_MAX || lock->spec.keep_ms != 0)
         return false;
-    return clock_monotonic_ns() >= lock->spec.until_ns + lock->call->client.options.wait_ms * MS_NS;
+    return clock_monotonic_ns() >= lock->spec.until_ns + lock->call->client.options.wait_ms * NS_PER_MS;
 }
 
 // Waits until the lock is held, the attempt has failed, the reply is overdue, or a signal ends the
@@ -172,7 +171,7 @@ static enum holder_state wait_for_lock(struct lock *lock, struct lock_entry *ent
                    lock->spec.path);
             silent = true;
         }
-        take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
+        take_signal(lock, CHECK_INTERVAL_MS * NS_PER_MS);
     }
     enum holder_state state = entry->state;
     if (state < HOLDER_HELD)
@@ -192,7 +191,7 @@ static enum holder_removal leave_in_time(struct lock *lock, struct lock_entry *e
     while (!entry->has_left) {
         if (lock->ending != 0 && clock_monotonic_ns() - lock->asked_ns >= RELEASE_TIMEOUT_NS)
             guarded_die(lock->ending);
-        take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
+        take_signal(lock, CHECK_INTERVAL_MS * NS_PER_MS);
     }
     return lock_entry_free(entry);
 }
@@ -283,7 +282,7 @@ static int run_once(struct lock *lock)
 static void begin_wait(struct lock *lock, uint64_t from_ns)
 {
     if (lock->wait_ms >= 0 && lock->wait_ms < 100 * YEAR_MS) // more would overflow
-        lock->spec.until_ns = from_ns + (uint64_t)lock->wait_ms * MS_NS;
+        lock->spec.until_ns = from_ns + (uint64_t)lock->wait_ms * NS_PER_MS;
 }
 
 static enum status run(struct lock *lock)

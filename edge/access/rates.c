@@ -10,8 +10,6 @@
 
 enum { KEPT_MAX = 20000 }; // users, including deleted ones
 
-static const uint64_t second_ns = UINT64_C(1000000000);
-
 struct rate {
     uint64_t paid_ns;
 };
@@ -53,12 +51,12 @@ static struct rate *find(struct rates *rates, uint64_t user)
 
 bool rates_take(struct rates *rates, uint64_t user, uint32_t per_second)
 {
-    uint64_t now_ns = clock_monotonic_ns(), cost_ns = second_ns / per_second;
+    uint64_t now_ns = clock_monotonic_ns(), cost_ns = NS_PER_S / per_second;
 
     pthread_mutex_lock(&rates->lock);
     struct rate *rate = find(rates, user);
     uint64_t paid_ns = (rate->paid_ns > now_ns ? rate->paid_ns : now_ns) + cost_ns;
-    bool may = paid_ns <= now_ns + second_ns;
+    bool may = paid_ns <= now_ns + NS_PER_S;
     if (may)
         rate->paid_ns = paid_ns;
     pthread_mutex_unlock(&rates->lock);

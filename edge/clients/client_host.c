@@ -11,13 +11,13 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include "base/clock.h"
+
 enum {
     WINDOW_LEAST_BYTES = 1024, // a receive window this small counts as closed
     PROBED_MS = 2000, // allowed time since the answer to a probe; the kernel probes every second
     ESTABLISHED = 1,  // a value of tcpi_state; linux/tcp.h has no name for it
 };
-
-static const uint64_t ns_per_ms = 1000000;
 
 void client_host_set_timeout(int fd, uint32_t milliseconds)
 {
@@ -110,7 +110,7 @@ void pausing_reader_check(struct pausing_reader *reader, int fd, uint64_t now_ns
     }
     uint32_t probe_ms = reader->probe_ms != 0 ? reader->probe_ms : timeout_ms;
     // The window may have closed just after the previous check.
-    uint64_t paused_ms = (now_ns - reader->since_ns) / ns_per_ms + probe_ms / PAUSING_READER_CHECKS;
+    uint64_t paused_ms = (now_ns - reader->since_ns) / NS_PER_MS + probe_ms / PAUSING_READER_CHECKS;
     uint64_t ahead_ms = paused_ms + probe_ms / 3;
     bool under_way = info.tcpi_unacked > 0 && is_open(&info);
     if (!spared || under_way || ahead_ms <= probe_ms)

@@ -40,8 +40,6 @@ enum port { ANY_CLIENT, TLS_ONLY, PORTS };
 
 enum door_state { OPEN, CLOSING, STOPPING };
 
-static const uint64_t ns_per_ms = 1000000;
-
 struct door {
     struct door_settings settings;
     struct frontend *frontend;
@@ -81,9 +79,9 @@ static void pause_accepting(struct door *door)
 {
     uint64_t now_ns = clock_monotonic_ns();
 
-    if (now_ns > door->paused_until_ns + EXHAUSTED_QUIET_MS * ns_per_ms)
+    if (now_ns > door->paused_until_ns + EXHAUSTED_QUIET_MS * NS_PER_MS)
         log_write(LOG_WARNING, "cannot accept connections", "reason=%s", strerrorname_np(errno));
-    door->paused_until_ns = now_ns + EXHAUSTED_PAUSE_MS * ns_per_ms;
+    door->paused_until_ns = now_ns + EXHAUSTED_PAUSE_MS * NS_PER_MS;
 }
 
 static bool accept_one(struct door *door, enum port port, int listen_fd)
@@ -173,8 +171,8 @@ static void serve(struct door *door)
     while (atomic_load(&door->state) == OPEN) {
         uint64_t now_ns = clock_monotonic_ns();
         if (now_ns >= tick_ns)
-            tick_ns = now_ns + (uint64_t)tick(door) * ns_per_ms;
-        iterate(door, (int)((tick_ns - now_ns) / ns_per_ms) + 1);
+            tick_ns = now_ns + (uint64_t)tick(door) * NS_PER_MS;
+        iterate(door, (int)((tick_ns - now_ns) / NS_PER_MS) + 1);
     }
 }
 
@@ -182,7 +180,7 @@ static void serve(struct door *door)
 // request would reset the connection, and a proxy does not retry a POST after that.
 static void accept_remaining(struct door *door)
 {
-    uint64_t until_ns = clock_monotonic_ns() + CLOSE_GRACE_MS * ns_per_ms;
+    uint64_t until_ns = clock_monotonic_ns() + CLOSE_GRACE_MS * NS_PER_MS;
 
     for (enum port port = 0; port < PORTS; port++) {
         struct listener *listener = &door->listeners[port];

@@ -35,8 +35,6 @@ enum {
     HURRIED_MS = 500,
 };
 
-static const uint64_t ns_per_ms = 1000000;
-
 // In the first three phases, a connection waits for its first bytes.
 enum phase {
     SILENT,    // too few bytes to identify the protocol
@@ -453,7 +451,7 @@ static uint64_t deadline_ns(const struct door_connections *connections, enum pha
 
     if (connection == NULL || timeout_ms == 0)
         return UINT64_MAX;
-    return connection->since_ns + timeout_ms * ns_per_ms;
+    return connection->since_ns + timeout_ms * NS_PER_MS;
 }
 
 void door_connections_serve(struct door_connections *connections)
@@ -480,7 +478,7 @@ int door_connections_fd(const struct door_connections *connections)
 int door_connections_wait_ms(const struct door_connections *connections, int most_ms)
 {
     uint64_t now_ns = clock_monotonic_ns();
-    uint64_t until_ns = now_ns + (uint64_t)most_ms * ns_per_ms;
+    uint64_t until_ns = now_ns + (uint64_t)most_ms * NS_PER_MS;
 
     if (!handshake_queue_is_empty(&connections->queue))
         return 0;
@@ -488,7 +486,7 @@ int door_connections_wait_ms(const struct door_connections *connections, int mos
         if (deadline_ns(connections, phase) < until_ns)
             until_ns = deadline_ns(connections, phase);
     }
-    return until_ns > now_ns ? (int)((until_ns - now_ns + ns_per_ms - 1) / ns_per_ms) : 0;
+    return until_ns > now_ns ? (int)((until_ns - now_ns + NS_PER_MS - 1) / NS_PER_MS) : 0;
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------

@@ -15,6 +15,7 @@
 #include "base/condition.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/numbers.h"
 #include "server/catchup/retention.h"
 #include "server/host/fatal.h"
 #include "server/room/footprint.h"
@@ -99,11 +100,6 @@ static void trim(struct maintenance *maintenance)
         error = journal_trim(maintenance->ports.journal, maintenance->retention.older);
     if (error != ERROR_OK)
         fatal_exit("old checkpoints or journal segments could not be removed", error);
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
 }
 
 static struct state_position read_position(struct maintenance *maintenance)

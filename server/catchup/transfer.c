@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/numbers.h"
 #include "server/catchup/transfer_frame.h"
 #include "server/room/rules.h"
 
@@ -458,11 +459,6 @@ static enum error finish(struct transfer *transfer, paxos_slot executed)
     transfer->received_ballot = ballot;
     transfer->settled_ns = transfer->now_ns + SETTLE_SILENCES * transfer->settings.silence_ns;
     return install(transfer, executed);
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
 }
 
 // Requests the next range, or finishes the transfer if the file is complete.

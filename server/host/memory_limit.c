@@ -11,6 +11,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/numbers.h"
+
 enum { PATH_BYTES = 4352, LINE_BYTES = 4096, NEVER_OVERCOMMIT = 2 };
 
 enum {
@@ -20,11 +22,6 @@ enum {
     OWN_BYTES = 28 << 20, // for the entries that a start or a catch-up holds
 };
 static const uint64_t bodies_least = 4ull << 20, bodies_most = 1ull << 30;
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 // Returns the number after `label` at the start of a line, or UINT64_MAX if there is none, as with
 // "max".
@@ -63,12 +60,12 @@ static uint64_t group_limit(const struct group *group)
     const char *directory = group->directory;
 
     if (!group->is_version_1)
-        return least(read_number(directory, "memory.max", ""),
+        return smaller(read_number(directory, "memory.max", ""),
                      read_number(directory, "memory.high", ""));
     const uint64_t limit = read_number(directory, "memory.limit_in_bytes", "");
     if (!group->is_nearest)
         return limit;
-    return least(limit, read_number(directory, "memory.stat", "hierarchical_memory_limit "));
+    return smaller(limit, read_number(directory, "memory.stat", "hierarchical_memory_limit "));
 }
 
 // With version 1, all of the machine's swap counts.
@@ -76,7 +73,7 @@ static uint64_t group_swap(const struct group *group)
 {
     if (group->is_version_1)
         return UINT64_MAX;
-    return least(read_number(group->directory, "memory.swap.max", ""),
+    return smaller(read_number(group->directory, "memory.swap.max", ""),
                  read_number(group->directory, "memory.swap.high", ""));
 }
 
@@ -95,9 +92,9 @@ static uint64_t group_available(const struct group *group)
         read_number(directory, is_version_1 ? "memory.usage_in_bytes" : "memory.current", "");
     for (size_t i = 0; i < 2; i++) {
         uint64_t cache = read_number(directory, "memory.stat", caches[is_version_1][i]);
-        taken -= cache != UINT64_MAX ? least(cache, taken) : 0;
+        taken -= cache != UINT64_MAX ? smaller(cache, taken) : 0;
     }
-    return limit - least(taken, limit);
+    return limit - smaller(taken, limit);
 }
 
 static uint64_t least_of_ancestors(const char *root, const char *path, bool is_version_1,
@@ -111,7 +108,7 @@ static uint64_t least_of_ancestors(const char *root, const char *path, bool is_v
          end = memrchr(path, '/', (size_t)(end - path))) {
         snprintf(directory, sizeof directory, "%s/sys/fs/cgroup%s%.*s", root,
                  is_version_1 ? "/memory" : "", (int)(end - path), path);
-        result = least(result, figure(&group));
+        result = smaller(result, figure(&group));
         group.is_nearest = group.is_nearest && access(directory, F_OK) != 0;
     }
     return result;
@@ -156,7 +153,7 @@ static uint64_t least_of_groups(const char *root, group_figure *figure)
     if (file == NULL)
         return result;
     while (fgets(line, sizeof line, file) != NULL)
-        result = least(result, least_of_line(root, line, figure));
+        result = smaller(result, least_of_line(root, line, figure));
     fclose(file);
     return result;
 }
@@ -166,7 +163,7 @@ static uint64_t least_of_all(const char *root, const char *label, group_figure *
 {
     const uint64_t kib = read_number(root, "proc/meminfo", label);
 
-    return least(kib != UINT64_MAX ? kib * 1024 : UINT64_MAX, least_of_groups(root, figure));
+    return smaller(kib != UINT64_MAX ? kib * 1024 : UINT64_MAX, least_of_groups(root, figure));
 }
 
 uint64_t memory_group_limit(const char *root)
@@ -181,7 +178,7 @@ uint64_t memory_kernel_kills(const char *root)
 
 uint64_t memory_limit(const char *root, uint64_t address_space)
 {
-    return least(least_of_all(root, "MemTotal:", group_limit), address_space);
+    return smaller(least_of_all(root, "MemTotal:", group_limit), address_space);
 }
 
 // Returns whether memory counts as taken as soon as it is mapped.
@@ -232,7 +229,7 @@ uint64_t memory_left(const char *root, uint64_t tmpfs_bytes)
 
 uint64_t memory_for_bodies(uint64_t limit)
 {
-    uint64_t share = least(limit / 8, bodies_most);
+    uint64_t share = smaller(limit / 8, bodies_most);
 
     return share > bodies_least ? share : bodies_least;
 }
@@ -241,5 +238,5 @@ uint64_t memory_for_connections(uint64_t limit, bool tls)
 {
     uint64_t each = tls ? CONNECTION_BYTES + TLS_BYTES : CONNECTION_BYTES;
 
-    return least(limit / 4 / each, CONNECTIONS_MAX);
+    return smaller(limit / 4 / each, CONNECTIONS_MAX);
 }

@@ -28,8 +28,6 @@ enum {
     LOG_DELAY_MS = 10000,  // longer than it takes to see which members are caught up
 };
 
-static const uint64_t NS_PER_MS = 1000000;
-
 struct voter_change {
     struct voter_change_ports ports;
     uint64_t replace_after_ns;

@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 
 static const uint64_t CAUGHT_UP_NS = 5000000000;
 static const uint64_t OBSERVATION_GAP_MAX_NS =
     1000000000; // after a longer gap, observation starts again
-static const uint64_t NS_PER_S = 1000000000;
 
 // ---- Observing the members ----------------------------------------------------------------------
 

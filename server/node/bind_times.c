@@ -7,6 +7,7 @@
 
 #include "base/map.h"
 #include "base/memory.h"
+#include "base/numbers.h"
 
 struct reported_slot {
     paxos_slot slot;
@@ -29,11 +30,6 @@ struct bind_times {
     struct time_table *newer, *older;
     uint64_t forgotten_ns; // the time of all sessions that are in neither table
 };
-
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 struct bind_times *bind_times_new(void)
 {
@@ -82,7 +78,7 @@ static void forget_older(struct bind_times *times)
 {
     struct time_table *emptied = times->older;
 
-    times->forgotten_ns = later(times->forgotten_ns, emptied->newest_ns);
+    times->forgotten_ns = larger(times->forgotten_ns, emptied->newest_ns);
     map_deinit(&emptied->sessions);
     emptied->sessions = (struct map){0};
     times->older = times->newer;
@@ -101,7 +97,7 @@ void bind_times_note(struct bind_times *times, uint64_t session, uint64_t decide
         map_put(&table->sessions, session, time_ns);
     }
     *time_ns = decided_ns;
-    table->newest_ns = later(table->newest_ns, decided_ns);
+    table->newest_ns = larger(table->newest_ns, decided_ns);
     pthread_mutex_unlock(&times->lock);
 }
 
@@ -110,7 +106,7 @@ void bind_times_note_all(struct bind_times *times, uint64_t decided_ns)
     pthread_mutex_lock(&times->lock);
     forget_older(times);
     forget_older(times);
-    times->forgotten_ns = later(times->forgotten_ns, decided_ns);
+    times->forgotten_ns = larger(times->forgotten_ns, decided_ns);
     pthread_mutex_unlock(&times->lock);
 }
 

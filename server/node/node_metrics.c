@@ -17,8 +17,6 @@
 
 enum { LABELS_MAX = 96 };
 
-static const uint64_t ns_per_s = 1000000000;
-
 // ---- Consensus ---------------------------------------------------------------------------------
 
 // No label is called `cluster`, because Prometheus adds that one to the targets (docs/monitoring).
@@ -236,7 +234,7 @@ static uint64_t count_descriptors(void)
 
 static uint64_t duration_ns(struct timeval duration)
 {
-    return (uint64_t)duration.tv_sec * ns_per_s + (uint64_t)duration.tv_usec * 1000;
+    return (uint64_t)duration.tv_sec * NS_PER_S + (uint64_t)duration.tv_usec * 1000;
 }
 
 static void write_process(struct buffer *text)
@@ -295,7 +293,7 @@ void node_metrics_note_leader(struct node_metrics *metrics, bool known)
 // entry for each connection.
 static uint64_t recent_descriptors(struct node_metrics *metrics, uint64_t now_ns)
 {
-    if (now_ns >= atomic_load(&metrics->open_files_ns) + ns_per_s) {
+    if (now_ns >= atomic_load(&metrics->open_files_ns) + NS_PER_S) {
         atomic_store(&metrics->open_files, count_descriptors());
         atomic_store(&metrics->open_files_ns, now_ns);
     }

@@ -4,6 +4,8 @@
 // client's next attempt sooner.
 #include "server/replication/backlog.h"
 
+#include "base/clock.h"
+
 enum {
     COUNT_MAX = 16384,     // submissions of each class
     BYTES_MAX = 128 << 20, // of their commands
@@ -14,8 +16,6 @@ enum {
     STALL_MS = 75,     // between two such calls; then the node is short of processor time
     STALLED_MS = 1000, // for how long it counts as such
 };
-
-#define NS_PER_MS UINT64_C(1000000)
 
 void backlog_deinit(struct backlog *backlog)
 {

@@ -4,11 +4,7 @@
 #include "server/replication/fitness.h"
 
 #include "base/assert.h"
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
+#include "base/numbers.h"
 
 void fitness_issue(struct fitness_part *part, uint64_t number, uint64_t now_ns)
 {

@@ -3,6 +3,8 @@
 // limit.
 #include "server/replication/pace.h"
 
+#include "base/clock.h"
+#include "base/numbers.h"
 #include "paxos/types.h"
 
 enum {
@@ -24,15 +26,9 @@ enum {
 // The backlog up to which a member counts as caught up, and the smaller one at which a limit ends.
 #define CAUGHT_UP_BYTES (2 * (uint64_t)PAXOS_WINDOW_BYTES_MAX)
 #define SMALL_BYTES     ((uint64_t)PAXOS_WINDOW_BYTES_MAX / 2)
-#define NS_PER_MS       UINT64_C(1000000)
 // A limit is also at least a quarter of the rate that any link is assumed to carry, because clients
 // that were idle may start to write.
 #define LEAST_PER_MS    ((uint64_t)PAXOS_BYTES_PER_US * 1000 / 4)
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 // A total falls while a repeated piece is queued.
 static uint64_t gain(uint64_t before, uint64_t after)

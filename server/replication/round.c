@@ -6,10 +6,7 @@
 // then fails again and again, so the leader pauses it for more and more rounds.
 #include "server/replication/round.h"
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
+#include "base/numbers.h"
 
 static bool is_busy(const struct round *round)
 {

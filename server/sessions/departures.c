@@ -7,12 +7,11 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "edge/hub/deadlines.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "server/sessions/session_clock.h"
-
-static const uint64_t ns_per_ms = 1000000;
 
 struct departure {
     struct fifo_link link;
@@ -58,7 +57,7 @@ struct departures *departures_new(const struct departures_ports *ports,
 // already passed.
 static uint64_t grace_ns(uint32_t grace_ms)
 {
-    return grace_ms > 0 ? grace_ms * ns_per_ms + SESSION_STEP_NS : 0;
+    return grace_ms > 0 ? grace_ms * NS_PER_MS + SESSION_STEP_NS : 0;
 }
 
 // The count is limited because a client can bind its session and leave any number of times, each
@@ -128,7 +127,7 @@ static void take_answered(struct departures *departures, struct fifo *all, uint6
             forget(departure);
             continue;
         }
-        departure->deadline.at_ns = passed_ns + DEPARTURES_TRY_AGAIN_MS * ns_per_ms;
+        departure->deadline.at_ns = passed_ns + DEPARTURES_TRY_AGAIN_MS * NS_PER_MS;
         deadlines_add(&departures->later, &departure->deadline);
     }
 }
@@ -147,7 +146,7 @@ static void check_departure(struct departures *departures, struct departure *dep
         return;
     }
     if (departure->give_up_ns == 0)
-        departure->give_up_ns = passed_ns + DEPARTURES_TRY_FOR_MS * ns_per_ms;
+        departure->give_up_ns = passed_ns + DEPARTURES_TRY_FOR_MS * NS_PER_MS;
     fifo_push(&departures->due, &departure->link);
 }
 
@@ -173,7 +172,7 @@ static void propose(struct departures *departures, struct departure *departure, 
 {
     struct op op = {.type = OP_SESSION_UNBIND_CLOSE,
                     .session = {.id = departure->session, .binding = departure->binding}};
-    uint64_t deadline_ns = now_ns + DEPARTURES_ANSWER_WITHIN_MS * ns_per_ms;
+    uint64_t deadline_ns = now_ns + DEPARTURES_ANSWER_WITHIN_MS * NS_PER_MS;
 
     blob_unref(departure->submission.command);
     departure->submission = (struct submission){.command = submission_encode(&op),

@@ -10,11 +10,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/fifo.h"
 #include "base/map.h"
 #include "base/memory.h"
 
-enum { BUCKETS = 4096, NS_PER_MS = 1000000 }; // one revolution of the wheel takes 204 s
+enum { BUCKETS = 4096 }; // one revolution of the wheel takes 204 s
 
 enum {
     CLASSES =

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/numbers.h"
 
 enum {
     PIECE_BYTES = 4 << 20,    // a multiple of the usual huge page
@@ -16,11 +17,6 @@ enum {
     LEAST_PART = 3,
     MOST_PART = 2,
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static uint64_t whole_pieces(uint64_t bytes)
 {

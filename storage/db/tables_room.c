@@ -7,17 +7,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/numbers.h"
 #include "storage/db/tables_internal.h"
 
 enum {
     FRONT_GROWTH_BYTES = 64 << 20, // of used pages that one call moves into memory
     WRITER_PAUSE_NS = 1000000,     // between two moves
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 void tables_limit(struct tables *tables, uint64_t bytes)
 {

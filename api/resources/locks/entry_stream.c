@@ -51,7 +51,6 @@ enum {
     AHEAD_REPORTED_MAX = 1000,
 };
 
-static const uint64_t ns_per_ms = 1000000;
 static const char freed[] = "freed";
 
 enum lock_entry_state { WAITING, FIRST, PROVING, HOLDING };
@@ -96,7 +95,7 @@ static void entry_free(struct lock_entry *entry)
 
 static uint64_t timeout_ns(const struct lock_entry *entry)
 {
-    return atomic_load(&entry->tether.timeout_ms) * ns_per_ms;
+    return atomic_load(&entry->tether.timeout_ms) * NS_PER_MS;
 }
 
 // ---- Confirmed renewals -------------------------------------------------------------------------
@@ -145,8 +144,8 @@ static void renew(struct lock_entry *entry)
 
     if (!begin_renewal(entry))
         return;
-    if (within_ns > LOCK_ENTRY_WAITING_MS * ns_per_ms)
-        within_ns = LOCK_ENTRY_WAITING_MS * ns_per_ms;
+    if (within_ns > LOCK_ENTRY_WAITING_MS * NS_PER_MS)
+        within_ns = LOCK_ENTRY_WAITING_MS * NS_PER_MS;
     if (entry->tether.passive && holds)
         entry->renewal = read_wait_about(entry->settings.token, &entry->user, 0);
     else
@@ -178,7 +177,7 @@ static void extend(struct lock_entry *entry)
     entry->extension =
         (struct submission){.command = submission_encode(&op),
                             .received_ns = entry->sent_ns,
-                            .deadline_ns = entry->sent_ns + LOCK_ENTRY_WAITING_MS * ns_per_ms / 3,
+                            .deadline_ns = entry->sent_ns + LOCK_ENTRY_WAITING_MS * NS_PER_MS / 3,
                             .complete = extended};
     backend->submit(backend->context, &entry->extension);
 }
@@ -257,7 +256,7 @@ static void write_heartbeat(struct lock_entry *entry)
 
     if (!holds && entry->settings.can_move && !backend->in_contact(backend->context))
         return;
-    if ((!holds && now_ns - entry->heartbeat_ns < SILENCE_MS * ns_per_ms) ||
+    if ((!holds && now_ns - entry->heartbeat_ns < SILENCE_MS * NS_PER_MS) ||
         !tether->request->carrier->has_room(tether->request))
         return;
     entry->heartbeat_ns = now_ns;
@@ -436,7 +435,7 @@ static enum stream_step advance(struct lock_entry *entry, const struct lock_entr
     }
     // A client that has reconnected may already hold the lock, so keep its entry. Not tested: the
     // majority would have to fail in the millisecond between the reconnect and its renewal.
-    if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * ns_per_ms)
+    if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * NS_PER_MS)
         return entry->settings.reconnected ? STREAM_BROKEN : leave(entry);
     if (state == FIRST) {
         // Raise the timeout only if the client's machine still answers. A dead one would block the

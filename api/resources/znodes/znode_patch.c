@@ -23,7 +23,7 @@
 
 // A merge waits for its turn until 1/RESERVED_PART of its time is left. In lasting overload, each
 // would otherwise be submitted just before its deadline, and its outcome would be unknown.
-enum { RESERVED_PART = 10, NS_PER_MS = 1000000 };
+enum { RESERVED_PART = 10 };
 
 struct patch {
     struct request *request;

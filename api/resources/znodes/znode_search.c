@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/numbers.h"
 #include "base/utf8.h"
 
 enum {
@@ -16,11 +17,6 @@ enum {
     // character that is cut at this distance.
     REACH_BYTES = EXCERPT_BYTES + 4,
 };
-
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 void search_begin(struct search *search, const void *text, size_t length)
 {
