@@ -65,7 +65,7 @@ void denied_write(const struct denied *denied, struct json_writer *json)
     json_key(json, "denied");
     json_open(json, '[');
     for (uint32_t i = 0; i < denied->count; i++, at += strlen(at) + 1)
-        json_text(json, at, strlen(at));
+        json_put_text(json, at, strlen(at));
     json_close(json, ']');
 }
 

@@ -53,7 +53,7 @@ void reply_write_stat(struct json_writer *json, const struct stat_fields *stat)
     at = decimal_put(stpcpy(at, ",\"numChildren\":"), stat->num_children);
     stpcpy(at, "}");
     json_key(json, "stat");
-    json_literal(json, text);
+    json_put_literal(json, text);
 }
 
 static void write_base64(struct json_writer *json, const uint8_t *data, size_t length)
@@ -63,7 +63,7 @@ static void write_base64(struct json_writer *json, const uint8_t *data, size_t l
 
     if (length > 0)
         ASSERT(gnutls_base64_encode2(&bytes, &text) == 0);
-    json_text(json, text.data, text.size);
+    json_put_text(json, text.data, text.size);
     gnutls_free(text.data);
 }
 
@@ -75,9 +75,9 @@ void reply_write_data(struct json_writer *json, const struct znode *node,
 
     json_key(json, "data");
     if (node->null_data)
-        json_null(json);
+        json_put_null(json);
     else if (text)
-        json_text(json, node->data, length);
+        json_put_text(json, node->data, length);
     else
         write_base64(json, node->data, length);
     json_member_string(json, "encoding", text ? "utf8" : "base64");

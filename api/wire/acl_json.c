@@ -52,11 +52,11 @@ void acl_json_write(struct json_writer *json, struct acl acl, bool plain)
     json_key(json, "acl");
     json_open(json, '[');
     if (acl.length == 0)
-        json_string(json, "world:anyone:cdrwa");
+        json_put_string(json, "world:anyone:cdrwa");
     while (acl_next(&acl, &entry)) {
         buffer_clear(&text);
         acl_write_entry(&text, &entry, plain);
-        json_text(json, text.data, text.length);
+        json_put_text(json, text.data, text.length);
     }
     json_close(json, ']');
     buffer_deinit(&text);

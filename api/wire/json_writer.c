@@ -163,7 +163,7 @@ static const uint8_t *put_sequence(struct json_writer *json, const uint8_t *at, 
     return next;
 }
 
-void json_text(struct json_writer *json, const void *text, size_t length)
+void json_put_text(struct json_writer *json, const void *text, size_t length)
 {
     const uint8_t *at = text;
     const uint8_t *end = length > 0 ? at + length : at;
@@ -183,54 +183,54 @@ void json_text(struct json_writer *json, const void *text, size_t length)
 
 void json_key_text(struct json_writer *json, const void *text, size_t length)
 {
-    json_text(json, text, length);
+    json_put_text(json, text, length);
     put_byte(json, ':');
     json->comma = false;
 }
 
-void json_string(struct json_writer *json, const char *text)
+void json_put_string(struct json_writer *json, const char *text)
 {
-    json_text(json, text, strlen(text));
+    json_put_text(json, text, strlen(text));
 }
 
-void json_number(struct json_writer *json, uint64_t number)
+void json_put_number(struct json_writer *json, uint64_t number)
 {
     separate(json);
     char *at = (char *)reserve(json, DECIMAL_MAX);
     json->into->length += (size_t)(decimal_put(at, number) - at);
 }
 
-void json_thousandths(struct json_writer *json, uint64_t thousandths)
+void json_put_thousandths(struct json_writer *json, uint64_t thousandths)
 {
     unsigned rest = (unsigned)(thousandths % 1000);
     int digits = rest == 0 ? 0 : rest % 100 == 0 ? 1 : rest % 10 == 0 ? 2 : 3;
 
-    json_number(json, thousandths / 1000);
+    json_put_number(json, thousandths / 1000);
     for (int unused = digits; unused < 3; unused++)
         rest /= 10;
     if (digits > 0)
         buffer_printf(json->into, ".%0*u", digits, rest);
 }
 
-void json_integer(struct json_writer *json, int64_t number)
+void json_put_integer(struct json_writer *json, int64_t number)
 {
     separate(json);
     char *at = (char *)reserve(json, DECIMAL_MAX + 1);
     json->into->length += (size_t)(decimal_put_signed(at, number) - at);
 }
 
-void json_literal(struct json_writer *json, const char *text)
+void json_put_literal(struct json_writer *json, const char *text)
 {
     separate(json);
     buffer_text(json->into, text);
 }
 
-void json_boolean(struct json_writer *json, bool value)
+void json_put_boolean(struct json_writer *json, bool value)
 {
-    json_literal(json, value ? "true" : "false");
+    json_put_literal(json, value ? "true" : "false");
 }
 
-void json_null(struct json_writer *json)
+void json_put_null(struct json_writer *json)
 {
     separate(json);
     buffer_append(json->into, "null", 4);
@@ -244,47 +244,47 @@ void json_end(struct json_writer *json)
 void json_member_text(struct json_writer *json, const char *key, const void *text, size_t length)
 {
     json_key(json, key);
-    json_text(json, text, length);
+    json_put_text(json, text, length);
 }
 
 void json_member_string(struct json_writer *json, const char *key, const char *text)
 {
     json_key(json, key);
-    json_string(json, text);
+    json_put_string(json, text);
 }
 
 void json_member_number(struct json_writer *json, const char *key, uint64_t number)
 {
     json_key(json, key);
-    json_number(json, number);
+    json_put_number(json, number);
 }
 
 void json_member_integer(struct json_writer *json, const char *key, int64_t number)
 {
     json_key(json, key);
-    json_integer(json, number);
+    json_put_integer(json, number);
 }
 
 void json_member_boolean(struct json_writer *json, const char *key, bool value)
 {
     json_key(json, key);
-    json_boolean(json, value);
+    json_put_boolean(json, value);
 }
 
 void json_known_string(struct json_writer *json, const char *key, const char *text)
 {
     json_key(json, key);
     if (text[0] != '\0')
-        json_string(json, text);
+        json_put_string(json, text);
     else
-        json_null(json);
+        json_put_null(json);
 }
 
 void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known)
 {
     json_key(json, key);
     if (known)
-        json_number(json, value);
+        json_put_number(json, value);
     else
-        json_null(json);
+        json_put_null(json);
 }

@@ -31,16 +31,16 @@ void json_key(struct json_writer *json, const char *name);
 // Writes a member's name that may be any text.
 void json_key_text(struct json_writer *json, const void *text, size_t length);
 // Writes a string; bytes that are not UTF-8 become U+FFFD.
-void json_text(struct json_writer *json, const void *text, size_t length);
-void json_string(struct json_writer *json, const char *text);
-void json_number(struct json_writer *json, uint64_t number);
-void json_integer(struct json_writer *json, int64_t number);
+void json_put_text(struct json_writer *json, const void *text, size_t length);
+void json_put_string(struct json_writer *json, const char *text);
+void json_put_number(struct json_writer *json, uint64_t number);
+void json_put_integer(struct json_writer *json, int64_t number);
 // Writes thousandths as a decimal number: 1250 as 1.25.
-void json_thousandths(struct json_writer *json, uint64_t thousandths);
+void json_put_thousandths(struct json_writer *json, uint64_t thousandths);
 // Writes text that is JSON already.
-void json_literal(struct json_writer *json, const char *text);
-void json_boolean(struct json_writer *json, bool value);
-void json_null(struct json_writer *json);
+void json_put_literal(struct json_writer *json, const char *text);
+void json_put_boolean(struct json_writer *json, bool value);
+void json_put_null(struct json_writer *json);
 // Ends the document with a newline, so that a terminal stays readable.
 void json_end(struct json_writer *json);
 

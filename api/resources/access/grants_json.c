@@ -39,7 +39,7 @@ void grants_json_write(struct json_writer *json, struct grants grants)
     json_open(json, '{');
     while (grants_next(&grants, &grant)) {
         json_key_text(json, grant.path, grant.path_length);
-        json_string(json, level_name((enum level)grant.level));
+        json_put_string(json, level_name((enum level)grant.level));
     }
     json_close(json, '}');
 }

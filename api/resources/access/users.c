@@ -37,7 +37,7 @@ static void write_logins(struct json_writer *json, struct logins logins)
     json_key(json, "logins");
     json_open(json, '[');
     while (logins_next(&logins, &login))
-        json_text(json, login.text, login.length);
+        json_put_text(json, login.text, login.length);
     json_close(json, ']');
 }
 

@@ -15,9 +15,9 @@ static void write_value(void *context, const char *name, const char *value, bool
 
     json_key(json, name);
     if (is_number)
-        json_literal(json, value);
+        json_put_literal(json, value);
     else
-        json_string(json, value);
+        json_put_string(json, value);
 }
 
 static void answer_monitor(struct json_writer *json, const struct monitor *monitor)
@@ -66,9 +66,9 @@ static void answer_connections(struct json_writer *json, const struct monitor *m
 {
     (void)monitor;
     json_key(json, "connections");
-    json_literal(json, "[]");
+    json_put_literal(json, "[]");
     json_key(json, "secure_connections");
-    json_literal(json, "[]");
+    json_put_literal(json, "[]");
 }
 
 static void answer_stats(struct json_writer *json, const struct monitor *monitor)

@@ -187,9 +187,9 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
     for (size_t i = 0; i < plan->trail.count; i++) {
         const struct trail_step *step = &plan->trail.steps[i];
         if (action_writes(&plan->actions[i]) && paths)
-            json_text(json, trail_path(&plan->trail, step), step->path_length);
+            json_put_text(json, trail_path(&plan->trail, step), step->path_length);
         else if (action_writes(&plan->actions[i]))
-            json_string(json, event_name(event_of(&plan->actions[i])));
+            json_put_string(json, event_name(event_of(&plan->actions[i])));
     }
     json_close(json, ']');
 }
@@ -206,7 +206,7 @@ static void write_changed_lists(const struct plan *plan, struct json_writer *jso
             json_key(json, "lists");
             json_open(json, '[');
         }
-        json_text(json, trail_path(&plan->trail, step), step->path_length);
+        json_put_text(json, trail_path(&plan->trail, step), step->path_length);
     }
     if (count > 0)
         json_close(json, ']');

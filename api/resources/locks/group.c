@@ -68,7 +68,7 @@ static void write_label(void *context, const char *name, const char *text, size_
     if (strcmp(name, "address") == 0 || strcmp(name, "port") == 0 || !is_label(name))
         return;
     json_key(value->json, name);
-    json_text(value->json, text, length);
+    json_put_text(value->json, text, length);
 }
 
 static void write_target(struct json_writer *json, const struct json_string_value *address,
@@ -90,7 +90,7 @@ static void write_target(struct json_writer *json, const struct json_string_valu
     }
     json_key(json, "targets");
     json_open(json, '[');
-    json_text(json, target.data, target.length);
+    json_put_text(json, target.data, target.length);
     json_close(json, ']');
     buffer_deinit(&target);
 }

@@ -307,7 +307,7 @@ static bool write_owned(void *context, uint64_t node, const char *path, size_t l
             : !denied_admits(&list->denied, &list->request->auth.principal, listing->view, path,
                              length))
         return true;
-    json_text(&list->json, path, length);
+    json_put_text(&list->json, path, length);
     list->count++;
     return true;
 }

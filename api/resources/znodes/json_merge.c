@@ -408,7 +408,7 @@ static enum error write_merged(struct span value, struct span root, struct json_
 // ---- Checking -----------------------------------------------------------------------------------
 
 // The tree of the patch is written back, so its numbers must be exact.
-static enum error parse_patch(struct json_text patch, struct json_document **document,
+static enum error parse_patch(struct json_put_text patch, struct json_document **document,
                               struct problem *problem)
 {
     struct json_limits exact = limits;
@@ -442,7 +442,7 @@ static enum error check_value(struct span value, struct problem *problem)
                        "adds to it, and PUT replaces it");
 }
 
-enum error json_merge(struct json_text value, struct json_text patch, size_t most,
+enum error json_merge(struct json_put_text value, struct json_put_text patch, size_t most,
                       struct buffer *into, struct problem *problem)
 {
     const char *text = value.length > 0 ? value.data : "";

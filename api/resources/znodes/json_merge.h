@@ -7,7 +7,7 @@
 
 enum { JSON_MERGE_DEPTH = 64 }; // the limit on nested objects and arrays, in value and patch
 
-struct json_text {
+struct json_put_text {
     const void *data;
     size_t length;
 };
@@ -21,5 +21,5 @@ struct json_text {
 // because it is a counter. The value may have a name twice, unless the patch has that member too.
 // Errors: BAD_JSON (the patch), WRONG_VALUE (the value), BODY_TOO_LARGE (the result has more than
 // `most` bytes). After an error, `into` is empty.
-enum error json_merge(struct json_text value, struct json_text patch, size_t most,
+enum error json_merge(struct json_put_text value, struct json_put_text patch, size_t most,
                       struct buffer *into, struct problem *problem);

@@ -20,7 +20,7 @@ static bool visit(void *context, const struct znode *node)
 {
     struct listing *listing = context;
 
-    json_text(listing->json, node->name, node->name_length);
+    json_put_text(listing->json, node->name, node->name_length);
     return !is_full(listing->request);
 }
 

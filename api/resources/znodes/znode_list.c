@@ -163,7 +163,7 @@ static bool take(struct page *page, const struct znode *node, bool denied)
     if (page_full(page))
         return end_before(page, node);
     if (page->children)
-        json_text(&page->names, node->name, node->name_length);
+        json_put_text(&page->names, node->name, node->name_length);
     if (page->with_nodes)
         write_node(page, node, denied);
     note_last(page, node);

@@ -84,7 +84,7 @@ static void write_znode(struct object *object, const struct znode *node, size_t 
     if (depth > 0)
         json_key_text(&object->json, name, node->name_length - (size_t)(name - node->name));
     if (depth > 0 && node->stat.num_children == 0 && !is_empty_container) {
-        json_text(&object->json, node->data, length);
+        json_put_text(&object->json, node->data, length);
         return;
     }
     json_open(&object->json, '{');

@@ -193,14 +193,14 @@ static enum error prepare(const struct request *request, struct view *view, stru
                           struct buffer *merged, struct problem *problem)
 {
     const struct api_limits *limits = &request->service->limits;
-    struct json_text patch = {request->body.data, request->body.length}, value = {0};
+    struct json_put_text patch = {request->body.data, request->body.length}, value = {0};
     struct znode found, *node = &found;
 
     enum error error = view_get(view, op->path, op->path_length, true, node);
     if (error != ERROR_OK && error != ERROR_NO_NODE)
         return error;
     if (error == ERROR_OK)
-        value = (struct json_text){node->data, node->stat.data_length};
+        value = (struct json_put_text){node->data, node->stat.data_length};
     else
         node = NULL;
     if (!conditions_hold(op, node))

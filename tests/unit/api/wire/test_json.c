@@ -17,7 +17,7 @@ static void assert_written(const char *text, size_t length, const char *expected
     struct buffer buffer = {0};
     struct json_writer json = {.into = &buffer};
 
-    json_text(&json, text, length);
+    json_put_text(&json, text, length);
     assert_int_equal(buffer.length, strlen(expected));
     assert_memory_equal(buffer.data, expected, buffer.length);
     buffer_deinit(&buffer);
@@ -68,7 +68,7 @@ static uint64_t processor_ns(uint8_t byte)
         struct json_writer json = {.into = &buffer};
         struct timespec begin, end;
         clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &begin);
-        json_text(&json, text, LENGTH);
+        json_put_text(&json, text, LENGTH);
         clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &end);
         buffer_deinit(&buffer);
         uint64_t ns = (uint64_t)(end.tv_sec - begin.tv_sec) * 1000000000u + (uint64_t)end.tv_nsec -
@@ -113,25 +113,25 @@ static void writer_places_commas(void **state)
     (void)state;
     json_open(&json, '{');
     json_key(&json, "a");
-    json_number(&json, 1);
+    json_put_number(&json, 1);
     json_key(&json, "b");
     json_open(&json, '[');
-    json_boolean(&json, true);
-    json_null(&json);
-    json_integer(&json, -5);
-    json_string(&json, "x");
+    json_put_boolean(&json, true);
+    json_put_null(&json);
+    json_put_integer(&json, -5);
+    json_put_string(&json, "x");
     json_close(&json, ']');
     json_key(&json, "c");
     json_open(&json, '{');
     json_close(&json, '}');
     json_key(&json, "d");
-    json_number(&json, UINT64_MAX);
+    json_put_number(&json, UINT64_MAX);
     json_key(&json, "e");
     json_open(&json, '[');
-    json_thousandths(&json, 7);
-    json_thousandths(&json, 12500);
-    json_thousandths(&json, 3000);
-    json_thousandths(&json, 1020);
+    json_put_thousandths(&json, 7);
+    json_put_thousandths(&json, 12500);
+    json_put_thousandths(&json, 3000);
+    json_put_thousandths(&json, 1020);
     json_close(&json, ']');
     json_close(&json, '}');
     json_end(&json);

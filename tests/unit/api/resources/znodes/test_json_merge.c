@@ -15,8 +15,8 @@ static enum error try_merge(const char *value, const char *patch, struct buffer 
                             struct problem *problem)
 {
     *problem = (struct problem){0};
-    return json_merge((struct json_text){value, strlen(value)},
-                      (struct json_text){patch, strlen(patch)}, MOST, merged, problem);
+    return json_merge((struct json_put_text){value, strlen(value)},
+                      (struct json_put_text){patch, strlen(patch)}, MOST, merged, problem);
 }
 
 static void assert_merged(const char *value, const char *patch, const char *expected)
