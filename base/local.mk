@@ -1,4 +1,4 @@
-# base/: general utilities. Depends only on libc, libxxhash and gnutls, and on no other layer.
+# base/: general utilities. Depends only on libc, libxxhash, json-c and gnutls, and on no other layer.
 noinst_LIBRARIES += base/libbase.a
 base_libbase_a_SOURCES = \
 	base/assert.c base/assert.h \
@@ -15,6 +15,7 @@ base_libbase_a_SOURCES = \
 	base/hash.c base/hash.h \
 	base/hash_bytes.c base/hash_bytes.h \
 	base/host_port.c base/host_port.h \
+	base/json_tree.c base/json_tree.h \
 	base/jute.c base/jute.h \
 	base/libcurl.h \
 	base/line_queue.c base/line_queue.h \

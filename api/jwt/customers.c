@@ -126,7 +126,7 @@ static bool any_names_customer(const struct search *search, struct json_object *
 const char *customers_missing_claim(const char *issuer, struct json_object *claims,
                                     bool star_names_user)
 {
-    struct json_object *verified = value_member(claims, "email_verified");
+    struct json_object *verified = json_member(claims, "email_verified");
     struct search search = {.star_is_fixed = star_names_user,
                             .takes_unverified =
                                 verified != NULL &&

@@ -3,7 +3,7 @@
 // of them must name a customer.
 #pragma once
 
-#include "api/jwt/values.h"
+#include "api/jwt/signed.h"
 
 // Returns the claims of which the rule needs one, for a message. Returns NULL if it has one, or the
 // issuer is another one. `star_names_user`: what the * matches becomes a part of the user's name.

@@ -209,8 +209,8 @@ static struct key_set *keys_at(const struct fetch *fetch, const char *from)
 static struct key_set *keys_named_by(const struct fetch *fetch, const char *url,
                                      struct json_object *settings)
 {
-    const char *issuer = value_member_text(settings, "issuer");
-    const char *keys = value_member_text(settings, "jwks_uri");
+    const char *issuer = json_plain_member(settings, "issuer");
+    const char *keys = json_plain_member(settings, "jwks_uri");
 
     if (strcmp(issuer, fetch->place->issuer) != 0)
         problem_set(fetch->problem, ERROR_IO,

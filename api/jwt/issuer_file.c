@@ -27,7 +27,7 @@ static enum error read_texts(struct json_object *entry, const char *where, struc
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        *rows[i].text = value_member_text(entry, rows[i].name);
+        *rows[i].text = json_plain_member(entry, rows[i].name);
         if ((*rows[i].text)[0] == '\0' &&
             (rows[i].required || json_object_object_get_ex(entry, rows[i].name, NULL)))
             return problem_set(problem, ERROR_BAD_JSON, "%s needs a text in \"%s\"", where,
@@ -42,7 +42,7 @@ static enum error check_rules(const struct issuer *issuer, const char *where,
     struct json_object *rules = issuer->rules;
     char rule[WHERE_MAX + 32];
 
-    for (size_t i = 0; i < value_count(rules); i++) {
+    for (size_t i = 0; i < json_length(rules); i++) {
         snprintf(rule, sizeof rule, "rule %zu of %s", i + 1, where);
         if (rule_check(json_array_at(rules, i), issuer->place.issuer, rule, problem) != ERROR_OK)
             return problem->error;
@@ -68,7 +68,7 @@ static enum error add_entry(struct issuer_file *file, struct json_object *entry,
 {
     static const char *const members[] = {"issuer",     "audience", "keys",  "authority",
                                           "token_file", "label",    "rules", NULL};
-    const char *name = value_member_text(entry, "issuer");
+    const char *name = json_plain_member(entry, "issuer");
     struct issuer issuer = {0};
     char where[WHERE_MAX];
 
@@ -97,8 +97,8 @@ static enum error check_users(const struct issuer_file *file, struct problem *pr
     enum error error = ERROR_OK;
 
     for (size_t i = 0; i < file->count; i++) {
-        for (size_t k = 0; k < value_count(file->issuers[i].rules); k++) {
-            const char *user = value_member_text(json_array_at(file->issuers[i].rules, k), "user");
+        for (size_t k = 0; k < json_length(file->issuers[i].rules); k++) {
+            const char *user = json_plain_member(json_array_at(file->issuers[i].rules, k), "user");
             if (strchr(user, '*') != NULL)
                 buffer_append(&list, (const void *)&user, sizeof user);
         }
@@ -124,9 +124,9 @@ static enum error add_entries(struct issuer_file *file, struct problem *problem)
     if (!json_object_is_type(list, json_type_array))
         return problem_set(problem, ERROR_BAD_JSON,
                            "it must be a list of issuers, as in [{\"issuer\": ...}]");
-    if (value_count(list) > ISSUERS_MAX)
+    if (json_length(list) > ISSUERS_MAX)
         return problem_set(problem, ERROR_BAD_JSON, "it has more than %d entries", ISSUERS_MAX);
-    for (size_t i = 0; i < value_count(list); i++) {
+    for (size_t i = 0; i < json_length(list); i++) {
         if (add_entry(file, json_array_at(list, i), problem) != ERROR_OK)
             return problem->error;
     }
@@ -158,18 +158,18 @@ void issuer_file_deinit(struct issuer_file *file)
 
 static bool has_audience(struct json_object *audience, const char *name)
 {
-    for (size_t i = 0; i < value_count(audience); i++) {
-        if (strcmp(value_text(json_array_at(audience, i)), name) == 0)
+    for (size_t i = 0; i < json_length(audience); i++) {
+        if (strcmp(json_plain(json_array_at(audience, i)), name) == 0)
             return true;
     }
-    return strcmp(value_text(audience), name) == 0;
+    return strcmp(json_plain(audience), name) == 0;
 }
 
 const struct issuer *issuer_file_find(const struct issuer_file *file, struct json_object *claims,
                                       struct problem *problem)
 {
-    struct json_object *audience = value_member(claims, "aud");
-    const char *name = value_member_text(claims, "iss");
+    struct json_object *audience = json_member(claims, "aud");
+    const char *name = json_plain_member(claims, "iss");
     bool is_listed = false;
 
     for (const struct issuer *issuer = file->issuers; issuer < file->issuers + file->count;
@@ -181,7 +181,7 @@ const struct issuer *issuer_file_find(const struct issuer_file *file, struct jso
         is_listed = true;
     }
     if (is_listed)
-        name = value_text(value_count(audience) > 0 ? json_array_at(audience, 0) : audience);
+        name = json_plain(json_length(audience) > 0 ? json_array_at(audience, 0) : audience);
     problem_set(problem, ERROR_UNAUTHENTICATED,
                 "the %s of this JWT, \"%.200s\", is not in --jwt-issuers",
                 is_listed ? "audience" : "issuer", name);

@@ -113,10 +113,10 @@ bool jwt_has_form(const char *text, size_t length)
 static void write_label(struct json_object *claims, const char *name,
                         char label[TOKEN_LABEL_MAX + 1])
 {
-    const char *text = name[0] != '\0' ? value_member_text(claims, name) : "";
+    const char *text = name[0] != '\0' ? json_plain_member(claims, name) : "";
 
     if (text[0] == '\0')
-        text = value_member_text(claims, "sub");
+        text = json_plain_member(claims, "sub");
     size_t length = strnlen(text, TOKEN_LABEL_MAX);
     while (utf8_continues((uint8_t)text[length]))
         length--;

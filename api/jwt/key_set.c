@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/wire/base64url.h"
 #include "base/memory.h"
 
 enum {
@@ -41,13 +42,13 @@ static gnutls_datum_t datum_of(const void *bytes, size_t length)
 // Keycloak also publishes a key for encryption, and SPIRE those of its X.509 authorities.
 static enum jwt_algorithm algorithm_of(struct json_object *jwk)
 {
-    const char *type = value_member_text(jwk, "kty"), *use = value_member_text(jwk, "use");
-    const char *named = value_member_text(jwk, "alg");
+    const char *type = json_plain_member(jwk, "kty"), *use = json_plain_member(jwk, "use");
+    const char *named = json_plain_member(jwk, "alg");
     enum jwt_algorithm algorithm = JWT_UNKNOWN;
 
     if (strcmp(type, "RSA") == 0)
         algorithm = JWT_RS256;
-    else if (strcmp(type, "EC") == 0 && strcmp(value_member_text(jwk, "crv"), "P-256") == 0)
+    else if (strcmp(type, "EC") == 0 && strcmp(json_plain_member(jwk, "crv"), "P-256") == 0)
         algorithm = JWT_ES256;
     bool signs = use[0] == '\0' || strcmp(use, "sig") == 0 || strcmp(use, "jwt-svid") == 0;
     return signs && (named[0] == '\0' || jwt_algorithm_of(named) == algorithm) ? algorithm
@@ -57,9 +58,9 @@ static enum jwt_algorithm algorithm_of(struct json_object *jwk)
 // Some issuers pad these numbers, although they should not.
 static bool read_number(struct json_object *jwk, const char *name, struct buffer *into)
 {
-    const char *text = value_member_text(jwk, name);
+    const char *text = json_plain_member(jwk, name);
 
-    return value_decode(text, strcspn(text, "="), into) && into->length > 0;
+    return base64url_decode(text, strcspn(text, "="), into) && into->length > 0;
 }
 
 static bool import(struct json_object *jwk, struct key *key)
@@ -96,7 +97,7 @@ static void key_deinit(struct key *key)
 // Returns false if the key counts, but the set is full.
 static bool add_key(struct key_set *set, struct json_object *jwk)
 {
-    struct key key = {.id = memory_string(value_member_text(jwk, "kid")),
+    struct key key = {.id = memory_string(json_plain_member(jwk, "kid")),
                       .algorithm = algorithm_of(jwk)};
     bool counts = key.algorithm != JWT_UNKNOWN && import(jwk, &key);
 
@@ -110,18 +111,18 @@ static bool add_key(struct key_set *set, struct json_object *jwk)
 
 struct key_set *key_set_parse(struct json_object *document, struct problem *problem)
 {
-    struct json_object *keys = value_member(document, "keys");
+    struct json_object *keys = json_member(document, "keys");
 
     if (!json_object_is_type(keys, json_type_array)) {
         problem_set(problem, ERROR_BAD_JSON, "it is no key set (JWKS); %s",
-                    value_member(document, "jwks_uri") != NULL
+                    json_member(document, "jwks_uri") != NULL
                         ? "put its \"jwks_uri\" into \"keys\""
                         : "that has the form {\"keys\": [KEY]}");
         return NULL;
     }
     struct key_set *set = memory_zalloc(sizeof *set);
     atomic_init(&set->references, 1);
-    for (size_t i = 0; i < value_count(keys); i++) {
+    for (size_t i = 0; i < json_length(keys); i++) {
         if (!add_key(set, json_array_at(keys, i))) {
             problem_set(problem, ERROR_BAD_JSON, "it has more than %d keys", KEYS_MAX);
             key_set_release(set);

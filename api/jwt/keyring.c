@@ -272,7 +272,7 @@ static bool is_current_for(const struct key_source *source, const struct signed_
 {
     double issued_s = 0;
 
-    value_member_number(jwt->claims, "iat", &issued_s);
+    json_real(jwt->claims, "iat", &issued_s);
     return source->fetched_ns != 0 && issued_s < (double)source->asked_s &&
            clock_monotonic_ns() - source->fetched_ns <= SHORT_PAUSE_S * NS_PER_S;
 }

@@ -26,7 +26,7 @@ static const char *claim_text(struct json_object *value, char digits[DIGITS_MAX]
     if (json_object_is_type(value, json_type_boolean))
         return json_object_get_boolean(value) ? "true" : "false";
     if (!json_object_is_type(value, json_type_int))
-        return value_text(value);
+        return json_plain(value);
     if (json_object_get_int64(value) < 0)
         snprintf(digits, DIGITS_MAX, "%" PRId64, json_object_get_int64(value));
     else
@@ -116,7 +116,7 @@ enum error rule_check(struct json_object *rule, const char *issuer, const char *
                       struct problem *problem)
 {
     static const char *const members[] = {"user", "claims", NULL};
-    struct check check = {.top = value_member(rule, "claims")};
+    struct check check = {.top = json_member(rule, "claims")};
 
     if (json_check_object(rule, members, where, problem) != ERROR_OK)
         return problem->error;
@@ -127,13 +127,13 @@ enum error rule_check(struct json_object *rule, const char *issuer, const char *
     if (wrong != NULL)
         return problem_set(problem, ERROR_BAD_JSON, "the claim \"%.64s\" in %s %s", check.name,
                            where, wrong);
-    wrong = check.narrows ? check_user(value_member_text(rule, "user"), check.stars)
+    wrong = check.narrows ? check_user(json_plain_member(rule, "user"), check.stars)
                           : "needs a claim with fixed text, besides iss, aud, true and false, "
                             "because others can get JWTs of this issuer too";
     if (wrong != NULL)
         return problem_set(problem, ERROR_BAD_JSON, "%s %s", where, wrong);
     wrong = customers_missing_claim(issuer, check.top,
-                                    strchr(value_member_text(rule, "user"), '*') != NULL);
+                                    strchr(json_plain_member(rule, "user"), '*') != NULL);
     if (wrong != NULL)
         return problem_set(problem, ERROR_BAD_JSON,
                            "%s fits other customers of this issuer too; add the claim %s", where,
@@ -174,7 +174,7 @@ static bool matches(struct json_object *wanted, struct json_object *claim, struc
 {
     char digits[DIGITS_MAX];
 
-    for (size_t i = 0; i < value_count(claim); i++) {
+    for (size_t i = 0; i < json_length(claim); i++) {
         if (matches(wanted, json_array_at(claim, i), match))
             return true;
     }
@@ -182,7 +182,7 @@ static bool matches(struct json_object *wanted, struct json_object *claim, struc
         return matches_text(claim_text(wanted, digits), claim, match);
     json_object_object_foreach(wanted, name, inner)
     {
-        if (!matches(inner, value_member(claim, name), match))
+        if (!matches(inner, json_member(claim, name), match))
             return false;
     }
     return true;
@@ -192,11 +192,11 @@ static bool matches(struct json_object *wanted, struct json_object *claim, struc
 // that. An issuer that does not send email_verified is trusted.
 static bool needs_verified_email(struct json_object *wanted)
 {
-    struct json_object *verified = value_member(wanted, "email_verified");
+    struct json_object *verified = json_member(wanted, "email_verified");
     char digits[DIGITS_MAX];
 
     return verified != NULL ? strcmp(claim_text(verified, digits), "true") == 0
-                            : value_member(wanted, "email") != NULL;
+                            : json_member(wanted, "email") != NULL;
 }
 
 static bool matches_once_verified(struct json_object *wanted, struct json_object *claims)
@@ -206,7 +206,7 @@ static bool matches_once_verified(struct json_object *wanted, struct json_object
     json_object_object_foreach(wanted, name, inner)
     {
         if (strcmp(name, "email_verified") != 0 &&
-            !matches(inner, value_member(claims, name), &ignored))
+            !matches(inner, json_member(claims, name), &ignored))
             return false;
     }
     return true;
@@ -218,11 +218,11 @@ enum error rules_find_user(struct json_object *rules, struct json_object *claims
 {
     char digits[DIGITS_MAX];
     bool unverified =
-        strcmp(claim_text(value_member(claims, "email_verified"), digits), "false") == 0;
+        strcmp(claim_text(json_member(claims, "email_verified"), digits), "false") == 0;
     bool would_match = false;
 
-    for (size_t i = 0; i < value_count(rules); i++) {
-        struct json_object *rule = json_array_at(rules, i), *wanted = value_member(rule, "claims");
+    for (size_t i = 0; i < json_length(rules); i++) {
+        struct json_object *rule = json_array_at(rules, i), *wanted = json_member(rule, "claims");
         struct match match = {.text = ""};
 
         if (unverified && needs_verified_email(wanted)) {
@@ -231,7 +231,7 @@ enum error rules_find_user(struct json_object *rules, struct json_object *claims
         }
         if (!matches(wanted, claims, &match))
             continue;
-        if (write_user(value_member_text(rule, "user"), &match, user))
+        if (write_user(json_plain_member(rule, "user"), &match, user))
             return ERROR_OK;
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "rule %zu in --jwt-issuers gives the JWT of \"%s\" the name \"%s\", "

@@ -2,7 +2,7 @@
 // The rules of an issuer, which give a user to the claims of a JWT. docs/jwt.md describes them.
 #pragma once
 
-#include "api/jwt/values.h"
+#include "api/jwt/signed.h"
 #include "storage/command/principal.h"
 
 // Checks one rule of the operator's file. `where` names it in the detail. Errors: BAD_JSON.

@@ -6,6 +6,11 @@
 #include <json.h>
 #include <string.h>
 
+#include "api/wire/base64url.h"
+
+const struct json_limits jwt_json_limits = {
+    .depth = 32, .containers = 4000, .scalars = 40000, .too_many = "it has too many values"};
+
 enum { NOT_BEFORE_SLACK_S = 60, LIFE_MAX_DAYS = 31, DAY_S = 86400 };
 
 enum jwt_algorithm jwt_algorithm_of(const char *name)
@@ -21,7 +26,7 @@ static bool parse_object(const char *from, const char *to, struct json_document 
     struct buffer bytes = {0};
 
     bool parsed =
-        value_decode(from, (size_t)(to - from), &bytes) && bytes.length > 0 &&
+        base64url_decode(from, (size_t)(to - from), &bytes) && bytes.length > 0 &&
         json_parse(bytes.data, bytes.length, &jwt_json_limits, document, &ignored) == ERROR_OK;
     buffer_deinit(&bytes);
     return parsed && json_object_is_type(json_root(*document), json_type_object);
@@ -35,18 +40,18 @@ enum error signed_jwt_parse(const char *text, size_t length, struct signed_jwt *
     *jwt = (struct signed_jwt){.text = text};
     if (first == last || !parse_object(text, first, &jwt->documents[0]) ||
         !parse_object(first + 1, last, &jwt->documents[1]) ||
-        !value_decode(last + 1, (size_t)(text + length - last - 1), &jwt->signature))
+        !base64url_decode(last + 1, (size_t)(text + length - last - 1), &jwt->signature))
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "there is no such token, and it is not a whole JWT either");
     struct json_object *header = json_root(jwt->documents[0]);
-    jwt->algorithm = jwt_algorithm_of(value_member_text(header, "alg"));
-    jwt->key_id = value_member_text(header, "kid");
+    jwt->algorithm = jwt_algorithm_of(json_plain_member(header, "alg"));
+    jwt->key_id = json_plain_member(header, "kid");
     jwt->claims = json_root(jwt->documents[1]);
     jwt->signed_length = (size_t)(last - text);
     if (jwt->algorithm == JWT_UNKNOWN)
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "the algorithm of this JWT, \"%.20s\", is neither RS256 nor ES256",
-                           value_member_text(header, "alg"));
+                           json_plain_member(header, "alg"));
     if (json_object_object_get_ex(header, "crit", NULL))
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "the header of this JWT has \"crit\", but no extension is supported");
@@ -65,8 +70,8 @@ enum error signed_jwt_check_times(const struct signed_jwt *jwt, uint64_t now_ms,
 {
     double now = (double)now_ms / 1000, issued = now, begins = now, ends = 0;
 
-    value_member_number(jwt->claims, "iat", &issued);
-    if (!value_member_number(jwt->claims, "exp", &ends))
+    json_real(jwt->claims, "iat", &issued);
+    if (!json_real(jwt->claims, "exp", &ends))
         return problem_set(problem, ERROR_UNAUTHENTICATED, "this JWT has no number in \"exp\"");
     if (ends <= now)
         return problem_set(problem, ERROR_UNAUTHENTICATED,
@@ -78,7 +83,7 @@ enum error signed_jwt_check_times(const struct signed_jwt *jwt, uint64_t now_ms,
                            "request a shorter one",
                            LIFE_MAX_DAYS);
     if (json_object_object_get_ex(jwt->claims, "nbf", NULL) &&
-        !value_member_number(jwt->claims, "nbf", &begins))
+        !json_real(jwt->claims, "nbf", &begins))
         return problem_set(problem, ERROR_UNAUTHENTICATED, "this JWT has no number in \"nbf\"");
     if (begins > now + (double)NOT_BEFORE_SLACK_S)
         return problem_set(

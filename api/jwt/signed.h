@@ -2,7 +2,11 @@
 // A JWT in its compact form (RFC 7519), taken apart. Nothing in it is verified.
 #pragma once
 
-#include "api/jwt/values.h"
+#include "api/wire/json_reader.h"
+#include "base/bytes.h"
+
+// For the JSON of tokens, key sets and rules.
+extern const struct json_limits jwt_json_limits;
 
 enum jwt_algorithm { JWT_RS256, JWT_ES256, JWT_UNKNOWN };
 

@@ -385,11 +385,6 @@ enum error json_get_array(struct json_object *object, const char *name, const ch
     return ERROR_OK;
 }
 
-size_t json_array_count(struct json_object *array)
-{
-    return json_object_array_length(array);
-}
-
 struct json_object *json_array_at(struct json_object *array, size_t index)
 {
     return json_object_array_get_idx(array, index);
@@ -485,10 +480,10 @@ enum error json_get_numbers(struct json_object *object, const char *name, const 
         return ERROR_OK;
     if (!json_object_is_type(array, json_type_array))
         return wrong_type(name, where, "an array of whole numbers", problem);
-    if (json_array_count(array) > most)
+    if (json_length(array) > most)
         return problem_set(problem, ERROR_BAD_JSON, "\"%s\" of %s has more than %zu numbers", name,
                            where, most);
-    for (; *count < json_array_count(array); (*count)++) {
+    for (; *count < json_length(array); (*count)++) {
         struct json_object *number = json_array_at(array, *count);
         if (!json_object_is_type(number, json_type_int))
             return wrong_type(name, where, "an array of whole numbers", problem);

@@ -9,9 +9,9 @@
 #include <stdint.h>
 
 #include "api/wire/problem.h"
+#include "base/json_tree.h"
 
 struct json_document;
-struct json_object; // json-c's; opaque here
 
 // A parsed value takes up to 700 times the memory of its text, so a text with too many values is
 // refused before the tree is built.
@@ -38,7 +38,6 @@ enum error json_check_object(struct json_object *value, const char *const *allow
 // Gets an array member, which is borrowed. Fails if it is missing or not an array.
 enum error json_get_array(struct json_object *object, const char *name, const char *where,
                           struct json_object **array, struct problem *problem);
-size_t json_array_count(struct json_object *array);
 struct json_object *json_array_at(struct json_object *array, size_t index);
 
 enum json_presence { JSON_ABSENT, JSON_NULL, JSON_VALUE };

@@ -46,7 +46,7 @@ static void use_claims(const struct issuer_file *file, struct json_object *claim
         ASSERT(problem.error == ERROR_UNAUTHENTICATED && problem.detail[0] != '\0');
         return;
     }
-    ASSERT(strcmp(value_member_text(claims, "iss"), issuer->place.issuer) == 0);
+    ASSERT(strcmp(json_plain_member(claims, "iss"), issuer->place.issuer) == 0);
     ASSERT(user_name_valid(user, strlen(user)));
     ASSERT(strcmp(user, USER_ROOT) != 0 && strcmp(user, USER_ANONYMOUS) != 0);
 }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logins with a JWT: which JWTs a node accepts, and what they may do. test_jwt_keys.py has changes and failures."""
+import base64
 import hashlib
 import hmac
 import json
@@ -89,7 +90,7 @@ def test_a_changed_jwt_gets_no_word_about_its_claims(site, key):
     for claims in ({'sub': 'boss'}, {'sub': 'nobody'}, {'life_s': -5}):
         assert site.refusal(f'{header}.{site.issuer.token(**claims).split(".")[1]}.{signature}') == 'the signature of this JWT is wrong'
     signed = site.issuer.token(key=site.keys[key]).rpartition('.')[0]
-    for wrong in ('', encode(bytes(64)), encode(bytes(256)), signature[:-4]):
+    for wrong in ('', encode(bytes(64)), encode(bytes(256)), encode(base64.urlsafe_b64decode(signature + '==')[:-3])):
         assert 'signature' in site.refusal(f'{signed}.{wrong}')
 
 

@@ -343,7 +343,7 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
         error = json_get_array(root, "ops", "the body", &array, problem);
     if (error != ERROR_OK)
         return error;
-    size_t count = json_array_count(array);
+    size_t count = json_length(array);
     if (count == 0 || count > limits->ops)
         return problem_set(problem, ERROR_BAD_JSON,
                            "\"ops\" has %zu operations; it must have 1 to %u", count, limits->ops);
