@@ -45,15 +45,15 @@ static void init_service(struct service *service, const struct api_options *opti
     snprintf(service->request_prefix, sizeof service->request_prefix, "%08" PRIx32,
              (uint32_t)random_u64());
     atomic_init(&service->requests, 1);
-    turns_init(&service->semaphores);
-    turns_init(&service->merges);
+    path_queues_init(&service->semaphores);
+    path_queues_init(&service->merges);
 }
 
 static void api_free(struct api *api)
 {
     long_reads_stop(api->service.long_reads);
-    turns_deinit(&api->service.semaphores);
-    turns_deinit(&api->service.merges);
+    path_queues_deinit(&api->service.semaphores);
+    path_queues_deinit(&api->service.merges);
     free(api);
 }
 

@@ -11,7 +11,7 @@
 #include "cli/copy/acl.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
-#include "cli/copy/members.h"
+#include "cli/copy/line_check.h"
 
 #define NO_LINE "is not a valid line of an export"
 #define NO_LIST NO_LINE ". Expected a line like {\"path\":\"/name\",\"acl\":[\"sasl:web:r\"]}"
@@ -215,7 +215,7 @@ static const char *take_record(void *context, struct json_object *line, struct j
     reading->complete = json_flag(line, "complete");
     if (json_is_null(line, "path") || !copy_is_safe_path(own))
         return json_is_null(line, "complete") ? NO_LINE : NULL;
-    const char *wrong = members_check(line, false, place);
+    const char *wrong = line_check(line, false, place);
     char *path = wrong == NULL ? item_path(reading, own) : NULL;
     if (path == NULL)
         return wrong;
@@ -252,7 +252,7 @@ static const char *take_list(void *context, struct json_object *line, struct jso
     const char *own = json_text(line, "path"), *file = reading->facts->lists;
     struct json_object *acl = json_member(line, "acl");
     const char *wrong =
-        json_object_is_type(line, json_type_object) ? members_check(line, false, place) : NULL;
+        json_object_is_type(line, json_type_object) ? line_check(line, false, place) : NULL;
 
     if (wrong != NULL || acl == NULL || json_is_null(line, "path"))
         return wrong != NULL ? wrong : NO_LIST;

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/utf8.h"
 #include "cli/client/target.h"
-#include "cli/copy/members.h"
+#include "cli/copy/line_check.h"
 #include "storage/command/path.h"
 
 #define LEASED "it has a lease"
@@ -183,7 +183,7 @@ static const char *read_value(struct json_object *entry, const char *name, struc
                               struct json_place *place, struct buffer *value)
 {
     struct json_object *member = json_member(entry, name);
-    const char *misnamed = member == NULL ? members_find_misnamed(entry, "value") : NULL;
+    const char *misnamed = member == NULL ? line_find_misnamed(entry, "value") : NULL;
 
     if (misnamed != NULL)
         return json_fault(place, "has the unknown member \"%s\". Write \"value\", with base64",

@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "base/utf8.h"
 #include "cli/client/target.h"
-#include "cli/copy/members.h"
+#include "cli/copy/line_check.h"
 #include "cli/text/progress.h"
 
 #define UNREADABLE "has a value that cannot be read"
@@ -125,11 +125,11 @@ static const char *check_line(struct json_object *line, struct json_place *place
 {
     if (!json_object_is_type(line, json_type_object) || !json_is_null(line, "nodes") ||
         !json_is_null(line, "request_id") ||
-        (json_is_null(line, "path") && members_find_misnamed(line, "path") == NULL))
+        (json_is_null(line, "path") && line_find_misnamed(line, "path") == NULL))
         return NO_ZNODE;
     if (!json_is_null(line, "value") && json_is_null(line, "data"))
         return "is not a znode: it has the unknown member \"value\". Write \"data\"";
-    return members_check(line, true, place);
+    return line_check(line, true, place);
 }
 
 // A later line for the same znode replaces the value of an earlier one.

@@ -17,6 +17,6 @@ void copy_print(struct copy *copy, const char *top);
 
 // Returns the JSON line for an item, without `stat`. Release it with json_object_put.
 struct json_object *copy_line_of(const struct item *item, const char *path);
-// Fills in the item from a JSON line, which is from a node or has passed members_check. Returns
+// Fills in the item from a JSON line, which is from a node or has passed line_check. Returns
 // NULL, or what is wrong with the line.
 const char *copy_take_line(struct item *item, struct json_object *line);

@@ -9,8 +9,8 @@
 #include "base/memory.h"
 #include "cli/copy/acl.h"
 #include "cli/copy/openings.h"
+#include "cli/copy/plan_doubts.h"
 #include "cli/copy/sizes.h"
-#include "cli/copy/slips.h"
 #include "cli/text/progress.h"
 #include "storage/command/command.h"
 #include "storage/command/path.h"
@@ -351,7 +351,7 @@ static enum status check_plan(struct merge *merge)
     if (status == STATUS_DONE && merge->ensemble == NULL)
         status = sizes_check(merge);
     if (status == STATUS_DONE)
-        merge->wanted.doubtful |= slips_report(merge) || merge->wanted.lack != NULL;
+        merge->wanted.doubtful |= plan_doubts_report(merge) || merge->wanted.lack != NULL;
     return status;
 }
 

@@ -69,7 +69,7 @@ struct lock_entry {
     struct hub_key keys[2];
     struct hub_wait changes;
     atomic_bool watching; // `changes` is registered and has not fired
-    struct turn turn;     // among this node's streams that wait for the same semaphore
+    struct path_turn turn;     // among this node's streams that wait for the same semaphore
 
     struct read_wait renewal;
     struct submission extension;
@@ -342,12 +342,12 @@ static void changed(struct hub_wait *wait, unsigned reasons)
     stream_wake(entry->tether.stream);
 }
 
-static void became_first(struct turn *turn)
+static void became_first(struct path_turn *turn)
 {
     stream_wake(CONTAINER_OF(turn, struct lock_entry, turn)->tether.stream);
 }
 
-static struct turns *semaphores_of(const struct lock_entry *entry)
+static struct path_queues *semaphores_of(const struct lock_entry *entry)
 {
     return &entry->tether.request->service->semaphores;
 }
@@ -362,7 +362,7 @@ static void find_blocker(struct lock_entry *entry, const struct lock_entry_ahead
     if (atomic_load(&entry->state) == HOLDING)
         return;
     if (entry->name.sort == LOCK_ENTRY_SLOT) {
-        if (turn_take(semaphores_of(entry), &entry->turn, path, length))
+        if (path_queues_enter(semaphores_of(entry), &entry->turn, path, length))
             buffer_append(blocker, path, length);
         return;
     }
@@ -469,7 +469,7 @@ static enum stream_step fill(void *context, struct buffer *into)
     if (check_queue(entry, &ahead) != ERROR_OK)
         return STREAM_BROKEN;
     if (tether->ended != NULL || atomic_load(&entry->state) != WAITING)
-        turn_leave(semaphores_of(entry), &entry->turn);
+        path_queues_leave(semaphores_of(entry), &entry->turn);
     if (tether->ended != NULL) {
         write_lost(tether);
         return tether->ended == freed ? leave(entry) : STREAM_END;
@@ -494,7 +494,7 @@ static void close_stream(void *context)
     struct lock_entry *entry = entry_of(context);
 
     tether_close(&entry->tether);
-    turn_leave(semaphores_of(entry), &entry->turn);
+    path_queues_leave(semaphores_of(entry), &entry->turn);
     hub_remove(entry->tether.request->service->frontend->hub, &entry->changes);
     pthread_mutex_lock(&entry->lock);
     bool in_flight = entry->in_flight;

@@ -28,7 +28,7 @@ enum { RESERVED_PART = 10 };
 struct patch {
     struct request *request;
     struct op op; // as the request states it
-    struct turn turn;
+    struct path_turn turn;
     struct hub_wait timer; // while it waits for its turn
     uint64_t waiting_ns;   // when it began to wait
     bool bulk;             // the command would have been bulk at that time
@@ -73,7 +73,7 @@ static bool take_turn(struct request *request)
 {
     struct patch *patch = request->kept;
 
-    return turn_take(&request->service->merges, &patch->turn, request_path(request),
+    return path_queues_enter(&request->service->merges, &patch->turn, request_path(request),
                      request->path_length);
 }
 
@@ -81,7 +81,7 @@ static void leave_turn(void *kept)
 {
     struct patch *patch = kept;
 
-    turn_leave(&patch->request->service->merges, &patch->turn);
+    path_queues_leave(&patch->request->service->merges, &patch->turn);
 }
 
 // Ends each step of a merge. The end of the request would be too late, because a client may be slow
@@ -92,7 +92,7 @@ static void leave_turn_if_done(struct request *request)
         leave_turn(request->kept);
 }
 
-static void became_first(struct turn *turn)
+static void became_first(struct path_turn *turn)
 {
     struct patch *patch = CONTAINER_OF(turn, struct patch, turn);
 

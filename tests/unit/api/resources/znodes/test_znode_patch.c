@@ -109,7 +109,7 @@ static int set_up(void **state)
                                        .access_mode = &open_node,
                                        .limits = {.body_bytes = 10000, .json_depth = 8}};
     service_open(&fixture.service, fixture.backend.live, 0);
-    turns_init(&fixture.service.merges);
+    path_queues_init(&fixture.service.merges);
     backend_hold(&fixture.backend, true);
     return 0;
 }
@@ -121,7 +121,7 @@ static int tear_down(void **state)
         request_deinit(&fixture.clients[i].request);
         sem_destroy(&fixture.clients[i].unparked);
     }
-    turns_deinit(&fixture.service.merges);
+    path_queues_deinit(&fixture.service.merges);
     hub_stop(fixture.frontend.hub);
     backend_stop(&fixture.backend);
     return 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // See the header. Each of these plans can also be intended, so --yes permits it.
-#include "cli/copy/slips.h"
+#include "cli/copy/plan_doubts.h"
 
 // The keys of Consul and etcd are whole paths, so an export of /e that is imported to /e lands in
 // /e/e.
@@ -71,7 +71,7 @@ static bool warn_of_root(const struct merge *merge)
     return true;
 }
 
-bool slips_report(struct merge *merge)
+bool plan_doubts_report(struct merge *merge)
 {
     bool loses = warn_of_record(merge);
 

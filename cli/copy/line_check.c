@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // See the header. A member that is null counts as absent, because jq writes missing members so.
-#include "cli/copy/members.h"
+#include "cli/copy/line_check.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -81,7 +81,7 @@ static bool is_empty(struct json_object *value)
 }
 
 // Nothing is lost if an empty member is ignored, except 0 as a znode's value. "date" is no typo.
-const char *members_find_misnamed(struct json_object *object, const char *known)
+const char *line_find_misnamed(struct json_object *object, const char *known)
 {
     json_object_object_foreach(object, name, value)
     {
@@ -149,7 +149,7 @@ static const char *check_known(struct json_object *line, const struct member *me
                    : json_fault(place, "has an invalid %s. Expected %s", member->name,
                                 member->expected);
     // Only an export writes `stat`, so a similar name such as "state" is not a misspelling of it.
-    const char *name = member->kind != OBJECT ? members_find_misnamed(line, member->name) : NULL;
+    const char *name = member->kind != OBJECT ? line_find_misnamed(line, member->name) : NULL;
     if (name == NULL)
         return NULL;
     if (is_among(name, synonyms_of("encoding")))
@@ -219,7 +219,7 @@ static void warn(struct json_object *line, struct json_place *place)
                   "convert the input with iconv");
 }
 
-const char *members_check(struct json_object *line, bool has_values, struct json_place *place)
+const char *line_check(struct json_object *line, bool has_values, struct json_place *place)
 {
     const char *wrong = NULL;
 

@@ -8,7 +8,7 @@
 
 // Returns NULL, or what is wrong with the line of a znode. The line must be an object.
 // `has_values`: the values are in the lines, and not in files beside them.
-const char *members_check(struct json_object *line, bool has_values, struct json_place *place);
+const char *line_check(struct json_object *line, bool has_values, struct json_place *place);
 // Returns the name of a member that seems to be meant as the member `known`, or NULL. In the
 // object, `known` itself must be absent or null.
-const char *members_find_misnamed(struct json_object *object, const char *known);
+const char *line_find_misnamed(struct json_object *object, const char *known);

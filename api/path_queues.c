@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A queue exists while it has a turn. Paths are not compared: clients cannot choose a collision of
 // the seeded hash, and two paths in one queue would only delay each other.
-#include "api/turns.h"
+#include "api/path_queues.h"
 
 #include <stdlib.h>
 
@@ -10,41 +10,41 @@
 #include "base/memory.h"
 #include "base/random.h"
 
-struct turn_queue {
+struct path_queue {
     uint64_t key;
-    TAILQ_HEAD(turn_list, turn) list;
+    TAILQ_HEAD(turn_list, path_turn) list;
 };
 
-void turns_init(struct turns *turns)
+void path_queues_init(struct path_queues *all)
 {
-    *turns = (struct turns){.seed = random_u64()};
-    pthread_mutex_init(&turns->lock, NULL);
+    *all = (struct path_queues){.seed = random_u64()};
+    pthread_mutex_init(&all->lock, NULL);
 }
 
-void turns_deinit(struct turns *turns)
+void path_queues_deinit(struct path_queues *all)
 {
-    ASSERT(turns->queues.count == 0);
-    map_deinit(&turns->queues);
-    pthread_mutex_destroy(&turns->lock);
+    ASSERT(all->queues.count == 0);
+    map_deinit(&all->queues);
+    pthread_mutex_destroy(&all->lock);
 }
 
-static struct turn_queue *open_queue(struct turns *turns, uint64_t key)
+static struct path_queue *open_queue(struct path_queues *all, uint64_t key)
 {
-    struct turn_queue *queue = map_get(&turns->queues, key);
+    struct path_queue *queue = map_get(&all->queues, key);
 
     if (queue != NULL)
         return queue;
     queue = memory_zalloc(sizeof *queue);
     queue->key = key;
     TAILQ_INIT(&queue->list);
-    map_put(&turns->queues, key, queue);
+    map_put(&all->queues, key, queue);
     return queue;
 }
 
 // Searches from the end, because requests arrive nearly in order.
-static void join(struct turn_queue *queue, struct turn *turn)
+static void join(struct path_queue *queue, struct path_turn *turn)
 {
-    struct turn *before = TAILQ_LAST(&queue->list, turn_list);
+    struct path_turn *before = TAILQ_LAST(&queue->list, turn_list);
 
     while (before != NULL && before->order > turn->order)
         before = TAILQ_PREV(before, turn_list, link);
@@ -55,30 +55,30 @@ static void join(struct turn_queue *queue, struct turn *turn)
     turn->queue = queue;
 }
 
-bool turn_take(struct turns *turns, struct turn *turn, const char *path, size_t length)
+bool path_queues_enter(struct path_queues *all, struct path_turn *turn, const char *path, size_t length)
 {
-    pthread_mutex_lock(&turns->lock);
+    pthread_mutex_lock(&all->lock);
     if (turn->queue == NULL) // a map has no key 0
-        join(open_queue(turns, hash64(path, length, turns->seed) | 1), turn);
+        join(open_queue(all, hash64(path, length, all->seed) | 1), turn);
     bool first = TAILQ_FIRST(&turn->queue->list) == turn;
-    pthread_mutex_unlock(&turns->lock);
+    pthread_mutex_unlock(&all->lock);
     return first;
 }
 
-void turn_leave(struct turns *turns, struct turn *turn)
+void path_queues_leave(struct path_queues *all, struct path_turn *turn)
 {
-    struct turn_queue *queue = turn->queue;
+    struct path_queue *queue = turn->queue;
 
     if (queue == NULL)
         return;
-    pthread_mutex_lock(&turns->lock);
+    pthread_mutex_lock(&all->lock);
     bool first = TAILQ_FIRST(&queue->list) == turn;
     TAILQ_REMOVE(&queue->list, turn, link);
     turn->queue = NULL;
-    struct turn *next = TAILQ_FIRST(&queue->list);
+    struct path_turn *next = TAILQ_FIRST(&queue->list);
     if (next == NULL)
-        free(map_remove(&turns->queues, queue->key));
+        free(map_remove(&all->queues, queue->key));
     else if (first)
         next->wake(next);
-    pthread_mutex_unlock(&turns->lock);
+    pthread_mutex_unlock(&all->lock);
 }

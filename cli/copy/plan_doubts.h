@@ -5,4 +5,4 @@
 #include "cli/copy/merge.h"
 
 // Warns of such a plan, and returns true for it.
-bool slips_report(struct merge *merge);
+bool plan_doubts_report(struct merge *merge);
