@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/reply.h"
 #include "base/clock.h"
 #include "storage/view/lock_entries.h"

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/access/cookie.h"
 #include "api/wire/acl_json.h"
-#include "api/cookie.h"
 #include "api/wire/decimal.h"
 #include "base/assert.h"
 #include "base/utf8.h"

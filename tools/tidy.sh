@@ -21,12 +21,12 @@ report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | awk -
     from[1] != to[1] && height[to[1]] >= height[from[1]]')" 'includes a layer that is not below its own in docs/architecture.md'
 
 # The table in docs/architecture.md orders the folders of each layer, and lists their public headers. Only a folder and
-# its subfolders may include its other headers.
+# its subfolders may include its other headers. A row "as a part of" the folder above it has the same place in the order.
 report "$({ sed -n '/^## Circles/q; s/^| `\([a-z/]*\/\)` |.*| \(.*\) |$/row \1 \2/p' docs/architecture.md
     grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | tr ':"' '  '; } | awk '
     function folder(path) {sub("[^/]*$", "", path); return path}
     function layer(path) {sub("/.*", "", path); return path}
-    $1 == "row" {rank[$2] = NR; public[$2] = $0; next}
+    $1 == "row" {rank[$2] = /as a part of/ ? NR - 1 : NR; public[$2] = $0; next}
     {from = folder($1); to = folder($3); listed = index(public[to], "`" substr($3, length(to) + 1) "`") > 0}
     layer(from) == layer(to) && rank[to] > rank[from] {print $1 " includes " $3 ", whose folder is later in the table"}
     index(from, to) == 1 || layer(from) == layer(to) && public[to] ~ /for its layer/ {next}

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/body_turn.h"
 #include "api/http/early.h"
 #include "api/read.h"

@@ -2,7 +2,7 @@
 // See the header.
 #include "api/http/exchange.h"
 
-#include "api/auditing.h"
+#include "api/access/auditing.h"
 #include "api/http/dispatch.h"
 #include "api/reply.h"
 #include "base/clock.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each limit that HTTP/1.1 has for a connection applies here to a stream, so that one slow request
 // does not end the others. Only the evidence that the client's host lives belongs to the socket.
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/http/exchange.h"
 #include "api/http/h2_parts.h"
 #include "base/clock.h"

@@ -3,7 +3,7 @@
 // begins.
 #pragma once
 
-#include "api/denied.h"
+#include "api/access/denied.h"
 #include "api/reply.h"
 
 struct list_page {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "base/hash.h"
 #include "storage/state/lock_entries.h"
 #include "storage/view/changes.h"

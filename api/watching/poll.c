@@ -7,9 +7,9 @@
 
 #include <string.h>
 
+#include "api/access/visible.h"
 #include "api/read.h"
 #include "api/reply.h"
-#include "api/visible.h"
 #include "api/watching/entry_values.h"
 #include "base/clock.h"
 #include "base/memory.h"

@@ -12,7 +12,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "api/denied.h"
+#include "api/access/denied.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"
 #include "api/request.h"

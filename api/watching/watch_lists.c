@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds out whether a changed access list has made the copy of a stream's client wrong, and what
 // the stream cannot show.
+#include "api/access/visible.h"
 #include "api/watching/watch.h"
 
 #include <string.h>
 
-#include "api/visible.h"
 #include "storage/view/lists.h"
 
 enum { SEARCHED_MAX = 10000 }; // znodes; a larger subtree counts as changed

@@ -2,11 +2,11 @@
 // A snapshot is listed page by page, each from its own view. Before each page, the changes up to
 // its zxid are read. Those to znodes already listed are written; the others show in later pages. So
 // at the end, the client's copy is the state at the zxid of the last page.
+#include "api/access/access.h"
+#include "api/access/visible.h"
 #include "api/watching/watch.h"
 
-#include "api/access.h"
 #include "api/reply.h"
-#include "api/visible.h"
 #include "base/clock.h"
 #include "storage/command/path.h"
 #include "storage/view/changes.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "api/cookie.h"
+#include "api/access/cookie.h"
 #include "edge/access/token.h"
 #include "tests/unit/storage/fixture.h"
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/result.h"
 #include "api/submit.h"
 #include "edge/access/token.h"

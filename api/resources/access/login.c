@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/login: stores a token in a browser's cookie, or clears it, so that a page sends it only once.
-#include "api/access.h"
-#include "api/cookie.h"
+#include "api/access/access.h"
+#include "api/access/cookie.h"
 #include "api/reply.h"
 #include "api/handlers.h"
 

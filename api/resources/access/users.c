@@ -3,7 +3,7 @@
 // user can read their own record.
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"

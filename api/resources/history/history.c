@@ -4,12 +4,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/access/visible.h"
 #include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/history/history.h"
 #include "api/resources/list_page.h"
-#include "api/visible.h"
 #include "api/watching/event.h"
 #include "base/clock.h"
 #include "storage/command/path.h"

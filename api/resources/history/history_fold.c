@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/access/visible.h"
 #include "api/long_read.h"
 #include "api/resources/history/history.h"
-#include "api/visible.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/random.h"

@@ -7,7 +7,7 @@
 // limit: one of those below, or the memory of a long read.
 #pragma once
 
-#include "api/denied.h"
+#include "api/access/denied.h"
 #include "api/request.h"
 #include "base/map.h"
 #include "storage/view/timeline.h"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "api/visible.h"
+#include "api/access/visible.h"
 #include "storage/command/acl.h"
 #include "storage/command/path.h"
 #include "storage/view/lists.h"

@@ -4,7 +4,7 @@
 // with a TTL.
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/wire/json_reader.h"
 #include "api/reply.h"
 #include "api/handlers.h"

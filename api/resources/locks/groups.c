@@ -2,7 +2,7 @@
 // GET /v1/groups: the groups and their sizes. Only entries have an index, so the list walks through
 // all entries, and shows a group when it reaches the group's oldest one. If that member leaves
 // between two pages, the group comes again, but none is missed.
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/handlers.h"

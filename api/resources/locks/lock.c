@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/wire/accept.h"
 #include "api/precondition.h"
 #include "api/read.h"

@@ -2,7 +2,7 @@
 // GET /v1/locks: all held locks, in the order of their tokens. A page also ends after a bounded
 // scan, because sessions, group members and waiters lie between the holders. A small cache avoids
 // reading the same queue again.
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/reply.h"
 #include "api/read.h"
 #include "api/handlers.h"

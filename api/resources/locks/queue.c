@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/resources/body.h"
 #include "api/handlers.h"
 #include "api/precondition.h"

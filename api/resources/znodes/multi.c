@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // POST /v1/multi: several writes as one command, or several reads from one view.
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/handlers.h"
 #include "api/resources/znodes/multi_parse.h"
 #include "api/resources/znodes/multi_read.h"

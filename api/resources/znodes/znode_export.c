@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
+#include "api/access/visible.h"
 #include "api/wire/accept.h"
 #include "api/long_read.h"
 #include "api/read.h"
 #include "api/reply.h"
-#include "api/visible.h"
 #include "base/memory.h"
 #include "storage/command/path.h"
 #include "storage/view/access.h"

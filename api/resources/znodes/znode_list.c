@@ -6,14 +6,14 @@
 
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
+#include "api/access/visible.h"
 #include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/znodes/glob.h"
 #include "api/resources/list_page.h"
 #include "api/resources/znodes/znode_export.h"
 #include "api/resources/znodes/znode_search.h"
-#include "api/visible.h"
 #include "api/watching/poll.h"
 #include "storage/command/path.h"
 

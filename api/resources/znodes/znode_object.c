@@ -5,10 +5,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "api/access/visible.h"
 #include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/znodes/znode_export.h"
-#include "api/visible.h"
 #include "api/watching/poll.h"
 #include "base/utf8.h"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 #include "api/handlers.h"
 #include "base/assert.h"
 #include "base/memory.h"

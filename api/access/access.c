@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // For most requests, access_check only compares the credential with the previous one and scans a
 // few grants. It opens a view only for a new credential, or before a refusal.
-#include "api/access.h"
+#include "api/access/access.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/cookie.h"
+#include "api/access/cookie.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "storage/view/sessions.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The view applies access lists, and this file adds the grants. A listing skips a subtree that a
 // grant hides by resuming after an impossible name that sorts after all names in that subtree.
-#include "api/visible.h"
+#include "api/access/visible.h"
 
 #include <string.h>
 

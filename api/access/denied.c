@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // See the header.
-#include "api/denied.h"
+#include "api/access/denied.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 // reply notes each item that it drops although the user may read it by its path.
 #pragma once
 
-#include "api/visible.h"
+#include "api/access/visible.h"
 #include "api/wire/json_writer.h"
 
 // A zeroed struct is empty. It keeps only the first 100 paths, or about 4 kB.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // A change is a request that submitted a command, whatever its outcome, or an operator's action
 // that needs no command. GET and HEAD never count as changes, but a backup is recorded too.
-#include "api/auditing.h"
+#include "api/access/auditing.h"
 
 #include <string.h>
 
-#include "api/access.h"
+#include "api/access/access.h"
 
 static bool is_change(const struct request *request)
 {

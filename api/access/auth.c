@@ -2,7 +2,7 @@
 // A token is looked up by its hash, which an attacker cannot control, and an unknown token gets the
 // same reply as a wrong user name. So neither the timing nor the message reveals how close a guess
 // was.
-#include "api/auth.h"
+#include "api/access/auth.h"
 
 #include <gnutls/gnutls.h>
 #include <string.h>

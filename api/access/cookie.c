@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cookie's name contains the cluster's tag, because browsers share cookies between the ports of
 // a host, and one host may run two clusters.
-#include "api/cookie.h"
+#include "api/access/cookie.h"
 
 #include <inttypes.h>
 #include <stdio.h>
