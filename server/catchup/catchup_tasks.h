@@ -3,7 +3,7 @@
 // no thread, so the simulator can run it too.
 //
 // Sending is limited to about 64 MB/s plus twice the rate at which the journal grows. The peer then
-// catches up, and clients hardly notice. For saturated links see server/replication/pace.h.
+// catches up, and clients hardly notice. For saturated links see server/replication/bulk/pace.h.
 #pragma once
 
 #include "base/fifo.h"

@@ -22,7 +22,7 @@ struct transfer;
 struct transfer_ports {
     void *context;
     // Sends a frame to a peer on the bulk channel; it may be lost. `again`: its content was sent
-    // before, so it does not count as progress of the peer (server/replication/pace.h).
+    // before, so it does not count as progress of the peer (server/replication/bulk/pace.h).
     void (*send)(void *context, uint16_t to, const void *data, size_t length, bool again);
     // Passes a received checkpoint on to the core (replica_install). It is complete, verified and
     // durable, and was decided in `ballot` or earlier. The core may refuse it, so the call is

@@ -20,9 +20,9 @@ MUTATED_SOURCES = \
 	$(MUTATED)/server_catchup_catchup_tasks.c \
 	$(MUTATED)/server_catchup_piece.c \
 	$(MUTATED)/server_members_voter_rules.c \
-	$(MUTATED)/server_replication_bulk_window.c \
+	$(MUTATED)/server_replication_bulk_bulk_window.c \
+	$(MUTATED)/server_replication_bulk_pace.c \
 	$(MUTATED)/server_replication_flush_group.c \
-	$(MUTATED)/server_replication_pace.c \
 	$(MUTATED)/server_replication_read_queue.c \
 	$(MUTATED)/server_replication_recent_changes.c \
 	$(MUTATED)/server_replication_replica.c \

@@ -99,7 +99,7 @@ MUTANTS = [
      'is_needed(piece, entries[0].slot) || !piece->link.busy'),
     ('lost_piece_is_never_sent_again', 'server/catchup/piece.c', E,
      '!may_probe(piece, entries[0].value->length, now_ns)', 'true'),
-    ('clients_starve_a_node_that_catches_up', 'server/replication/pace.c', S,
+    ('clients_starve_a_node_that_catches_up', 'server/replication/bulk/pace.c', S,
      'pace->bytes_per_ms = larger(share, least);', '(void)share; (void)least;'),
     ('flush_group_takes_scalars_of_its_last_job', 'server/replication/flush_group.c', E, 'fifo_empty(&group->jobs)', 'true'),
     ('first_decision_before_the_log_is_synced', 'paxos/paxos.c', S, 'paxos->durable.log_ballot = note->log_ballot;',
@@ -160,8 +160,8 @@ MUTANTS = [
     # Saturated links.
     ('heartbeats_wait_behind_values', 'server/replication/replica_step.c', E, 'overtakes_values(message->type)', 'false'),
     ('decisions_are_sent_to_lagging_followers', 'paxos/replication.c', E, 'peer->next <= paxos->decided', 'false'),
-    ('bulk_has_no_window', 'server/replication/bulk_window.c', E, 'window->used < bulk_window_size(window)', 'true'),
-    ('bulk_does_not_wait_for_slow_voters', 'server/replication/bulk_window.c', E, 'grant_at(window, 0)->slot <= slowest', 'true'),
+    ('bulk_has_no_window', 'server/replication/bulk/bulk_window.c', E, 'window->used < bulk_window_size(window)', 'true'),
+    ('bulk_does_not_wait_for_slow_voters', 'server/replication/bulk/bulk_window.c', E, 'grant_at(window, 0)->slot <= slowest', 'true'),
     # Renewals on a node that lags.
     ('renewal_waits_for_unrelated_slots', 'server/replication/shortcut.c', E, 'last < read->slot', 'false'),
     ('renewal_trusts_a_voter_that_lags', 'server/replication/shortcut.c', E, 'end.slot < read->slot', 'false'),

@@ -16,10 +16,10 @@ MARKED = \
 	server/catchup/catchup_tasks.c \
 	server/catchup/piece.c \
 	server/catchup/transfer.c \
-	server/replication/backlog.c \
-	server/replication/bulk_queue.c \
-	server/replication/bulk_tickets.c \
-	server/replication/bulk_window.c \
+	server/replication/bulk/backlog.c \
+	server/replication/bulk/bulk_queue.c \
+	server/replication/bulk/bulk_tickets.c \
+	server/replication/bulk/bulk_window.c \
 	server/replication/fitness.c \
 	server/replication/flush_group.c \
 	server/replication/held_learn.c \

@@ -20,8 +20,9 @@ PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
               'replication', 'timing'],
     'server/catchup': ['catchup_tasks', 'piece', 'transfer'],
-    'server/replication': ['backlog', 'bulk_queue', 'bulk_tickets', 'bulk_window', 'fitness', 'flush_group', 'held_learn', 'in_flight',
-                           'forwarded', 'pending', 'read_queue', 'recent_changes', 'replica', 'replica_step', 'round', 'shortcut'],
+    'server/replication': ['fitness', 'flush_group', 'held_learn', 'in_flight', 'forwarded', 'pending', 'read_queue', 'recent_changes',
+                           'replica', 'replica_step', 'round', 'shortcut'],
+    'server/replication/bulk': ['backlog', 'bulk_queue', 'bulk_tickets', 'bulk_window'],
     'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame', 'touches'],
 }
 

@@ -21,7 +21,7 @@ FAULTS = {
     'lagging-node-ignores-the-last-change': (
         'server/replication/shortcut.c', 'read->answers++;', 'read->answers++; last = FAULT ? 1 : last;', 'confirms a lock that has ended'),
     'small-write-overtakes-its-connection': (
-        'server/replication/backlog.c', 'submission->bulk || bulk_queue_has_earlier',
+        'server/replication/bulk/backlog.c', 'submission->bulk || bulk_queue_has_earlier',
         'FAULT && submission->connection ? submission->command->length > 2048 : submission->bulk || bulk_queue_has_earlier', 'out of order'),
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The window grows while commands need less than the target time, and shrinks while they need more.
-#include "server/replication/bulk_window.h"
+#include "server/replication/bulk/bulk_window.h"
 
 #include "base/clock.h"
 #include "base/numbers.h"

@@ -2,7 +2,7 @@
 // Weighted fair queueing. A lane's turn comes when `served` would cover its first command, if all
 // lanes were served byte by byte at the same time. It comes no later than after one command of each
 // other lane of its client, or a long command would time out beside many shorter ones.
-#include "server/replication/bulk_queue.h"
+#include "server/replication/bulk/bulk_queue.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pacing of writes, on a model: the leader's link carries new writes to one follower, and missing
 // entries to a lagging one.
-#include "server/replication/pace.h"
 
 #include "paxos/types.h"
+#include "server/replication/bulk/pace.h"
 #include "tests/unit/cmocka_test.h"
 
 enum { LINK_PER_MS = 12000, LOOK_MS = 50, MISSING = 150000000 };

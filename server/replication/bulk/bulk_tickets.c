@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Only sums are kept, so a request that ends without a command need not report that.
-#include "server/replication/bulk_tickets.h"
+#include "server/replication/bulk/bulk_tickets.h"
 
 static const uint64_t step_ns = 100000000;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The limit is decided once per window. Later windows are compared with the last one that had no
 // limit.
-#include "server/replication/pace.h"
+#include "server/replication/bulk/pace.h"
 
 #include "base/clock.h"
 #include "base/numbers.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order in which submissions leave the backlog, and how much bulk it lets into the cluster.
-#include "server/replication/backlog.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "server/replication/bulk/backlog.h"
 #include "storage/command/command.h"
 #include "storage/command/format.h"
 #include "tests/unit/cmocka_test.h"

@@ -6,7 +6,7 @@
 // 100 ms. Each step allows twice as many bytes more as have failed to arrive in the step before.
 #pragma once
 
-#include "server/replication/bulk_window.h"
+#include "server/replication/bulk/bulk_window.h"
 
 // A zeroed struct has granted nothing.
 struct bulk_tickets {

@@ -2,7 +2,7 @@
 // Small submissions and bulk have separate limits, so bulk cannot make a small one fail. Bulk that
 // misses its turn is refused no earlier than at its deadline, because that would only bring the
 // client's next attempt sooner.
-#include "server/replication/backlog.h"
+#include "server/replication/bulk/backlog.h"
 
 #include "base/clock.h"
 

@@ -5,9 +5,9 @@
 // in the same order, and its command then comes before the rest of the bulk (bulk_tickets.h).
 #pragma once
 
-#include "server/replication/bulk_queue.h"
-#include "server/replication/bulk_tickets.h"
-#include "server/replication/bulk_window.h"
+#include "server/replication/bulk/bulk_queue.h"
+#include "server/replication/bulk/bulk_tickets.h"
+#include "server/replication/bulk/bulk_window.h"
 
 struct backlog_size {
     size_t count, bytes;
