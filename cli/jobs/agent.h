@@ -8,7 +8,6 @@ struct agent_options {
     const char *path;
     bool group;           // the value is the group's members, one per line
     bool object;          // the value is the subtree as one JSON object
-    bool recursive;       // -r, which is only for a watch that prints changes
     const char *filter;   // shell command that turns the value into the text; NULL: none
     const char *into;     // file that stores the text; NULL: none
     char *const *command; // command[0] is NULL if there is no command

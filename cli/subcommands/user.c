@@ -373,6 +373,28 @@ static void report_open_node(struct call *call)
     reply_deinit(&reply);
 }
 
+// Returns what is wrong with the options, or NULL.
+static const char *find_mistake(const struct user_options *options, int operands)
+{
+    const char *file = options->token_file, *subject = options->certificate;
+    bool can_change = !options->gone && operands > 0;
+
+    if (subject != NULL && (!can_change || subject[0] == '\0'))
+        return "--certificate needs a subject and the name of a user, and excludes --delete";
+    if (sets_logins(options) && (!can_change || (options->no_logins && options->logins.count > 0)))
+        return "--login and --no-logins need the name of a user, and exclude each other and "
+               "--delete";
+    for (size_t i = 0; i < options->logins.count; i++) {
+        if (strstr(options->logins.at[i], ",sasl:") != NULL)
+            return "--login takes one login; repeat it for several";
+    }
+    if (options->gone && operands != 1)
+        return "--delete takes the name of one user, and no grants";
+    if (file != NULL && (options->gone || operands < 2 || file[strspn(file, "-")] == '\0'))
+        return "--token-file takes the name of a file, and needs a user with grants";
+    return NULL;
+}
+
 enum status subcommand_user(struct call *call)
 {
     struct user_options options = {0};
@@ -396,42 +418,23 @@ enum status subcommand_user(struct call *call)
     if (!call_begin(call, rows, 0, -1, &status))
         return status;
     char *const *at = call->operands.at;
-    const char *token_file = options.token_file;
-    bool gone = options.gone;
     bool changes = call->operands.count > 1 || sets_logins(&options) || options.certificate != NULL;
-    if (options.certificate != NULL &&
-        (gone || call->operands.count == 0 || options.certificate[0] == '\0'))
-        return complain(
-            STATUS_USAGE,
-            "--certificate needs a subject and the name of a user, and excludes --delete");
-    if (sets_logins(&options) &&
-        (gone || call->operands.count == 0 || (options.no_logins && options.logins.count > 0)))
-        return complain(
-            STATUS_USAGE,
-            "--login and --no-logins need the name of a user, and exclude each other and --delete");
-    for (size_t i = 0; i < options.logins.count; i++) {
-        if (strstr(options.logins.at[i], ",sasl:") != NULL)
-            return complain(STATUS_USAGE, "--login takes one login; repeat it for several");
-    }
-    if (gone && call->operands.count != 1)
-        return complain(STATUS_USAGE, "--delete takes the name of one user, and no grants");
-    if (token_file != NULL &&
-        (gone || call->operands.count < 2 || token_file[strspn(token_file, "-")] == '\0'))
-        return complain(STATUS_USAGE,
-                        "--token-file takes the name of a file, and needs a user with grants");
-    if (token_file != NULL && !output_may_replace(token_file))
+    const char *mistake = find_mistake(&options, call->operands.count);
+    if (mistake != NULL)
+        return complain(STATUS_USAGE, "%s", mistake);
+    if (options.token_file != NULL && !output_may_replace(options.token_file))
         return STATUS_OUTPUT;
     if (call->operands.count == 0)
         return pages_print(call, "/v1/users", "users", headings, add_user);
     target_path(&target, "/v1/users", at[0]);
     buffer_text(&target, widen ? "?widen" : "");
-    if (gone)
+    if (options.gone)
         status = delete_user(call, target_text(&target), at[0]);
     else if (!changes)
         status = show(call, at[0]);
     else
         status = change(call, target_text(&target), &options);
-    if (status == STATUS_DONE && (gone || changes))
+    if (status == STATUS_DONE && (options.gone || changes))
         report_open_node(call);
     buffer_deinit(&target);
     return status;

@@ -69,15 +69,15 @@ static enum status follow_members(struct call *call, const char *path)
 // ---- Options ------------------------------------------------------------------------------------
 
 // Returns what is wrong with the options, or NULL.
-static const char *find_mistake(const struct agent_options *options, bool is_agent)
+static const char *find_mistake(const struct agent_options *options, bool is_agent, bool recursive)
 {
     const char *into = options->into;
 
-    if (options->object && (options->group || options->recursive || options->least != 0))
+    if (options->object && (options->group || recursive || options->least != 0))
         return "--object excludes --group, -r and --least";
     if (options->object && into == NULL && options->command[0] == NULL)
         return "--object needs --into or a command; `-- cat` prints each object";
-    if (is_agent && options->recursive)
+    if (is_agent && recursive)
         return "-r excludes a command, --into and --filter; --object follows a subtree";
     if (!is_agent && (options->settle_ms != 0 || options->spread_ms != 0 || options->least != 0))
         return "--settle, --spread and --least need --into or a command";
@@ -98,8 +98,9 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
 enum status subcommand_watch(struct call *call)
 {
     struct agent_options options = {0};
+    bool recursive = false;
     const struct argument rows[] = {
-        {'r', "recursive", ARGUMENT_FLAG, &options.recursive, NULL,
+        {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL,
          "also print changes of all znodes below PATH"},
         {0, "group", ARGUMENT_FLAG, &options.group, NULL,
          "watch a group; its value has one line per member"},
@@ -126,17 +127,17 @@ enum status subcommand_watch(struct call *call)
     options.path = call->operands.at[0];
     options.command = call->operands.at + 1;
     bool is_agent = options.into != NULL || options.filter != NULL || options.command[0] != NULL;
-    const char *mistake = find_mistake(&options, is_agent);
+    const char *mistake = find_mistake(&options, is_agent, recursive);
     if (mistake != NULL)
         return complain(STATUS_USAGE, "%s", mistake);
     if ((is_agent && !subtree_check_path(options.path)) || !call_prepare(call))
         return STATUS_USAGE;
     // Only at a terminal, because a script may read standard error together with the changes.
-    if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
+    if (!is_agent && !options.group && !recursive && isatty(STDERR_FILENO) == 1)
         notify("changes below %s are not shown; add -r to see them", brief(options.path).text);
     if (!is_agent)
         return options.group ? follow_members(call, options.path)
-                             : changes_follow(call, options.path, options.recursive);
+                             : changes_follow(call, options.path, recursive);
     if (options.into == NULL && options.command[0] == NULL)
         notify("the output of --filter is not used; add --into FILE, or `-- cat` to print it");
     if (options.into != NULL && !output_may_replace(options.into))

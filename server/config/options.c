@@ -84,8 +84,7 @@ static const struct option_row rows[] = {
         "open: clients need no token to read and write everything; closed: they need one. "
         "--zookeeper-login-user, or a --tls-listen that other machines can reach, changes the "
         "default to closed; default: open if the node has not run closed, and only this machine "
-        "can reach it, judged by "
-        "--published, or else by --listen, --peers and --peer-address"),
+        "can reach it, judged by --published, or else by --listen, --peers and --peer-address"),
     ROW("published", OPTION_TEXT, published, "", 0, 0, "ADDR:PORT",
         "address at which clients reach this node, if it differs from --listen, such as a "
         "container's published port"),
