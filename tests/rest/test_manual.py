@@ -13,7 +13,7 @@ from harness.node import FAULTS, Daemon, binary, environment
 ADDRESS = '127.0.0.1'
 PROGRAMS = pathlib.Path(binary()).parent
 HERE = ['README.md', 'docs/tutorial.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md',
-        'docs/tls.md', 'docs/upgrades-and-backups.md', 'docs/formats.md', 'docs/writing-a-client.md']
+        'docs/tls.md', 'docs/upgrades-and-backups.md', 'docs/writing-a-client.md']
 ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/security.md': 'tests/rest/test_security.py',
              'docs/from-zookeeper.md': 'tests/zookeeper/test_zk_guide.py', 'docs/install.md': 'tests/containers/test_documents.py',
              'docs/compose.md': 'tests/containers/test_compose_manual.py', 'docs/clients.md': 'tests/clients/test_js.py',
