@@ -380,12 +380,6 @@ def test_a_lock_waits_through_an_outage(connect, network, top):
     assert waiter.result().held()
 
 
-@with_command
-def test_a_client_goes_on_without_passive_if_a_node_refuses_it(connect, network, api, top):
-    """The relays reply like a node of an earlier release."""
-    refusal = problem(400, 'bad-query', 'there is no query parameter "passive" here; the valid ones are: grace')
-    old = network.inject(lambda request: 'passive' in request.query, times=math.inf, answer=refusal)
-    holder = Holder(connect(timeout=LEASE_S), api, top)
-    outlast(LEASE_S)
-    holder.assert_kept()
-    assert old.hit and {request.path.split('/')[2] for request in network.seen(holding) if request.status == 200} == {f'{name}s' for name in holder.tokens}
+def test_a_lock_fails_with_the_error_of_a_node_that_refuses_its_stream(connect, network, top):
+    network.inject(locking, answer=problem(400, 'bad-query', 'there is no query parameter "passive" here'))
+    assert connect().fails('lock', top).type == 'bad-query'

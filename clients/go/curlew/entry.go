@@ -39,7 +39,7 @@ func (k kind) loss() string {
 type subject struct {
 	kind       kind
 	name       string  // for the log
-	stream     request // holds it; without "passive"
+	stream     request // holds it; with "passive", so that only renewals keep it
 	target     string  // with the id appended: where PUT renews it, and DELETE removes it
 	id         string  // empty until the reply to a stream names it; fixed from then on
 	credential string  // of a session

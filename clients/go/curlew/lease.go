@@ -63,7 +63,8 @@ func (c *Client) queue(w *wait, kind kind, path, label string) (*entry, error) {
 	if kind == kindMembership {
 		base = "/v1/groups" + encoded
 	}
-	target := fmt.Sprintf("%s?timeout=%dms&grace=%dms", base, c.nodes.timeout.Milliseconds(), c.grace.Milliseconds())
+	target := fmt.Sprintf("%s?timeout=%dms&grace=%dms&passive",
+		base, c.nodes.timeout.Milliseconds(), c.grace.Milliseconds())
 	return w.acquire(func() (subject, error) {
 		header := map[string]string{"accept": jsonLines, "idempotency-key": rand.Text()}
 		stream := request{method: "POST", target: target, body: []byte(label), header: header}
@@ -88,7 +89,7 @@ func (c *Client) openSession(ctx context.Context) (subject, error) {
 	}
 	s := subject{kind: kindSession, id: escape(reply.ID, ""), credential: reply.Credential, target: "/v1/sessions/"}
 	s.name, s.stream.method = "session "+s.id, "GET"
-	s.stream.target = fmt.Sprintf("%s%s/stream?grace=%dms", s.target, s.id, c.grace.Milliseconds())
+	s.stream.target = fmt.Sprintf("%s%s/stream?grace=%dms&passive", s.target, s.id, c.grace.Milliseconds())
 	s.stream.header = map[string]string{"accept": jsonLines, "curlew-session": s.credential}
 	return s, nil
 }

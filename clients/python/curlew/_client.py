@@ -70,7 +70,7 @@ class Client(Writer):
             tls.context()  # refuses bad files early
         self._timeout_ms = round(check_seconds("timeout", timeout, 0.5, 86400) * 1000)
         self._nodes = Nodes(addresses, _token_source(token), self._timeout_ms / 1000)
-        self._grace = f"grace={self._timeout_ms}ms" if linger else "grace=0s"
+        self._stream_query = f"grace={self._timeout_ms}ms&passive" if linger else "grace=0s&passive"
         # Their threads keep these alive. `no_fork` protects both sets.
         self._entries: weakref.WeakSet[Entry] = weakref.WeakSet()
         self._followers: weakref.WeakSet[Follower] = weakref.WeakSet()
@@ -153,7 +153,7 @@ class Client(Writer):
 
     def _queue_subject(self, kind: str, path: str, label: bytes) -> Subject:
         base = f"/v1/{kind}{encode_path(path)}"
-        stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._grace}", label,
+        stream = Request("POST", f"{base}?timeout={self._timeout_ms}ms&{self._stream_query}", label,
                          {"accept": JSON_LINES, "idempotency-key": new_key()})
         return Subject("lock" if kind == "locks" else "membership", path, stream, base + "?token=", {}, None)
 
@@ -161,7 +161,7 @@ class Client(Writer):
         # If a reply is lost, the session that it names times out.
         reply = self._send(Request("POST", "/v1/sessions", json.dumps({"timeout_ms": self._timeout_ms}).encode()))
         proof = {"curlew-session": reply["credential"]}
-        target = f"/v1/sessions/{reply['id']}/stream?{self._grace}"
+        target = f"/v1/sessions/{reply['id']}/stream?{self._stream_query}"
         stream = Request("GET", target, None, {**proof, "accept": JSON_LINES})
         return Subject("session", f"session {reply['id']}", stream, "/v1/sessions/", proof, reply["id"])
 
