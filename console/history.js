@@ -117,9 +117,6 @@ export function undo(item, shell, done) {
 
 // ---- The section of a znode ----
 
-let format = null; // resolves to true from format 19 on, which keeps old values by default
-const hasOldValues = () => format ??= read('v1/cluster/format').then((upgrade) => upgrade.format >= 19, () => format = null);
-
 // Sets `pieces` on each change. `known` maps zxids to {before, after}; it is filled only once, because a summary is
 // costly.
 async function addPieces(own, {path, node, before, known}, now) {
@@ -142,8 +139,8 @@ async function addPieces(own, {path, node, before, known}, now) {
 // of line -> old text). Calls `done` after a write.
 export async function lookBack({path, at, node, before, known = new Map()}, shell, done) {
 	const target = resource('history', path);
-	const [{changes, kept, next, from}, rights, now, linked] = await Promise.all([read(`${target}?limit=${SHOWN}`), read(`v1/whoami?path=${encodeURIComponent(path)}`),
-		at ? read(znode(path)).catch(() => null) : node, hasOldValues()]);
+	const [{changes, kept, next, from}, rights, now] = await Promise.all([read(`${target}?limit=${SHOWN}`), read(`v1/whoami?path=${encodeURIComponent(path)}`),
+		at ? read(znode(path)).catch(() => null) : node]);
 	const mayWrite = !shell.readOnly() && ['write', 'admin'].includes(rights.may);
 	// A recorded history begins when it is switched on. Another one may go back further.
 	if (kept && !next && changes.length < SHOWN) changes.push(...(await read(`${target}?at=${from}&limit=${SHOWN - changes.length}`)).changes);
@@ -151,16 +148,15 @@ export async function lookBack({path, at, node, before, known = new Map()}, shel
 	await addPieces(own, {path, node, before, known}, now);
 	if (kept && !next && changes.at(-1)?.zxid > from && own.at(-1)?.event !== 'created') changes.push({path, event: 'before', zxid: changes.at(-1).zxid - 1});
 
-	// For lasts(): ephemeral znodes and the entries of locks and groups have no old values.
-	const recorded = (each) => kept && each.zxid >= from;
-	const lasts = (each) => recorded(each) || !(node?.stat.ephemeralOwner || ENTRY.test(each.path));
-	const addressOf = (each) => linkTo(each.path) + ((recorded(each) || linked) && lasts(each) ? `?at=${each.event === 'deleted' ? each.zxid - 1 : each.zxid}` : '');
+	// Outside a recorded history, ephemeral znodes and the entries of locks and groups have no old values.
+	const lasts = (each) => (kept && each.zxid >= from) || !(node?.stat.ephemeralOwner || ENTRY.test(each.path));
+	const addressOf = (each) => linkTo(each.path) + (lasts(each) ? `?at=${each.event === 'deleted' ? each.zxid - 1 : each.zxid}` : '');
 	const back = (each) => make('button', {'aria-label': `Restore the state ${each.time ? `of ${lately(each.time)}, zxid ${each.zxid}` : 'before these changes'}`,
 		onclick: () => restore(path, each.zxid, shell, done)}, 'Restore');
 	const row = (each, i) => make('tr', {'aria-current': String(each.zxid) === at}, make('td', each.version), make('td', each.time && timeOf(each.time)), make('td', each.user),
 		make('td.mono', make('a', {href: addressOf(each)}, each.pieces?.length ? tellFirst(each.pieces) : each.event, each.path !== path && [' ', pathText(each.path)])),
 		make('td', i === 0 ? 'now' : mayWrite && lasts(each) && each.zxid < changes[i - 1].zxid && back(each)));
-	const more = make('span', own[1] && (recorded(own[1]) || linked) && make('a', {href: addressOf(own[1])}, 'Compare versions'),
+	const more = make('span', own[1] && make('a', {href: addressOf(own[1])}, 'Compare versions'),
 		!kept && mayWrite && (rights.access === 'open' || rights.grants['/'] === 'admin') && path !== '/' && button('Keep old values', '', () => shell.attempt(() => change('PUT', target).then(done))));
 
 	return {
