@@ -17,10 +17,7 @@ import (
 	"strings"
 )
 
-const (
-	byteOrderMark = "\ufeff"
-	tokenFileMax  = 64 << 10
-)
+const tokenFileMax = 64 << 10
 
 var (
 	// A file's name is short, a path, or has an extension.
@@ -32,9 +29,14 @@ var (
 	visibleText = regexp.MustCompile(`^[ -~]*$`)
 )
 
-// unwrap removes a byte order mark, white space and quotes around a value.
+// withoutMarks removes all byte order marks, because a text may consist of several joined files.
+func withoutMarks(text string) string {
+	return strings.ReplaceAll(text, "\ufeff", "")
+}
+
+// unwrap removes byte order marks, and the white space and quotes around a value.
 func unwrap(text string) string {
-	text = strings.TrimSpace(strings.TrimPrefix(text, byteOrderMark))
+	text = strings.TrimSpace(withoutMarks(text))
 	if last := len(text) - 1; last > 0 && text[0] == text[last] && (text[0] == '"' || text[0] == '\'') {
 		return strings.TrimSpace(text[1:last])
 	}

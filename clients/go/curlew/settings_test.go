@@ -97,7 +97,7 @@ func TestTheVariablesGiveTheFilesForTLS(t *testing.T) {
 	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
 	save := func(variable, text string) {
 		path := filepath.Join(t.TempDir(), "file.pem")
-		succeeds(t, os.WriteFile(path, []byte(byteOrderMark+strings.ReplaceAll(text, "\n", "\r\n")), 0o600))
+		succeeds(t, os.WriteFile(path, []byte("\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")), 0o600))
 		t.Setenv(variable, path)
 	}
 	refused := func(words string) {

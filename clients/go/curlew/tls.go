@@ -5,7 +5,6 @@
 package curlew
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -85,7 +84,7 @@ func (t *trust) load() (*tls.Config, error) {
 		if err != nil {
 			return nil, errors.New("cannot use " + each.shown + ": " + err.Error())
 		}
-		contents[i] = bytes.ReplaceAll(data, []byte(byteOrderMark), nil) // files may be joined
+		contents[i] = []byte(withoutMarks(string(data)))
 	}
 	authority, certificate, key := contents[0], contents[1], contents[2]
 	config := &tls.Config{MinVersion: tls.VersionTLS12}

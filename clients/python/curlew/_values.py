@@ -37,7 +37,7 @@ class Znode:
 
     def json(self) -> Any:
         """Parses the value. A byte order mark is ignored."""
-        return json.loads(self.text.removeprefix("\ufeff"))
+        return json.loads(self.data.decode("utf-8-sig", errors="replace"))
 
 
 def make_znode(path: str, data: bytes, stat: Json) -> Znode:
