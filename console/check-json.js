@@ -16,10 +16,11 @@ function fail(why, at) {
 /**
  * Throws {why, at} for the first mistake.
  * @param {string} text
+ * @param {number} start where the JSON begins in the text
  */
-export function checkJson(text) {
+export function checkJson(text, start) {
 	const token = /[ \t\n\r]*("(?:[^"\\\0-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*"|[^\s"{}[\],:]+|.|$)/sy;
-	token.lastIndex = text[0] === '\ufeff' ? 1 : 0; // a node skips a byte order mark too
+	token.lastIndex = start;
 	/** @type {string[]} */
 	const open = [];
 	for (let want = 'value', last = ''; ;) {

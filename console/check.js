@@ -2,11 +2,12 @@
 // Decides whether a value is JSON or YAML, and runs the check for that format.
 import {checkJson} from './check-json.js';
 import {checkYaml} from './check-yaml.js';
-import {isJson, withoutMark} from './text.js';
+import {isJson, markOf, withoutMark} from './text.js';
 
 export function check(kind, text) {
 	try {
-		if (kind) (kind === 'JSON' ? checkJson : checkYaml)(text);
+		if (kind === 'JSON') checkJson(text, markOf(text).length);
+		else if (kind) checkYaml(text);
 	} catch ({why, at}) { // no `why`: the check gave up
 		return why && {why, at, line: text.slice(0, at).split('\n').length};
 	}

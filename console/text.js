@@ -38,7 +38,7 @@ export function setOut(text) {
 }
 
 // A node skips a byte order mark at the start of JSON, but JSON.parse refuses it.
-const markOf = (text) => text[0] === '\ufeff' ? text[0] : '';
+export const markOf = (text) => text[0] === '\ufeff' ? text[0] : '';
 export const withoutMark = (text) => text.slice(markOf(text).length);
 
 export function isJson(text) {
