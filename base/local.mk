@@ -6,12 +6,10 @@ base_libbase_a_SOURCES = \
 	base/bytes.c base/bytes.h \
 	base/clock.c base/clock.h \
 	base/condition.c base/condition.h \
-	base/directory_lock.c base/directory_lock.h \
 	base/errors.c base/errors.h \
 	base/exposition.c base/exposition.h \
 	base/failure.c base/failure.h \
 	base/fifo.h \
-	base/file.c base/file.h \
 	base/hash.c base/hash.h \
 	base/hash_bytes.c base/hash_bytes.h \
 	base/host_port.c base/host_port.h \
@@ -28,10 +26,12 @@ base_libbase_a_SOURCES = \
 	base/needle.c base/needle.h \
 	base/numbers.h \
 	base/random.c base/random.h \
-	base/small_file.c base/small_file.h \
 	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/utf8.c base/utf8.h \
+	base/files/directory_lock.c base/files/directory_lock.h \
+	base/files/file.c base/files/file.h \
+	base/files/small_file.c base/files/small_file.h \
 	base/credentials/cluster_key.c base/credentials/cluster_key.h \
 	base/credentials/java_subject.c base/credentials/java_subject.h \
 	base/credentials/loader.c base/credentials/loader.h \

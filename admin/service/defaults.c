@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "admin/service/text_file.h"
+#include "base/files/small_file.h"
 #include "base/memory.h"
-#include "base/small_file.h"
 #include "server/config/paths.h"
 #include "admin/service/key_store.h"
 

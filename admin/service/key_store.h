@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/small_file.h"
+#include "base/files/small_file.h"
 
 #define KEY_STORE_VARIABLE "CURLEW_CLUSTER_KEY"
 #define KEY_STORE_FILE     "/etc/curlew/cluster.key"

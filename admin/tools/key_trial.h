@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/small_file.h"
+#include "base/files/small_file.h"
 #include "paxos/types.h"
 
 struct key_trial {

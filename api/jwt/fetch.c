@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/credentials/secret_text.h"
+#include "base/files/small_file.h"
 #include "base/host_port.h"
 #include "base/libcurl.h"
 #include "base/memory.h"
-#include "base/small_file.h"
 #include "config.h"
 
 enum { BYTES_MAX = 1 << 20, TIMEOUT_MS = 5000 };

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/small_file.h"
+#include "base/files/small_file.h"
 
 enum { LOADER_PATHS = 4 };
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/failure.h"
-#include "base/small_file.h"
+#include "base/files/small_file.h"
 
 struct chain {
     gnutls_x509_crt_t *certificates;

@@ -18,8 +18,8 @@
 
 #include "base/clock.h"
 #include "base/credentials/secret_text.h"
+#include "base/files/small_file.h"
 #include "base/memory.h"
-#include "base/small_file.h"
 
 enum { TEXT_MAX = 64 << 10, COMMAND_MAX_S = 10, OUTPUT = 3 };
 #define BETWEEN_READS_NS 1000000000ull

@@ -11,7 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/files/file.h"
 #include "cli/text/notify.h"
 #include "cli/text/output.h"
 #include "cli/text/source.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/files/file.h"
 #include "cli/subcommands/subcommands.h"
 #include "cli/text/progress.h"
 #include "storage/durable/backup_check.h"

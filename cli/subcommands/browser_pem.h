@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/files/small_file.h"
 #include "base/host_port.h"
-#include "base/small_file.h"
 #include "cli/text/notify.h"
 
 // Parses an argument that must be a name or an address, without a port. Reports a failure.

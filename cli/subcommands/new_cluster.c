@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/credentials/cluster_key.h"
-#include "base/file.h"
+#include "base/files/file.h"
 #include "base/host_port.h"
 #include "base/memory.h"
 #include "base/random.h"

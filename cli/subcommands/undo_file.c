@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/directory_lock.h"
-#include "base/file.h"
+#include "base/files/directory_lock.h"
+#include "base/files/file.h"
 #include "base/hash_bytes.h"
 #include "base/memory.h"
 #include "cli/client/target.h"

@@ -17,11 +17,11 @@
 
 #include "base/credentials/cluster_key.h"
 #include "base/credentials/secret_text.h"
+#include "base/files/directory_lock.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "base/directory_lock.h"
 
 enum { RANDOM_BYTES = 16 };
 

@@ -23,10 +23,10 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/files/directory_lock.h"
 #include "base/log.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/directory_lock.h"
 #include "storage/db/tables_internal.h"
 #include "storage/db/undo.h"
 

@@ -16,9 +16,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/files/directory_lock.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/directory_lock.h"
 
 enum {
     LOCK_TEXT_MAX = 24, // a process id and a newline

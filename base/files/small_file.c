@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Does not use stdio: its buffer would keep the secret, and exit() may wait for a stream's lock.
-#include "base/small_file.h"
+#include "base/files/small_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Uses flock, not fcntl: an flock belongs to the open file, so a second lock in the same process is
 // refused too.
-#include "base/directory_lock.h"
+#include "base/files/directory_lock.h"
 
 #include <errno.h>
 #include <sys/file.h>
