@@ -105,7 +105,7 @@ static bool await_signal(struct join *join, uint64_t most_ns, siginfo_t *receive
 {
     uint64_t check_ns = join->health.command != NULL ? follow_check(join) : UINT64_MAX;
     uint64_t ns = check_ns < most_ns ? check_ns : most_ns;
-    const struct timespec look = {(time_t)(ns / (1000 * NS_PER_MS)), (long)(ns % (1000 * NS_PER_MS))};
+    const struct timespec look = {(time_t)(ns / NS_PER_S), (long)(ns % NS_PER_S)};
     int number = sigtimedwait(&join->waited, received, ns != UINT64_MAX ? &look : NULL);
 
     return number > 0 && number != SIGCHLD && number != LOCK_ENTRY_SIGNAL;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Follows the rules by which clients get their grants: see api/access/auth.c and zookeeper/identity.h.
+// Follows the rules by which clients get their grants: see api/access/auth.c and
+// zookeeper/identity.h.
 #include "api/resources/access/wider_rights.h"
 
 #include <string.h>

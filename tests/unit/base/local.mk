@@ -11,6 +11,9 @@ tests_unit_base_test_host_port_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/base/test_fifo
 tests_unit_base_test_fifo_LDADD = $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/base/test_files
+tests_unit_base_test_files_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/base/test_map
 tests_unit_base_test_map_LDADD = $(BASE_LIBS) $(CMOCKA_LIBS)
 
