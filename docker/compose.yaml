@@ -39,7 +39,7 @@ x-node: &node
 
 x-example: &example
   profiles: [dashboard]
-  image: ${CURLEW_EXAMPLE_IMAGE:-node:22-slim}
+  image: ${CURLEW_EXAMPLE_IMAGE:-node:26-slim}
   working_dir: /src/examples/dashboard
   volumes: ["../examples:/src/examples:ro", "../clients:/src/clients:ro"]
   environment: {CURLEW_URL: "n1,n2,n3"}
