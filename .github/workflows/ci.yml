@@ -39,7 +39,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [seeds, soak, api, clients, crash, cluster, upgrades, browsers, containers, http2, threads, timed]
+        job: [seeds, soak, api, clients, crash, cluster, upgrades, browsers, containers, http2, threads, timed, unstable]
     runs-on: ubuntu-26.04
     # The job with Docker runs on the runner itself.
     container:

@@ -159,6 +159,6 @@ def test_an_unknown_job_is_refused_with_the_jobs_that_the_help_lists():
     assert done.returncode == 64 and jobs and set(jobs) <= set(re.findall(r'\w+', run('./dev', 'help').stdout))
 
 
-def test_the_nightly_workflow_runs_every_job_of_the_deep_run():
+def test_the_nightly_workflow_runs_every_job_of_the_deep_run_and_debian_unstable():
     listed = re.search(r'job: \[(.*)\]', (SOURCE / '.github/workflows/ci.yml').read_text(encoding='utf-8'))[1]
-    assert listed.split(', ') == run('bash', '-c', '. tools/jobs.sh; echo "${deep_jobs[@]}"').stdout.split()
+    assert listed.split(', ') == run('bash', '-c', '. tools/jobs.sh; echo "${deep_jobs[@]}" unstable').stdout.split()
