@@ -105,7 +105,7 @@ AC_ARG_WITH([systemdsystemunitdir],
   [], [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
-STRICT_CFLAGS="-std=gnu11 -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wvla -Wundef -fno-strict-aliasing -fno-common -fstack-protector-strong"
+STRICT_CFLAGS="-std=gnu2x -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wformat=2 -Wvla -Wundef -fno-strict-aliasing -fno-common -fstack-protector-strong"
 STRICT_LDFLAGS=
 AS_IF([test "x$enable_werror" = xyes], [WERROR=-Werror])
 AC_SUBST([WERROR])

@@ -26,7 +26,7 @@ def build():
     if not (TREE / "Makefile").exists():
         subprocess.run(["../configure", "-q", "CFLAGS=-O0 -gdwarf-4 -finstrument-functions"], cwd=TREE, check=True)
     subprocess.run(["make", "-s", f"-j{os.cpu_count()}", "V=1", "curlewd"], cwd=TREE, check=True)
-    subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", TREE / "entered.so", SOURCE / "bench/entered.c"], check=True)
+    subprocess.run(["cc", "-std=gnu2x", "-O2", "-shared", "-fPIC", "-o", TREE / "entered.so", SOURCE / "bench/entered.c"], check=True)
 
 
 def functions():

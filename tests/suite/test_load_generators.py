@@ -24,7 +24,8 @@ pytestmark = needs('cc')
 def compiled(name: str, directory: pathlib.Path) -> pathlib.Path:
     """Compiles a load generator, because the build does so only for the benchmarks."""
     sources = [f'bench/{file}.c' for file in (name, 'channel', 'figures', 'grpc')]
-    subprocess.run([find('cc'), '-D_GNU_SOURCE', '-I.', '-o', directory / name, *sources, '-lnghttp2', '-lgnutls'], cwd=SOURCE, check=True)
+    subprocess.run([find('cc'), '-std=gnu2x', '-D_GNU_SOURCE', '-I.', '-o', directory / name, *sources, '-lnghttp2', '-lgnutls'],
+                   cwd=SOURCE, check=True)
     return directory / name
 
 

@@ -23,7 +23,7 @@ def build(directory):
     """Compiles the library and returns its path."""
     need('cc')
     library = pathlib.Path(directory) / 'powerloss.so'
-    subprocess.run([find('cc'), '-std=gnu11', '-D_GNU_SOURCE', '-O2', '-fPIC', '-shared', '-Wall',
+    subprocess.run([find('cc'), '-std=gnu2x', '-D_GNU_SOURCE', '-O2', '-fPIC', '-shared', '-Wall',
                     '-Wextra', '-Werror', '-o', library, SHIM, '-ldl', '-pthread'], check=True)
     return library
 

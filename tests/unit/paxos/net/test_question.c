@@ -15,7 +15,7 @@ enum { KEY = 5, PAUSE_MS = 10 };
 
 static const struct standing serving = {.kind = STANDING_SERVING,
                                         .node = UINT16_MAX,
-                                        .cluster = "\xff cluster of two",
+                                        .cluster = {0xff, 1, 2, 3, [15] = 0xfe},
                                         .members = 2,
                                         .since_ms = UINT64_MAX - 1,
                                         .list = UINT64_MAX - 2,

@@ -91,7 +91,7 @@ static void an_unusable_file_is_refused_with_the_reason(void **state)
 
 // ---- Proofs ------------------------------------------------------------------------------------
 
-static const uint8_t nonce[NONCE_BYTES] = "of the other one";
+[[gnu::nonstring]] static const uint8_t nonce[NONCE_BYTES] = "of the other one";
 
 static struct introduction sample(void)
 {

@@ -104,7 +104,7 @@ static void each_form_gives_its_token_or_a_reason(void **state)
 // Returns whether the node presents and accepts a proof with exactly this key.
 static bool uses_key(const struct secret *secret, const char *key)
 {
-    static const uint8_t nonce[NONCE_BYTES] = "of the other one";
+    [[gnu::nonstring]] static const uint8_t nonce[NONCE_BYTES] = "of the other one";
     const struct introduction hello = {.hello = {.protocol = PEER_PROTOCOL, .node = 2, .to = 1}};
     uint8_t presented[PROOF_BYTES], expected[PROOF_BYTES];
     struct buffer statement = {0};
@@ -136,7 +136,7 @@ static void each_form_gives_its_peer_secret_or_a_reason(void **state)
 static void a_byte_order_mark_may_move_to_another_line(void **state)
 {
     static const char *const texts[] = {BOM WIDE "\n" S, BOM S "\n" WIDE};
-    static const uint8_t nonce[NONCE_BYTES] = "of the other one";
+    [[gnu::nonstring]] static const uint8_t nonce[NONCE_BYTES] = "of the other one";
     const struct introduction hello = {.hello = {.protocol = PEER_PROTOCOL, .node = 2, .to = 1}};
     struct secret *secrets[2];
     uint8_t proof[PROOF_BYTES];

@@ -109,7 +109,7 @@ static void each_formatted_directory_gets_its_own_incarnation(void **state)
 
 // ---- Members -----------------------------------------------------------------------------------
 
-static const uint8_t cluster_id[16] = "a cluster of two";
+[[gnu::nonstring]] static const uint8_t cluster_id[16] = "a cluster of two";
 
 static struct identity booted(struct context *context)
 {
