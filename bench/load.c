@@ -195,7 +195,10 @@ static void receive(struct load *load, struct connection *connection)
 
     if (connection->length + 1 == connection->capacity) {
         connection->capacity *= 2;
-        connection->reply = realloc(connection->reply, connection->capacity);
+        char *larger = realloc(connection->reply, connection->capacity);
+        if (larger == NULL)
+            die("realloc");
+        connection->reply = larger;
     }
     ssize_t got = recv(connection->fd, connection->reply + connection->length,
                        connection->capacity - 1 - connection->length, 0);

@@ -6,6 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 [ $# -eq 0 ] || { echo 'Usage: tools/lint.sh' >&2; exit 64; }
 
+llvm=$(sed -nE 's/^llvm=([0-9]+).*/\1/p' dev)
 linters=(clang-tidy shellcheck flake8 mypy tsc eslint gofmt go-vet javac)
 python=/usr/bin/python3
 scratch=$(mktemp -d)
@@ -34,7 +35,7 @@ files_for() {
 # The compiler flags are those of the build, so clang's own warnings are findings, too.
 run_clang_tidy() {
     [ -f build/compile_commands.json ] || { echo 'build/compile_commands.json is missing: run ./dev build'; return 1; }
-    xargs -d '\n' -P "$(nproc)" -n 16 clang-tidy --quiet --config-file=tools/lint/clang-tidy.yaml -p build --extra-arg=-O0 |
+    xargs -d '\n' -P "$(nproc)" -n 16 "clang-tidy-$llvm" --quiet --config-file=tools/lint/clang-tidy.yaml -p build --extra-arg=-O0 |
         sed -E "/: note: /d; s|^($PWD/build/)?\.\./||"
 }
 

@@ -95,7 +95,7 @@ def test_configure_names_all_missing_packages_as_the_manual_does(tmp_path):
     named = [*re.search('sudo apt install (.*)', done.stderr)[1].split(), 'libgsasl-dev', 'libkrb5-dev']  # these two are optional
     for name in ('docs/install.md', 'dev', 'debian/control', 'docker/Dockerfile'):
         listed = re.findall(r'\b(?:lib|zlib)[\w-]+-dev\b', (SOURCE / name).read_text(encoding='utf-8'))
-        assert set(listed) - {'libc6-dev', 'libcmocka-dev', 'libclang-rt-dev', 'libcurl4-openssl-dev'} == set(named), name
+        assert set(listed) - {'libc6-dev', 'libcmocka-dev', 'libcurl4-openssl-dev'} == set(named), name
 
 
 @pytest.mark.deep
