@@ -84,8 +84,9 @@ AS_IF([test "x$enable_server" != xno], [AC_CACHE_CHECK([for python3 with the mod
 On Debian and Ubuntu: sudo apt install python3-yaml])])])])
 AC_SUBST([PYTHON_WITH_YAML], [$ac_cv_path_PYTHON_WITH_YAML])
 
-# Only `make check` needs cmocka.
+# Only `make check` needs cmocka. Version 2 deprecates macros whose successors Debian 12 lacks.
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
+CMOCKA_CFLAGS="$CMOCKA_CFLAGS -DCMOCKA_DISABLE_DEPRECATION_WARNINGS"
 AM_CONDITIONAL([CMOCKA], [test "x$have_cmocka" = xyes])
 
 AC_ARG_ENABLE([werror],

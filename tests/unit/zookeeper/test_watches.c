@@ -52,7 +52,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int halt(void **state)
 {
     struct table *table = *state;
 
@@ -237,20 +237,20 @@ static void path_that_a_user_watches_twice_is_charged_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(watch_fires_once, start, stop),
+        cmocka_unit_test_setup_teardown(watch_fires_once, start, halt),
         cmocka_unit_test_setup_teardown(delete_sends_one_event_for_all_watches_of_a_client, start,
-                                        stop),
+                                        halt),
         cmocka_unit_test_setup_teardown(child_watch_fires_for_a_create_but_not_for_a_data_change,
-                                        start, stop),
-        cmocka_unit_test_setup_teardown(persistent_watches_stay, start, stop),
-        cmocka_unit_test_setup_teardown(recursive_watch_matches_whole_path_components, start, stop),
-        cmocka_unit_test_setup_teardown(watcher_that_leaves_gets_no_events, start, stop),
-        cmocka_unit_test_setup_teardown(watchers_cannot_use_up_the_memory_limit, start, stop),
-        cmocka_unit_test_setup_teardown(connections_of_one_user_share_one_limit, start, stop),
+                                        start, halt),
+        cmocka_unit_test_setup_teardown(persistent_watches_stay, start, halt),
+        cmocka_unit_test_setup_teardown(recursive_watch_matches_whole_path_components, start, halt),
+        cmocka_unit_test_setup_teardown(watcher_that_leaves_gets_no_events, start, halt),
+        cmocka_unit_test_setup_teardown(watchers_cannot_use_up_the_memory_limit, start, halt),
+        cmocka_unit_test_setup_teardown(connections_of_one_user_share_one_limit, start, halt),
         cmocka_unit_test_setup_teardown(one_connection_leaves_room_for_others_of_its_user, start,
-                                        stop),
+                                        halt),
         cmocka_unit_test_setup_teardown(path_that_a_user_watches_twice_is_charged_once, start,
-                                        stop),
+                                        halt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,7 +63,7 @@ static int setup(void **state)
     return 0;
 }
 
-static void stop(struct fixture *fixture)
+static void stop_server(struct fixture *fixture)
 {
     if (fixture->frontend == NULL)
         return;
@@ -79,7 +79,7 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    stop(fixture);
+    stop_server(fixture);
     backend_stop(&fixture->backend);
     free(fixture);
     return 0;
@@ -429,7 +429,7 @@ static void http_limits_all_bodies_together(void **state)
 
 static void *stop_aside(void *fixture)
 {
-    stop(fixture);
+    stop_server(fixture);
     return NULL;
 }
 
@@ -469,7 +469,7 @@ static void http_stops_although_clients_left_while_parked(void **state)
     close(fd);
     backend_hold(&fixture->backend, false);
     ask(fixture, "GET", "/livez", "");
-    stop(fixture);
+    stop_server(fixture);
 }
 
 static void http_drain_reports_not_ready_and_closes_connections(void **state)
@@ -495,7 +495,7 @@ static void http_stop_closes_idle_connections(void **state)
     int idle = connect_to(fixture);
     send_text(idle, "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n");
     receive(fixture, idle, "\"ok\"");
-    stop(fixture);
+    stop_server(fixture);
     receive(fixture, idle, NULL);
     close(idle);
 }
@@ -657,7 +657,7 @@ static void http_drain_does_not_count_as_a_client_leaving(void **state)
     frontend_drain(fixture->frontend);
     receive(fixture, fd, "0\r\n\r\n");
     close(fd);
-    stop(fixture);
+    stop_server(fixture);
     assert_int_equal(fixture->backend.streams, 1);
     assert_int_equal(fixture->backend.departed, 0);
 }
