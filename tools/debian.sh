@@ -14,7 +14,7 @@ make_system() {
     echo "./dev: creating a Debian system in $root; with its packages it takes up to 4 GB"
     rm -rf "$root" "$root.new"
     timeout 1800 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \
-        --include=git,e2fsprogs,gnutls-bin,iproute2,nodejs "$suite" "$root.new" </dev/null
+        --include=git,e2fsprogs,gnutls-bin,iproute2,nftables,nodejs "$suite" "$root.new" </dev/null
     printf '#!/bin/sh\nexit 101\n' >"$root.new/usr/sbin/policy-rc.d" # keeps packages from starting services
     chmod +x "$root.new/usr/sbin/policy-rc.d"
     git init -q "$root.new$copy"
