@@ -55,7 +55,8 @@ static void join(struct path_queue *queue, struct path_turn *turn)
     turn->queue = queue;
 }
 
-bool path_queues_enter(struct path_queues *all, struct path_turn *turn, const char *path, size_t length)
+bool path_queues_enter(struct path_queues *all, struct path_turn *turn, const char *path,
+                       size_t length)
 {
     pthread_mutex_lock(&all->lock);
     if (turn->queue == NULL) // a map has no key 0

@@ -31,7 +31,8 @@ void path_queues_init(struct path_queues *all);
 void path_queues_deinit(struct path_queues *all);
 // Joins the queue of the path, unless the turn is already in it. Returns whether it is the first.
 // Thread: any.
-bool path_queues_enter(struct path_queues *all, struct path_turn *turn, const char *path, size_t length);
+bool path_queues_enter(struct path_queues *all, struct path_turn *turn, const char *path,
+                       size_t length);
 // Leaves the queue, if the turn is in one. After this returns, its `wake` is not running and will
 // not be called. Thread: any.
 void path_queues_leave(struct path_queues *all, struct path_turn *turn);

@@ -66,4 +66,4 @@ static inline bool fifo_empty(const struct fifo *fifo)
 
 // Returns the structure that embeds a link.
 #define CONTAINER_OF(pointer, type, member)                                                        \
-    ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+    ((type *)(void *)((char *)(pointer) - offsetof(type, member)))

@@ -41,7 +41,7 @@ static uint64_t take_number(const char **at, const char *end)
     uint64_t number = 0;
 
     for (unsigned shift = 0; *at < end && shift < 64; shift += 7) {
-        uint8_t byte = (uint8_t) * (*at)++;
+        uint8_t byte = (uint8_t)*(*at)++;
         number |= (uint64_t)(byte & 0x7f) << shift;
         if (byte < 0x80)
             return number;

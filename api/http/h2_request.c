@@ -244,7 +244,7 @@ static void refuse_above_limit(struct h2_stream *stream)
 // A refusal need not wait for the body, because the connection stays usable without it.
 static void dispatch(struct h2_stream *stream)
 {
-    static const nghttp2_nv go_on = {(uint8_t *)(uintptr_t) ":status", (uint8_t *)(uintptr_t) "100",
+    static const nghttp2_nv go_on = {(uint8_t *)(uintptr_t)":status", (uint8_t *)(uintptr_t)"100",
                                      7, 3, NGHTTP2_NV_FLAG_NONE};
     struct request *request = &stream->request;
     const char *expected = request->headers.value[HEADER_EXPECT];

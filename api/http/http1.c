@@ -355,8 +355,8 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
 
 // Rate-limits the library's log, because it writes a line for each malformed request, which could
 // fill a disk.
-static void __attribute__((format(printf, 2, 0)))
-log_library(void *context, const char *format, va_list arguments)
+static void __attribute__((format(printf, 2, 0))) log_library(void *context, const char *format,
+                                                              va_list arguments)
 {
     struct http1 *http1 = context;
     char text[200];

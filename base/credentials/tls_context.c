@@ -265,8 +265,8 @@ enum error tls_context_from_key(const struct small_file *cluster_key, const char
                                 struct tls_context **context, struct failure *failure)
 {
     static const char *const names[] = {"localhost", NULL};
-    const struct small_file files[LOADER_PATHS] = {
-        [CERTIFICATE] = *cluster_key, [AUTHORITY] = *cluster_key};
+    const struct small_file files[LOADER_PATHS] = {[CERTIFICATE] = *cluster_key,
+                                                   [AUTHORITY] = *cluster_key};
     struct tls_context *made = context_new(&(struct tls_settings){
         .authority = cluster_key->path, .names = names, .protocol = protocol});
 

@@ -525,7 +525,8 @@ static bool wait_for_round(struct client *client, enum round round, const struct
 static bool send_until_known(struct client *client, const struct request *request,
                              struct reply *reply)
 {
-    uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * NS_PER_MS;
+    uint64_t began_ns = clock_monotonic_ns(),
+             until_ns = began_ns + client->options.wait_ms * NS_PER_MS;
     uint64_t round_ns = began_ns;
     struct causes causes = {0};
     bool renewed = false;

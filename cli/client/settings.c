@@ -425,7 +425,7 @@ static enum error set_from_environment(struct settings *settings, struct failure
 struct config {
     char path[PATH_MAX];
     struct small_file file;
-    char *rest;         // the lines that are not read yet; NULL: none
+    char *rest; // the lines that are not read yet; NULL: none
     const char *line_end;
     unsigned line;           // the number of the last line read
     unsigned set[ROW_COUNT]; // the last line that has set each row; 0: none

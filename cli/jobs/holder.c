@@ -21,7 +21,7 @@ enum {
 uint64_t holder_timeout_ms(const struct holder *holder)
 {
     return smaller(holder->rules.timeout_ms,
-                 holder->state == HOLDER_HELD ? HOLDER_NEVER : LOCK_ENTRY_WAITING_MS);
+                   holder->state == HOLDER_HELD ? HOLDER_NEVER : LOCK_ENTRY_WAITING_MS);
 }
 
 bool holder_has_lease(const struct holder *holder)
@@ -160,9 +160,9 @@ static void take_line(struct holder *holder, const struct holder_event *event, u
         holder->renew_ms = 0;
         holder->streamless = holder->rules.keep_ms != 0;
     }
-    stream->silent_ms =
-        now_ms + (holder->state < HOLDER_GRANTED ? WAITING_SILENCE_MS
-                                                 : smaller(holder->rules.timeout_ms / 2, SILENCE_MS));
+    stream->silent_ms = now_ms + (holder->state < HOLDER_GRANTED
+                                      ? WAITING_SILENCE_MS
+                                      : smaller(holder->rules.timeout_ms / 2, SILENCE_MS));
     holder->heard_ms = now_ms;
     // The node renews a member, so its own renewals begin only when the heartbeats stop.
     uint64_t due_ms = now_ms + holder_timeout_ms(holder) / RENEWALS;

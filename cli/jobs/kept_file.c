@@ -211,8 +211,8 @@ static bool replace(const struct kept_file *file, const struct buffer *text)
     int to = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0600 : 0666);
     if (to < 0)
         return false;
-    bool replaced =
-        fill(to, text) && prepare(file, exists ? &old : NULL, to) && file_commit(to, name, file->path);
+    bool replaced = fill(to, text) && prepare(file, exists ? &old : NULL, to) &&
+                    file_commit(to, name, file->path);
     int cause = errno;
     close(to);
     if (!replaced)

@@ -156,7 +156,8 @@ static bool is_overdue(const struct lock *lock)
 {
     if (lock->spec.until_ns == UINT64_MAX || lock->spec.keep_ms != 0)
         return false;
-    return clock_monotonic_ns() >= lock->spec.until_ns + lock->call->client.options.wait_ms * NS_PER_MS;
+    return clock_monotonic_ns() >=
+           lock->spec.until_ns + lock->call->client.options.wait_ms * NS_PER_MS;
 }
 
 // Waits until the lock is held, the attempt has failed, the reply is overdue, or a signal ends the

@@ -190,7 +190,8 @@ static bool store(const char *path, int flag, mode_t mode, const struct buffer *
     if (fd < 0)
         return false;
     off_t before = lseek(fd, 0, SEEK_END);
-    bool stored = file_write(fd, text->data, text->length) && fsync(fd) == 0 && file_flush_name(path);
+    bool stored =
+        file_write(fd, text->data, text->length) && fsync(fd) == 0 && file_flush_name(path);
     int saved = errno;
     if (!stored && (flag == O_EXCL ? unlink(path) : ftruncate(fd, before)) != 0)
         notify("%s is incomplete", path);

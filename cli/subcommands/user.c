@@ -226,7 +226,8 @@ static enum status make(struct call *call, const char *target, struct json_objec
             "%s has your own token; --token-file names the file for the new user's token", file);
     char *part = memory_format("%s.XXXXXX", file);
     int opened = mkstemp(part);
-    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0 && file_flush_name(part);
+    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0 &&
+                   file_flush_name(part);
     enum status status = written ? set(call, target, body, found) : complain_of_file(file);
     if (status == STATUS_UNKNOWN)
         notify("if the user was created, its token is in %s", part);

@@ -45,9 +45,7 @@ struct option_row {
 #define MIB    (1ull << 20)
 #define GIB    (1ull << 30)
 #define ROW(name, type, field, preset, minimum, maximum, value, help)                              \
-    {                                                                                              \
-        name, type, offsetof(struct options, field), preset, minimum, maximum, value, help         \
-    }
+    {name, type, offsetof(struct options, field), preset, minimum, maximum, value, help}
 
 static const struct option_row rows[] = {
     ROW("data-dir", OPTION_OUTPUT, data_dir, "./data", 0, 0, "DIR",

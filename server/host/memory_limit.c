@@ -61,7 +61,7 @@ static uint64_t group_limit(const struct group *group)
 
     if (!group->is_version_1)
         return smaller(read_number(directory, "memory.max", ""),
-                     read_number(directory, "memory.high", ""));
+                       read_number(directory, "memory.high", ""));
     const uint64_t limit = read_number(directory, "memory.limit_in_bytes", "");
     if (!group->is_nearest)
         return limit;
@@ -74,7 +74,7 @@ static uint64_t group_swap(const struct group *group)
     if (group->is_version_1)
         return UINT64_MAX;
     return smaller(read_number(group->directory, "memory.swap.max", ""),
-                 read_number(group->directory, "memory.swap.high", ""));
+                   read_number(group->directory, "memory.swap.high", ""));
 }
 
 // The page cache counts as available. A figure that cannot be read counts against the process.

@@ -68,8 +68,8 @@ struct lock_entry {
     struct buffer blocker; // path that must change before this entry holds; empty: none
     struct hub_key keys[2];
     struct hub_wait changes;
-    atomic_bool watching; // `changes` is registered and has not fired
-    struct path_turn turn;     // among this node's streams that wait for the same semaphore
+    atomic_bool watching;  // `changes` is registered and has not fired
+    struct path_turn turn; // among this node's streams that wait for the same semaphore
 
     struct read_wait renewal;
     struct submission extension;

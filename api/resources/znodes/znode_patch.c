@@ -74,7 +74,7 @@ static bool take_turn(struct request *request)
     struct patch *patch = request->kept;
 
     return path_queues_enter(&request->service->merges, &patch->turn, request_path(request),
-                     request->path_length);
+                             request->path_length);
 }
 
 static void leave_turn(void *kept)

@@ -276,9 +276,8 @@ static void keep_pace(struct node *node)
 static void send_reports(struct node *node)
 {
     struct world *world = node->world;
-    struct bulk_report report = {.node = node->id,
-                                 .executed = node->status.applied,
-                                 .gate = replica_gate(node->replica)};
+    struct bulk_report report = {
+        .node = node->id, .executed = node->status.applied, .gate = replica_gate(node->replica)};
 
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         struct node *peer = &world->nodes[i];

@@ -484,7 +484,7 @@ static void hub_wakes_only_the_matching_wait_among_many(void **state)
     enum { MANY = 5000 };
     struct fixture *fixture = *state;
     struct waiter *waiters = calloc(MANY, sizeof *waiters);
-    char(*paths)[24] = calloc(MANY, sizeof *paths);
+    char (*paths)[24] = calloc(MANY, sizeof *paths);
 
     for (int i = 0; i < MANY; i++) {
         snprintf(paths[i], sizeof paths[i], "/many%d", i);

@@ -19,10 +19,7 @@ struct form {
     const char *peer;    // the line that a node presents; NULL: refused
     const char *peer_message;
 };
-#define FORM(text, ...)                                                                            \
-    {                                                                                              \
-        text, sizeof(text) - 1, .token = __VA_ARGS__                                               \
-    }
+#define FORM(text, ...) {text, sizeof(text) - 1, .token = __VA_ARGS__}
 
 // A node presents the first line that is no comment, and all of that line.
 static const struct form forms[] = {

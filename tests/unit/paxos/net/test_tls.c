@@ -148,7 +148,7 @@ static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t l
 static void a_client_without_a_certificate_is_refused(void **state)
 {
     struct party *party = *state;
-    const gnutls_datum_t h2 = {.data = (unsigned char *)(uintptr_t) "h2", .size = 2};
+    const gnutls_datum_t h2 = {.data = (unsigned char *)(uintptr_t)"h2", .size = 2};
     gnutls_certificate_credentials_t nothing;
     gnutls_session_t session;
     char answer[1000];

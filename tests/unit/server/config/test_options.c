@@ -12,7 +12,7 @@
 static enum error parse(struct options *options, struct failure *failure, const char *first,
                         const char *second)
 {
-    char *arguments[] = {(char *)(uintptr_t) "curlewd", (char *)(uintptr_t)first,
+    char *arguments[] = {(char *)(uintptr_t)"curlewd", (char *)(uintptr_t)first,
                          (char *)(uintptr_t)second, NULL};
     int count = 1 + (first != NULL) + (second != NULL);
 

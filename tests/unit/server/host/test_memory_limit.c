@@ -37,10 +37,7 @@ static uint64_t available_in(const struct file *files)
     return available;
 }
 
-#define MACHINE                                                                                    \
-    {                                                                                              \
-        "/proc/meminfo", "MemTotal:        2097152 kB\nMemFree: 1 kB\n"                            \
-    }
+#define MACHINE {"/proc/meminfo", "MemTotal:        2097152 kB\nMemFree: 1 kB\n"}
 
 static void physical_memory_and_address_space_are_limits(void **state)
 {
@@ -142,9 +139,7 @@ static void tmpfs_takes_memory_and_swap(void **state)
 #define CONTAINER                                                                                  \
     {"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/memory.max", "268435456\n"},                 \
         {"/proc/self/statm", "90000 9192 1000 500 0 3000 0\n"},                                    \
-    {                                                                                              \
-        "/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"                             \
-    }
+        {"/proc/meminfo", "MemTotal: 2097152 kB\nSwapTotal: 65536 kB\n"}
     const struct file swaps[] = {CONTAINER, {0}};
     const struct file does_not[] = {CONTAINER, {"/sys/fs/cgroup/memory.swap.max", "0\n"}, {0}};
     const struct file unknown[] = {{0}};

@@ -362,7 +362,8 @@ static void follow_from_format(struct fixture *fixture, uint32_t least_format)
         .initial_members = {.epoch = 1, .count = 2, .node = {NODE, OTHER}},
         .heartbeat_us = 100000};
     struct identity identity = {.node = NODE, .boot_count = 4};
-    struct replica_settings settings = {.seed = 1, .heartbeat_us = 100000, .least_format = least_format};
+    struct replica_settings settings = {
+        .seed = 1, .heartbeat_us = 100000, .least_format = least_format};
     struct replica_ports ports = {.context = fixture,
                                   .persist = persist,
                                   .apply = apply,

@@ -29,8 +29,8 @@ static bool append_item(void *context, const struct due_item *item)
     size_t at = strlen(text);
 
     snprintf(text + at, TEXT_BYTES - at, "%llu:%c%.*s@%llu ", (unsigned long long)item->deadline_us,
-             "?eCT"[item->kind], (int)item -> path_length, item -> path,
-             (unsigned long long)item -> mzxid);
+             "?eCT"[item->kind], (int)item->path_length, item->path,
+             (unsigned long long)item->mzxid);
     return true;
 }
 

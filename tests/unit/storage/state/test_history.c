@@ -35,8 +35,8 @@ static bool see(void *context, const struct change *change)
     assert_int_equal(change->parent.pzxid, change->kind == CHANGE_CHANGED ? 0 : change->zxid);
     if (at + change->path_length + 32 < TEXT_BYTES)
         snprintf(seen->text + at, TEXT_BYTES - at, "%llu%c%.*s%s ",
-                 (unsigned long long)change->zxid, "?+=-"[change->kind], (int)change -> path_length,
-                 change -> path, change -> last ? "." : "");
+                 (unsigned long long)change->zxid, "?+=-"[change->kind], (int)change->path_length,
+                 change->path, change->last ? "." : "");
     if (seen->count < KEPT)
         seen->changes[seen->count] = *change;
     return ++seen->count != seen->limit;

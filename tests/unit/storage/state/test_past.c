@@ -45,7 +45,7 @@ static bool append(void *context, const struct history_change *change)
     size_t at = strlen(text);
 
     snprintf(text + at, TEXT_BYTES - at, "%llu%c%.*s ", (unsigned long long)change->zxid,
-             "?+=-"[change->kind], (int)change -> path_length, change -> path);
+             "?+=-"[change->kind], (int)change->path_length, change->path);
     return true;
 }
 

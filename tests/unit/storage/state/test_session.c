@@ -74,8 +74,7 @@ static bool append_change(void *context, const struct change *change)
     size_t at = strlen(text);
 
     snprintf(text + at, TEXT_BYTES - at, "%llu%c%.*s%s ", (unsigned long long)change->zxid,
-             "?+=-"[change->kind], (int)change -> path_length, change -> path,
-             change -> last ? "." : "");
+             "?+=-"[change->kind], (int)change->path_length, change->path, change->last ? "." : "");
     return true;
 }
 
@@ -573,7 +572,7 @@ static void session_with_many_ephemerals_closes(void **context)
     enum { MANY = 10000, AT_ONCE = 500 };
     struct fixture *fixture = *context;
     struct op *ops = memory_zalloc(AT_ONCE * sizeof *ops);
-    char(*paths)[16] = memory_zalloc(AT_ONCE * sizeof *paths);
+    char (*paths)[16] = memory_zalloc(AT_ONCE * sizeof *paths);
     uint64_t id = open_session(fixture);
 
     run(fixture, op_create("/d", ""));

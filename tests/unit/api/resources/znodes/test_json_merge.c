@@ -275,7 +275,7 @@ static void new_line(struct buffer *into, const struct style *style, unsigned le
 static void any_space(struct buffer *into, const struct style *style)
 {
     while (style->random != NULL && draw(style->random, 2) == 0)
-        buffer_u8(into, (uint8_t) " \t\r\n"[draw(style->random, 4)]);
+        buffer_u8(into, (uint8_t)" \t\r\n"[draw(style->random, 4)]);
 }
 
 // Returns the text of a value, as a formatter with this style saves it.
