@@ -565,6 +565,14 @@ static long probe(const struct visit *visit, enum way way, const struct request 
     return status;
 }
 
+static bool was_tunnel_refused(const struct exchange *exchange)
+{
+    long status = 0;
+
+    curl_easy_getinfo(exchange->curl, CURLINFO_HTTP_CONNECTCODE, &status);
+    return status >= 300;
+}
+
 // A failed handshake proves nothing, because a full node with TLS also closes the connection, or
 // sends 429 or 503 before it has read anything. So this sends a request whose method is the first
 // byte of a handshake. Only a server without TLS reads that as HTTP, and refuses it with a 4xx.
@@ -574,12 +582,10 @@ static bool lacks_tls(const struct visit *visit)
 {
     const struct request like_tls = {.method = "\x16", .target = "/"};
     const struct request usual = {.method = "GET", .target = "/v1/whoami"};
-    long tunnel_status = 0;
     bool is_foreign;
 
     long status = probe(visit, WAY_TUNNEL, &like_tls, &is_foreign);
-    curl_easy_getinfo(visit->exchange->curl, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
-    if (tunnel_status < 300)
+    if (!was_tunnel_refused(visit->exchange))
         return status / 100 == 4 && status != 408 && status != 429;
     status = probe(visit, WAY_AS_GIVEN, &usual, &is_foreign);
     return !is_foreign && (status == 200 || status == 401);
@@ -601,8 +607,10 @@ static CURLcode run_tls_first(const struct visit *visit, const struct request *r
         resent = reply->resent;
     }
     code = run_transfer(visit, WAY_TLS, request, reply);
+    // A newer libcurl has the same code for a proxy that refuses the tunnel.
+    bool is_unreachable = code == CURLE_COULDNT_CONNECT && !was_tunnel_refused(exchange);
     bool may_lack_tls = !reply->arrived && code != CURLE_PEER_FAILED_VERIFICATION &&
-                        code != CURLE_COULDNT_CONNECT && code != CURLE_OPERATION_TIMEDOUT &&
+                        !is_unreachable && code != CURLE_OPERATION_TIMEDOUT &&
                         code != CURLE_ABORTED_BY_CALLBACK && !is_stopped(visit->attempt);
     if (may_lack_tls && lacks_tls(visit) && !is_stopped(visit->attempt))
         code = run_transfer(visit, WAY_PLAIN, request, reply);
