@@ -54,9 +54,9 @@ def circles_in(calls):
     return {frozenset(other for other in reached[file] if file in reached.get(other, ())) for file in calls} - {frozenset()}
 
 
-def upward_calls(calls: dict[str, set[str]], folders: list[str]) -> list[str]:
+def upward_calls(calls: dict[str, set[str]], folders: dict[str, int]) -> list[str]:
     """A header in a lower folder can declare a function of a higher one, so the includes do not show all of these."""
-    rank = {file: folders.index(file.rpartition('/')[0] + '/') for file in set(calls).union(*calls.values())}
+    rank = {file: folders[file.rpartition('/')[0] + '/'] for file in set(calls).union(*calls.values())}
     return sorted(f'{file} calls {other}, whose folder is later in the table' for file in calls for other in calls[file] if rank[other] > rank[file])
 
 
@@ -65,7 +65,8 @@ def main(build):
     layers = re.findall(r'[a-z]+', re.search(r'\(`(base < .*?)`\)', document).group(1))
     rows = re.findall(r'^\| `([a-z/]+)` \| (.*?) \|', document.partition('## Circles')[2].partition('\n## ')[0], re.MULTILINE)
     listed = {frozenset(folder + name for name in re.findall(r'`(.*?)`', names)) for folder, names in rows}
-    folders = re.findall(r'^\| `([a-z/]+)` \|', document.partition('## Circles')[0], re.MULTILINE)
+    table = re.findall(r'^\| `([a-z/]+)` \|(.*)', document.partition('## Circles')[0], re.MULTILINE)
+    folders = {folder: rank - ('as a part of' in rest) for rank, (folder, rest) in enumerate(table)}
     calls = calls_in(build, layers)
     found, upward = circles_in(calls), upward_calls(calls, folders)
     for fault in upward:
