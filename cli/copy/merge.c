@@ -423,7 +423,7 @@ static enum status carry_out(struct merge *merge)
         status = send_plan(merge);
     if (merge->ensemble != NULL)
         ensemble_close(merge->ensemble); // reading both sides can outlast the session timeout
-    if (status != STATUS_DONE || !merge->checks)
+    if (status != STATUS_DONE || !merge->with_zookeeper)
         return status;
     for (size_t i = 0; i < plan->deletions && i < COPY_SHOWN_MAX; i++)
         notify("deleted %s", brief(merge_path(merge, plan->steps[i].path)).text);

@@ -30,7 +30,7 @@ struct merge {
     const char *top; // path of the target subtree; see copy_top
     struct key_rules keys;
     bool deletes, drops_lists, all_files;
-    bool checks;               // read and compare both sides again at the end
+    bool with_zookeeper;       // one side is a ZooKeeper, so both are compared again at the end
     struct ensemble *ensemble; // connected on first use; NULL: the target is the cluster
     // The caller zeroes the rest.
     struct copy wanted, there;

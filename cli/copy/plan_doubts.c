@@ -65,7 +65,7 @@ static bool warn_of_record(struct merge *merge)
 // ZooKeeper is usually meant to be whole.
 static bool warn_of_root(const struct merge *merge)
 {
-    if (merge->top[0] != '\0' || merge->checks || merge->plan.deletions == 0)
+    if (merge->top[0] != '\0' || merge->with_zookeeper || merge->plan.deletions == 0)
         return false;
     notify("PATH is the root, so --delete applies to all znodes: is a variable not set?");
     return true;

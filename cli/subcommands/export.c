@@ -137,7 +137,7 @@ enum status subcommand_export(struct call *call)
     struct merge merge = {.call = call,
                           .load = load,
                           .target = &merge_ensemble,
-                          .checks = true,
+                          .with_zookeeper = true,
                           .ensemble = &ensemble};
     bool all = false;
     const struct argument rows[] = {

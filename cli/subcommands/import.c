@@ -71,7 +71,7 @@ enum status subcommand_import(struct call *call)
     merge.keys.prefix = prefix;
     merge.source = strcmp(call->operands.at[0], "-") == 0 ? "the copy on standard input"
                                                           : call->operands.at[0];
-    merge.checks = ensemble_is_url(merge.source);
+    merge.with_zookeeper = ensemble_is_url(merge.source);
     status = merge_run(&merge);
     free(prefix);
     free(top);
