@@ -154,6 +154,7 @@ def test_a_node_serves_and_stops_while_all_its_files_hang(node):
     assert node.in_use() == ('old', 'old', True, False)
     expect(Client(node.port).request('GET', '/readyz'), 200)
     root = Asker(node.port, OLD)
+    wait_until(lambda: f'\ncurlew_reloads_failing {len(names)}\n'.encode() in root.request('GET', '/metrics').body, what='each counts as a failed reload')
     expect(root.put('/a', 'blue'), 201)
     assert root.request('GET', '/v1/snapshot', check=False).status == 200  # needs the maintenance thread
     assert node.terminate() == 0

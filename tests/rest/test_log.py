@@ -6,6 +6,7 @@ import re
 import signal
 import socket
 import subprocess
+import tempfile
 import termios
 import time
 
@@ -112,3 +113,10 @@ def test_slow_requests_that_repeat_are_counted(start):
         logged = [line for line in daemon.log().splitlines() if 'msg="slow request"' in line]
         lines, others = len(logged), sum(int(n) for n in re.findall(r'others=(\d+)', '\n'.join(logged)))
     assert others > 0 and lines < count
+
+
+def test_a_data_directory_in_memory_is_named(start):
+    with tempfile.TemporaryDirectory(dir='/dev/shm') as memory:
+        node = start(directory=f'{memory}/data')
+        assert 'the data directory is in a tmpfs' in node.log()
+        node.stop()
