@@ -12,6 +12,7 @@
 #include "api/wire/decimal.h"
 #include "base/assert.h"
 #include "base/utf8.h"
+#include "storage/command/format.h"
 
 enum { RETRY_AFTER_S = 1 };
 
@@ -250,6 +251,20 @@ static void explain_no_leader(const struct request *request, struct problem *pro
         problem_set(problem, problem->error, "%s", status.reason);
 }
 
+static void explain_behind(const struct request *request, struct problem *problem)
+{
+    const struct backend *backend = &request->service->backend;
+    struct node_status status = {0};
+
+    backend->status(backend->context, &status);
+    if (status.format < format_served() && status.reason[0] != '\0')
+        problem_set(problem, ERROR_BEHIND, "%s", status.reason);
+    else
+        problem_set(problem, ERROR_BEHIND,
+                    "this node has not executed the latest writes, because its disk or its link "
+                    "is too slow, or the disk is full; send the request to another node");
+}
+
 // Returns whether the request takes a lock or joins a group. A shell script then reads one line and
 // proceeds as the holder, so a problem must not end with a newline.
 static bool is_read_by_shell(const struct request *request)
@@ -308,9 +323,7 @@ void reply_problem(struct request *request, struct problem *problem)
     if (problem->error == ERROR_NO_LEADER && problem->detail[0] == '\0')
         explain_no_leader(request, problem);
     if (problem->error == ERROR_BEHIND && problem->detail[0] == '\0')
-        problem_set(problem, ERROR_BEHIND,
-                    "this node has not executed the latest writes, because its disk or its link "
-                    "is too slow, or the disk is full; send the request to another node");
+        explain_behind(request, problem);
     if (problem->error == ERROR_NO_AUTH && problem->detail[0] == '\0')
         explain_list(request, problem);
     if (problem->path == NULL && is_about_one_znode(request)) {

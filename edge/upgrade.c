@@ -180,6 +180,15 @@ void upgrade_describe_preview(const struct node_status *status, uint32_t preview
     hold(status, 0, upgrade);
 }
 
+void upgrade_describe_unserved(const struct node_status *status, struct upgrade *upgrade)
+{
+    *upgrade = (struct upgrade){.state = UPGRADE_HELD, .next = format_served()};
+    write_detail(upgrade->detail,
+                 "the cluster uses format %u; it switches to format %u on request, or as soon as a "
+                 "node of this release leads",
+                 status->format, upgrade->next);
+}
+
 // ---- States that differ -------------------------------------------------------------------------
 
 bool upgrade_find_difference(const struct node_status *status, char text[UPGRADE_DETAIL_MAX])

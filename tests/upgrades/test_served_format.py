@@ -65,11 +65,12 @@ def test_a_follower_in_an_old_format_forwards_nothing_until_the_switch(make, tmp
     cluster = make(released.programs() / 'curlewd')
     node = follow_an_old_leader(cluster)
     reply = node.ask('DELETE', '/v1/old-values/before', headers={'Prefer': 'wait=1'})  # it would stop a node in format 18
-    assert (reply.status, reply.json['outcome']) == (503, 'not_applied')
+    assert (reply.status, reply.json['outcome']) == (503, 'not_applied') and 'run `curlew upgrade 20`' in reply.json['detail']
     assert write(cluster.others(node)[0], znode('/meanwhile')).status == 201
     curlew = Curlew(mixed.url(node), home=tmp_path)
     status = curlew.run('status')
     assert status.returncode == 1 and b'run `curlew upgrade 20`' in status.stdout
+    mixed.wait_upgrade(node, 'held', 'or as soon as a node of this release leads')
     curlew('upgrade', '--yes', '20')
     assert_serves(cluster)
 

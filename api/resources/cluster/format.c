@@ -29,6 +29,8 @@ static void write_upgrade(struct json_writer *json, const struct node_status *st
         upgrade_describe_preview(status, asked, &upgrade);
     else
         upgrade_describe(status, format_frozen(), &upgrade);
+    if (status->format < format_served() && upgrade.state != UPGRADE_WAITING)
+        upgrade_describe_unserved(status, &upgrade);
     json_open(json, '{');
     json_member_number(json, "format", status->format);
     json_member_string(json, "state", states[upgrade.state]);
