@@ -123,8 +123,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} cannot read a file or key set again: what was removed from it is still accepted"
       - alert: CurlewCertificateEnds
-        # Nodes of the first release have only the second metric.
-        expr: (curlew_tls_chain_end_seconds > 0 or curlew_tls_certificate_end_seconds > 0) - time() < 14 * 86400
+        expr: (curlew_tls_chain_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: a certificate for the clients of {{ $labels.instance }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}"

@@ -179,7 +179,6 @@ def test_the_job_curlew_needs_no_successful_scrape(tmp_path):
     (1, 0, 0, 'CurlewPeerCertificateEnds', 'that n2 needs for other nodes has expired'),
     (0, 13 * DAY + 900, 90 * DAY, 'CurlewCertificateEnds', 'for the clients of n2 expires in 13d 0h 0m 0s'),
     (0, 1, 1, 'CurlewCertificateEnds', 'for the clients of n2 has expired'),
-    (GONE, GONE, 1, 'CurlewCertificateEnds', 'for the clients of n2 has expired'),
 ])
 def test_a_certificate_fires_some_weeks_before_it_expires(tmp_path, peers, chain, certificate, alert, summary):
     ends = {('live', 'n2', 'curlew_peer_tls_chain_end_seconds'): peers, ('live', 'n2', 'curlew_tls_chain_end_seconds'): chain,
