@@ -101,7 +101,7 @@ def test_a_cluster_that_is_too_old_is_upgraded_by_stopping_all_nodes(make, relea
     wait_logged(cluster[1], 'runs a release that is too old for format 20 of node 1: upgrade one release at a time, or stop all nodes')
     assert write(cluster[2], znode('/meanwhile')).status == 201 and not cluster[1].is_ready()
     restart(cluster[1], old)
-    cluster.stop()
     for node in cluster:
+        node.terminate()
         node.program = new()
     assert_serves(cluster.start())
