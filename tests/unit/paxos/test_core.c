@@ -644,6 +644,11 @@ static void follow_and_campaign(struct fixture *fixture, const struct entry *log
     persisted(fixture, fixture->output->persist_sequence);
 }
 
+static const struct entry *entry_of(const void *paxos, paxos_slot slot)
+{
+    return paxos_entry(paxos, slot);
+}
+
 static void assert_frames_fit(const struct fixture *fixture)
 {
     struct buffer frame = {0};
@@ -651,9 +656,7 @@ static void assert_frames_fit(const struct fixture *fixture)
     assert_true(fixture->output->message_count > 0);
     for (size_t i = 0; i < fixture->output->message_count; i++) {
         buffer_clear(&frame);
-        paxos_message_encode(&frame, &fixture->output->messages[i],
-                             (const struct entry *(*)(const void *, paxos_slot))paxos_entry,
-                             fixture->paxos);
+        paxos_message_encode(&frame, &fixture->output->messages[i], entry_of, fixture->paxos);
         assert_true(frame.length < PEER_FRAME_MAX);
     }
     buffer_deinit(&frame);
