@@ -369,8 +369,12 @@ static void continue_handshake(struct door_connections *connections,
 {
     struct transport *transport = &connection->transport;
 
-    if (transport->tls == NULL)
+    // The timeout begins again. Otherwise, with a long queue, the node would sign and then close
+    // that very connection before its client can answer.
+    if (transport->tls == NULL) {
         transport->tls = tls_new(connections->settings->tls, transport->fd, NULL);
+        change_phase(connections, connection, HANDSHAKING);
+    }
     enum tls_step step = tls_handshake(transport->tls);
     uint32_t events = (step == TLS_WANTS_WRITE ? EPOLLOUT : EPOLLIN) |
                       (step == TLS_DONE ? 0 : (uint32_t)EPOLLONESHOT);

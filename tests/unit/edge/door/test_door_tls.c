@@ -16,7 +16,7 @@
 
 #include "base/assert.h"
 #include "edge/clients/admission.h"
-#include "edge/door/door.h"
+#include "edge/door/door_connections.h"
 #include "tests/unit/paxos/net/certificates.h"
 
 enum { PATIENCE_S = 60, LARGE = 3 << 20, PIECE = 10007, PLACES = 400, LAST_LETTER = 255 };
@@ -429,6 +429,34 @@ static struct greeting make_hello(const struct house *house)
     return hello;
 }
 
+// The test takes the place of a thread that is too busy to begin the handshake in its timeout.
+static void handshake_that_has_waited_long_gets_its_whole_time(void **state)
+{
+    const struct house *house = *state;
+    struct door_settings settings = {.protocols = {{.judge = judge}},
+                                     .protocol_count = 1,
+                                     .tls = house->tls,
+                                     .handshake_ms = HASTE_MS,
+                                     .handshakers = 1};
+    struct door_log log = {0};
+    struct door_connections *connections =
+        door_connections_new(&settings, house->frontend, &log, NULL, NULL);
+    struct greeting hello = make_hello(house);
+    struct client_address address = {0};
+    int pair[2];
+
+    ASSERT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair) == 0);
+    ASSERT(send(pair[0], hello.bytes, hello.length, 0) == (ssize_t)hello.length);
+    admission_keep(house->frontend->admission, &address.any);
+    door_connections_add(connections, (struct transport){.fd = pair[1]}, ERROR_OK, true);
+    usleep(HASTE_MS * 1000);
+    door_connections_serve(connections);
+    assert_true(recv(pair[0], hello.bytes, sizeof hello.bytes, 0) > 0);
+    assert_false(door_connections_are_settled(connections));
+    door_connections_free(connections);
+    close(pair[0]);
+}
+
 static const uint8_t letters[] = {'a', LAST_LETTER};
 
 // After two unencrypted answers, all earlier clients have been accepted.
@@ -571,6 +599,7 @@ int main(void)
         TEST(unencrypted_client_passes_through),
         TEST(protocol_receives_the_subject_of_the_client_certificate),
         TEST(records_and_accepts_overtake_a_crowd_of_handshakes),
+        TEST(handshake_that_has_waited_long_gets_its_whole_time),
         TEST(endless_handshake_message_is_cut_off),
         TEST(key_update_does_not_corrupt_a_reply),
         cmocka_unit_test_setup_teardown(client_that_starts_late_is_served, setup_of_the_hasty,
