@@ -227,7 +227,15 @@ void read_again(struct request *request, read_answer answer)
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer)
 {
     const struct requester *user = &request->auth.principal.requester;
+    struct problem problem = {0};
 
+    if (gradual_stop_refuses_renewal(request->service->frontend->gradual_stop, session)) {
+        problem_set(&problem, ERROR_DRAINING,
+                    "the node is about to stop: renew at another node, or here again if you know "
+                    "no other");
+        reply_problem(request, &problem);
+        return;
+    }
     request->answer = answer;
     read_park(request, read_wait_renewal(session, user, request->session.id), answer_after_wait);
 }

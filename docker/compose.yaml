@@ -9,6 +9,7 @@
 # Port 2190, for connections between nodes, is not published. docs/compose.md covers TLS, upgrades and backups.
 x-settings: &settings
   CURLEW_PEERS: n1,n2,n3
+  CURLEW_STOP_WITHIN: 60s # for TLS clients to move to the other nodes
   CURLEW_CREATE_CLUSTER: ${CURLEW_CREATE_CLUSTER:-auto} # once the cluster exists: never
   CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
   CURLEW_TOKEN_FILE: ${CURLEW_CONTAINER_TOKEN_FILE:-} # for `curlew` in the containers
@@ -26,7 +27,7 @@ x-first-node: &first-node
     retries: 3
     start_period: 120s
   restart: unless-stopped
-  stop_grace_period: 30s # a node normally stops within a second
+  stop_grace_period: 75s # above CURLEW_STOP_WITHIN. Without TLS clients, a node stops within a second
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -16,6 +16,7 @@ struct frontend *frontend_start(const struct frontend_limits *limits)
     if (limits->descriptors > 0)
         admission_limit_descriptors(frontend->admission, limits->descriptors);
     frontend->hangups = hangups_new();
+    frontend->gradual_stop = gradual_stop_new();
     frontend->budget.limit = limits->memory_bytes;
     rates_init(&frontend->rates);
     frontend->hub = hub_start(busy_timers_join(&frontend->busy_timers));
@@ -31,6 +32,7 @@ void frontend_drain(struct frontend *frontend)
 void frontend_stop(struct frontend *frontend)
 {
     hub_stop(frontend->hub);
+    gradual_stop_free(frontend->gradual_stop);
     hangups_free(frontend->hangups);
     admission_free(frontend->admission);
     rates_deinit(&frontend->rates);

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "edge/access/audit.h"
 #include "edge/clients/budget.h"
+#include "edge/clients/gradual_stop.h"
 #include "edge/clients/hangup.h"
 #include "edge/hub/hub.h"
 #include "edge/access/rates.h"
@@ -29,6 +30,7 @@ struct frontend {
     struct frontend_limits limits;
     struct admission *admission;
     struct hangups *hangups;
+    struct gradual_stop *gradual_stop;
     atomic_uint undecided; // admitted connections without enough first bytes yet
     // When the door's certificate expires, since 1970; 0: there is none.
     atomic_uint_fast64_t certificate_end_s;

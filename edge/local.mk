@@ -23,6 +23,7 @@ edge_libedge_a_SOURCES = \
 	edge/clients/busy.c edge/clients/busy.h \
 	edge/clients/client_address.c edge/clients/client_address.h \
 	edge/clients/client_host.c edge/clients/client_host.h \
+	edge/clients/gradual_stop.c edge/clients/gradual_stop.h \
 	edge/clients/hangup.c edge/clients/hangup.h \
 	edge/clients/rebind.c edge/clients/rebind.h \
 	edge/clients/refusal_log.c edge/clients/refusal_log.h \

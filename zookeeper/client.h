@@ -81,6 +81,7 @@ struct zk_client {
     LIST_ENTRY(zk_client) link; // in the list of clients with an open socket
     uint32_t polled;            // the events that epoll waits for
     struct deadline deadline;
+    struct lasting_client lasting;
     uint64_t heard_ns, replied_ns;
     // The protocol's state:
     const struct zk_ports *ports;

@@ -46,7 +46,8 @@ struct watch {
     struct request *request; // the request that the stream answers; outlives the stream
     struct hub_wait wait;    // owns its keys
     bool waiting;            // `wait` has been added to the hub
-    atomic_uint reasons;     // why the hub woke the watch
+    struct lasting_client lasting;
+    atomic_uint reasons; // why the hub woke the watch
     atomic_int references;
     // The parameters of the request.
     struct buffer names; // the filter's paths

@@ -210,6 +210,8 @@ static const struct option_row rows[] = {
         "longer"),
     ROW("idle-timeout", OPTION_DURATION, idle_timeout_ms, "5m", 1000, 86400000, "TIME",
         "close a connection that is idle, or whose client does not read, for this long"),
+    ROW("stop-within", OPTION_DURATION, stop_within_ms, "8s", 0, 3600000, "TIME",
+        "after SIGTERM, go on serving for at most this long while TLS clients move to other nodes"),
     ROW("wait-default", OPTION_DURATION, wait_default_ms, "10s", 0, 3600000, "TIME",
         "how long a request waits while the node starts or there is no leader"),
     ROW("wait-max", OPTION_DURATION, wait_max_ms, "60s", 0, 3600000, "TIME",

@@ -38,6 +38,7 @@ struct tether {
     struct stream *stream;
     struct hub_key key;
     struct hub_wait wait;
+    struct lasting_client lasting;
     atomic_uint reasons; // why the hub woke the stream
 };
 
@@ -48,7 +49,8 @@ bool tether_may_bind(struct request *request, uint64_t session);
 uint32_t tether_grace_ms(struct request *request, uint32_t asked_ms);
 // Turns the reply into a stream. The source's functions get the tether as their context.
 void tether_open(struct tether *tether, const struct stream_source *source);
-// Call this first in the source's `fill`. Returns false if the node is stopping.
+// Call this first in the source's `fill`. Returns false if the node is stopping, and the stream
+// must end.
 bool tether_resume(struct tether *tether, struct buffer *into);
 // Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
 // Errors: those of access_renew and of views.
@@ -56,8 +58,8 @@ enum error tether_check(struct tether *tether, struct view *view, struct problem
 // Renews the session without waiting for a confirmation, if its proof is known and the stream is
 // not passive. Thread: any.
 void tether_touch(struct tether *tether);
-// Call this from the source's `gone`. If the client has left, `departs` is set and the node is not
-// stopping, the session ends after the grace period. Otherwise it is left to its timeout.
+// Call this from the source's `gone`. If the client has left, `departs` is set and the node has not
+// sent it away, the session ends after the grace period. Otherwise it is left to its timeout.
 void tether_gone(struct tether *tether, bool left, bool departs);
 // Call this from the source's `close`. Afterwards `renew` is not called again.
 void tether_close(struct tether *tether);

@@ -6,6 +6,9 @@ tests_unit_edge_door_test_door_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS
 check_PROGRAMS += tests/unit/edge/door/test_handshake_queue
 tests_unit_edge_door_test_handshake_queue_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/edge/clients/test_gradual_stop
+tests_unit_edge_clients_test_gradual_stop_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/edge/clients/test_hangup
 tests_unit_edge_clients_test_hangup_SOURCES = tests/unit/edge/clients/test_hangup.c tests/unit/api/check.h
 tests_unit_edge_clients_test_hangup_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)

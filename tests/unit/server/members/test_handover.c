@@ -113,6 +113,22 @@ static void leader_follows_only_handover_requests_of_its_own_ballot(void **state
     assert_int_equal(handover_find(&own, peers, 2, 2), 0);
 }
 
+static void stopping_leader_chooses_the_nearest_ready_voter(void **state)
+{
+    struct paxos_members voters = {.count = 3, .node = {1, 2, 3}};
+    struct core_loop_peer peers[] = {{.node = 2, .heard_ns = 1, .round_trip_us = 30},
+                                     {.node = 3, .heard_ns = 1, .round_trip_us = 20},
+                                     {.node = 8, .heard_ns = 1, .round_trip_us = 10}};
+
+    (void)state;
+    assert_int_equal(handover_nearest(&voters, peers, 3, 2), 3);
+    assert_int_equal(handover_nearest(&voters, peers, 3, 2000000000), 0); // all are silent
+    peers[1].report.reason[0] = 'x';
+    assert_int_equal(handover_nearest(&voters, peers, 3, 2), 2);
+    peers[0].report.reason[0] = 'x';
+    assert_int_equal(handover_nearest(&voters, peers, 3, 2), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +136,7 @@ int main(void)
         cmocka_unit_test(wait_fails_at_its_deadline_or_at_shutdown),
         cmocka_unit_test(each_kind_of_wait_ends_by_its_own_event),
         cmocka_unit_test(leader_follows_only_handover_requests_of_its_own_ballot),
+        cmocka_unit_test(stopping_leader_chooses_the_nearest_ready_voter),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

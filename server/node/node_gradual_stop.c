@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first part of a stop: the node goes on serving while it sends its TLS clients away, one by
+// one (edge/clients/gradual_stop.h). Its port stays open for clients that know no other node.
+#include <inttypes.h>
+
+#include "base/condition.h"
+#include "base/log.h"
+#include "base/numbers.h"
+#include "server/node/node_parts.h"
+
+enum {
+    // The longest time between two clients. Each needs up to two handshakes, and a node with a tenth
+    // of a core and a large RSA key does ten in a second.
+    INTERVAL_MS = 250,
+    LAST_MS = 1000, // for the last client to go; at most a tenth of --stop-within
+    STEP_MS = 50,
+};
+
+// A member that is stopping too is not ready, so the nodes of a cluster that stops as a whole do not
+// wait.
+static bool is_another_ready(struct node *node)
+{
+    struct node_status status;
+
+    node_status(node, &status);
+    for (size_t i = 0; i < status.member_count; i++) {
+        if (status.members[i].id != status.node && status.members[i].reason[0] == '\0')
+            return true;
+    }
+    return false;
+}
+
+// Returns false if `hurry` is posted in that time.
+static bool wait_a_step(sem_t *hurry)
+{
+    struct timespec until = condition_after(STEP_MS * NS_PER_MS);
+
+    return sem_clockwait(hurry, CLOCK_MONOTONIC, &until) != 0;
+}
+
+void node_send_clients_away(struct node *node, sem_t *hurry)
+{
+    struct gradual_stop *stop = node->frontend->gradual_stop;
+    uint64_t within_ms = node->options->stop_within_ms, began_ns = clock_monotonic_ns();
+
+    gradual_stop_begin(stop);
+    uint64_t count = gradual_stop_count(stop);
+    uint64_t span_ms = smaller(count * INTERVAL_MS, within_ms - smaller(within_ms / 10, LAST_MS));
+    if (span_ms == 0 || !is_another_ready(node))
+        return;
+    log_write(LOG_INFO, "sending TLS clients to other nodes, one by one",
+              "clients=%" PRIu64 " seconds=%" PRIu64
+              " action=\"a second signal stops the node immediately\"",
+              count, (span_ms + 999) / 1000);
+    atomic_store(&node->draining, true);
+    atomic_store(&node->hands_over, true);
+    uint64_t end_ms = smaller(span_ms + LAST_MS, within_ms), passed_ms = 0, sent = 0;
+    while (passed_ms < end_ms && gradual_stop_count(stop) > 0 && wait_a_step(hurry) &&
+           is_another_ready(node)) {
+        passed_ms = (clock_monotonic_ns() - began_ns) / NS_PER_MS;
+        for (; sent < count * passed_ms / span_ms; sent++)
+            gradual_stop_dismiss_next(stop);
+    }
+    atomic_store(&node->hands_over, false);
+}
