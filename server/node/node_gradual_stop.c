@@ -16,15 +16,15 @@ enum {
     STEP_MS = 50,
 };
 
-// A member that is stopping too is not ready, so the nodes of a cluster that stops as a whole do not
-// wait.
-static bool is_another_ready(struct node *node)
+// Returns false if all other nodes are down or stopping too. Readiness is no guide, because no node
+// is ready during an election.
+static bool does_another_stay(struct node *node)
 {
-    struct node_status status;
+    struct core_loop_status loop;
 
-    node_status(node, &status);
-    for (size_t i = 0; i < status.member_count; i++) {
-        if (status.members[i].id != status.node && status.members[i].reason[0] == '\0')
+    core_loop_status(node->loop, &loop);
+    for (size_t i = 0; i < loop.peer_count; i++) {
+        if (loop.peers[i].connection.connected && !loop.peers[i].report.draining)
             return true;
     }
     return false;
@@ -46,7 +46,7 @@ void node_send_clients_away(struct node *node, sem_t *hurry)
     gradual_stop_begin(stop);
     uint64_t count = gradual_stop_count(stop);
     uint64_t span_ms = smaller(count * INTERVAL_MS, within_ms - smaller(within_ms / 10, LAST_MS));
-    if (span_ms == 0 || !is_another_ready(node))
+    if (span_ms == 0 || !does_another_stay(node))
         return;
     log_write(LOG_INFO, "sending TLS clients to other nodes, one by one",
               "clients=%" PRIu64 " seconds=%" PRIu64
@@ -56,7 +56,7 @@ void node_send_clients_away(struct node *node, sem_t *hurry)
     atomic_store(&node->hands_over, true);
     uint64_t end_ms = smaller(span_ms + LAST_MS, within_ms), passed_ms = 0, sent = 0;
     while (passed_ms < end_ms && gradual_stop_count(stop) > 0 && wait_a_step(hurry) &&
-           is_another_ready(node)) {
+           does_another_stay(node)) {
         passed_ms = (clock_monotonic_ns() - began_ns) / NS_PER_MS;
         for (; sent < count * passed_ms / span_ms; sent++)
             gradual_stop_dismiss_next(stop);

@@ -106,6 +106,19 @@ def test_only_tls_clients_that_came_before_the_stop_are_sent_away(trio, crowd, t
     assert node.terminate() == 0
 
 
+def test_stop_outlasts_a_time_in_which_no_node_is_ready(trio, crowd):
+    crowd(trio[1])
+    begin_stop(trio[1])
+    with contextlib.ExitStack() as pauses:
+        for node in trio.others(trio[1]):
+            node.pause()
+            pauses.callback(node.resume)
+        wait_until(lambda: not any(member['ready'] for member in trio[1].status()['members']), what='the silence')
+    trio.wait_ready([trio[2], trio[3]])
+    expect(trio[1].ask('PUT', '/v1/znodes/still', b'served'), 201)
+    assert trio[1].terminate() == 0
+
+
 def test_node_stops_when_its_last_client_has_gone(trio, crowd):
     watches = crowd(trio[1])
     begin_stop(trio[1])
