@@ -28,6 +28,17 @@ def test_holders_spread_over_the_other_nodes_and_renew_before_they_open_a_stream
 
 
 @with_command
+def test_a_holder_leaves_the_node_that_has_ended_its_stream(connect, network, top):
+    """A node that is about to stop still accepts connections, and would serve them until its end."""
+    lock = connect(timeout=NEVER_S).lock(top)
+    before, left = len(network.exchanges), network.seen(holding)[-1].node
+    network.relays[left].cut()
+    wait_until(lambda: any(holding(request) and request.status == 200 for request in network.exchanges[before:]), what='the new stream')
+    assert renewal(network.exchanges[before]) and network.exchanges[before].node != left
+    assert network.seen(holding)[-1].node != left and lock.held()
+
+
+@with_command
 @pytest.mark.parametrize('count', [1, 3], ids=['one address', 'three addresses'])
 def test_a_slow_renewal_stays_open_beside_the_next_and_counts(connect, network, top, count):
     slow, others = network.inject(renewal, delay=True), network.inject(renewal, times=math.inf, delay=True)
