@@ -153,6 +153,18 @@ def test_f9_the_deadline_counts_from_the_sending_of_a_renewal(connect, network, 
 
 
 @with_command
+def test_f9_the_deadline_counts_from_the_attempt_that_succeeded(connect, network, top):
+    """A later attempt has begun by then, and gets no reply."""
+    lock = connect(timeout=LEASE_S).lock(top)
+    slow = network.inject(renewal, pause=0)
+    later = network.inject(renewal, times=math.inf, delay=True)
+    slow.wait_hit()
+    later.wait_hit()
+    slow.release()
+    assert lock.loss()['held_until'] < deadline(lock, network)
+
+
+@with_command
 def test_f9_a_foreign_page_renews_nothing(connect, network, top):
     lock = connect(timeout=LEASE_S).lock(top)
     network.inject(renewal, times=math.inf, answer=page(200))

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -109,6 +111,31 @@ func TestALeaseKnowsOfItsDeadlineBeforeItsGoroutineRuns(t *testing.T) {
 		fails(t, context.Cause(child), "lock-lost", ErrLockLost)
 		fails(t, second(lock.Put(held, "/late", nil)), "lock-lost", context.Canceled)
 		fails(t, second(client.Get(held, "/late")), "unavailable", context.Canceled, ErrLockLost)
+	}
+}
+
+func TestTheDeadlineCountsFromTheAttemptThatSucceeded(t *testing.T) {
+	const timeout = 6 * time.Second
+	var firstArrived atomic.Int64
+	secondArrived := make(chan struct{})
+	noteSecond := sync.OnceFunc(func() { close(secondArrived) })
+	node := serve(t, func(request *http.Request, connection net.Conn) {
+		switch {
+		case request.Method == "POST":
+			io.WriteString(connection, streamHead+`{"event":"held"}`+"\n")
+		case request.Method == "DELETE":
+			io.WriteString(connection, reply(204, ""))
+		case firstArrived.CompareAndSwap(0, int64(now())):
+			<-secondArrived
+			io.WriteString(connection, reply(200, "{}"))
+		default: // all later attempts get no reply
+			noteSecond()
+		}
+	})
+	lock, err := connect(t, Config{URLs: node.urls, Timeout: timeout}).Lock(ctx, "/a", "")
+	succeeds(t, err)
+	if lasts := instant(lock.entry.deadline.Load() - firstArrived.Load()); lasts > timeout*9/10 {
+		t.Errorf("the lock lasts for %v after the confirmed attempt", lasts)
 	}
 }
 
