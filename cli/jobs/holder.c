@@ -12,6 +12,7 @@ enum {
     WAITING_SILENCE_MS = 7000, // a waiting client gets a line about every 5 s
     NO_STREAM_MS = 30000,      // how long a waiting entry is renewed without a stream
     REFUSED_MS = 30000,        // a member's pause after a refusal
+    REMOVAL_PAUSE_MS = 1000,   // before an unanswered removal is repeated
     PAUSE_MS = 100,
     YIELD_FACTOR = 8, // a new stream waits so many times as long as the renewal before it has taken
     RENEWALS = 4,     // per timeout
@@ -65,7 +66,7 @@ static unsigned count_open(const struct holder *holder, unsigned below)
 
 bool holder_is_done(const struct holder *holder)
 {
-    return holder->leaving && holder->remove_ms == HOLDER_NEVER &&
+    return holder->leaving && holder->remove_ms == HOLDER_NEVER && holder->stray_ms == 0 &&
            count_open(holder, HOLDER_REQUESTS) == 0;
 }
 
@@ -135,7 +136,7 @@ static void take_token(struct holder *holder, uint64_t token)
         holder->renew_ms = HOLDER_NEVER;
     }
     if (holder->stray == holder->token) // the cluster has lost its data, and counts again
-        holder->stray = 0;
+        holder->stray = holder->stray_ms = 0;
     if (holder->stray != 0)
         cancel(holder, holder->stray);
 }
@@ -253,16 +254,34 @@ static void end_renewal(struct holder *holder, const struct holder_request *rene
     holder->renew_ms = smaller(holder->renew_ms, due_ms);
 }
 
+// An entry does not time out during an outage, so an unanswered removal is repeated (rule 8). A lock
+// that leaves does not wait for that, because the program is about to exit.
+static void end_removal(struct holder *holder, uint64_t token, enum holder_event_kind kind,
+                        uint64_t now_ms)
+{
+    bool is_own = token == holder->token;
+
+    if (is_own)
+        holder->removal = kind == HOLDER_UNKNOWN   ? HOLDER_UNANSWERED
+                          : kind == HOLDER_REFUSED ? HOLDER_LEFT_BEHIND
+                                                   : HOLDER_GONE;
+    bool repeats =
+        holder->leaving ? holder->rules.member && (is_own || holder->token == 0) : !is_own;
+    if (kind != HOLDER_UNKNOWN || !repeats || holder->stray != 0)
+        return;
+    if (is_own) // it may be another client's token by the time that a node answers
+        holder->token = 0;
+    holder->stray = token;
+    holder->stray_ms = now_ms + REMOVAL_PAUSE_MS;
+}
+
 static void end_request(struct holder *holder, const struct holder_event *event, uint64_t now_ms)
 {
     const struct holder_request request = holder->requests[event->index];
 
     holder->requests[event->index] = (struct holder_request){0};
     if (request.work == HOLDER_REMOVE) {
-        if (request.token == holder->token)
-            holder->removal = event->kind == HOLDER_UNKNOWN   ? HOLDER_UNANSWERED
-                              : event->kind == HOLDER_REFUSED ? HOLDER_LEFT_BEHIND
-                                                              : HOLDER_GONE;
+        end_removal(holder, request.token, event->kind, now_ms);
     } else if (request.cancelled) {
         return;
     } else if (request.work == HOLDER_POLL) {
@@ -280,6 +299,8 @@ static void end_request(struct holder *holder, const struct holder_event *event,
 static void leave(struct holder *holder, bool reached)
 {
     holder->leaving = true;
+    if (holder->stray_ms != 0) // it must not delay the removal of the present entry
+        holder->stray = holder->stray_ms = 0;
     holder->remove_ms = HOLDER_NEVER;
     if (holder->rules.keep_ms == 0 && reached && holder->state <= HOLDER_TAKEN)
         holder->remove_ms = 0;
@@ -435,10 +456,11 @@ void holder_step(struct holder *holder, struct holder_event event, uint64_t now_
     holder->wake_ms = HOLDER_NEVER;
     if (holder->state == HOLDER_WAITING && is_due(holder, holder->rules.until_ms, now_ms))
         holder->state = HOLDER_TAKEN;
-    if (holder->stray != 0 && holder->token != 0 &&
-        holder->requests[HOLDER_REMOVAL].work == HOLDER_IDLE) {
+    if (holder->stray != 0 && (holder->token != 0 || (holder->leaving && holder->stray_ms != 0)) &&
+        holder->requests[HOLDER_REMOVAL].work == HOLDER_IDLE &&
+        is_due(holder, holder->stray_ms, now_ms)) {
         start(holder, HOLDER_REMOVAL, HOLDER_REMOVE, holder->stray, now_ms);
-        holder->stray = 0;
+        holder->stray = holder->stray_ms = 0;
     }
     if (holder->leaving) {
         keep_leaving(holder, now_ms);

@@ -112,6 +112,7 @@ struct holder {
     unsigned stream_node;  // where a stream has gone last
     uint64_t ttl_ms;       // the ttl of a kept lock has last started after this time
     uint64_t stray;        // the token of a second or earlier entry, which must be removed; 0: none
+    uint64_t stray_ms;     // when its unanswered removal is repeated; 0: there was none
     bool streamless;       // no stream can hold this entry
     bool renewed;          // the ttl may have been restarted
     bool missed_grant;     // an earlier entry has ended between its grant and its first renewal

@@ -267,6 +267,8 @@ static int run_once(struct lock *lock)
     }
     if (state == HOLDER_HELD)
         return run_command(lock, entry);
+    if (state == HOLDER_LOST) // its grant was never confirmed, so the entry may still exist
+        lock->spec.former = entry->token;
     // If the removal of a waiting entry gets no answer, a grant may have got lost too.
     if (leave_in_time(lock, entry, state == HOLDER_TAKEN) != HOLDER_UNANSWERED &&
         state == HOLDER_TAKEN)

@@ -445,6 +445,54 @@ static void leaving_waits_for_the_token_of_a_request_under_way(void **state)
     assert_true(holder_is_done(&holder) && holder.removal == HOLDER_GONE);
 }
 
+static void removal_of_an_earlier_entry_is_repeated_until_a_node_answers(void **state)
+{
+    (void)state;
+    begin(lock_rules);
+    holder.stray = TOKEN - 1;
+    hear(HOLDER_QUEUED);
+    for (int round = 0; round < 3; round++) {
+        assert_int_equal(holder.requests[HOLDER_REMOVAL].token, TOKEN - 1);
+        tell(HOLDER_UNKNOWN, HOLDER_REMOVAL);
+        assert_int_equal(wanted(HOLDER_REMOVAL), HOLDER_IDLE);
+        pass(1000);
+    }
+    tell(HOLDER_REFUSED, HOLDER_REMOVAL);
+    pass(2000);
+    assert_int_equal(wanted(HOLDER_REMOVAL), HOLDER_IDLE);
+}
+
+static void lock_that_leaves_repeats_no_removal(void **state)
+{
+    (void)state;
+    begin(lock_rules);
+    holder.stray = TOKEN - 1;
+    hear(HOLDER_QUEUED);
+    tell(HOLDER_UNKNOWN, HOLDER_REMOVAL);
+    tell(HOLDER_LEAVE, 0);
+    assert_int_equal(holder.requests[HOLDER_REMOVAL].token, TOKEN);
+    tell(HOLDER_UNKNOWN, HOLDER_REMOVAL);
+    tell(HOLDER_UNKNOWN, 0);
+    assert_true(holder_is_done(&holder));
+}
+
+static void member_leaves_until_a_node_answers(void **state)
+{
+    (void)state;
+    join(3);
+    tell(HOLDER_LEAVE, 0);
+    tell(HOLDER_UNKNOWN, 0);
+    for (int round = 0; round < 3; round++) {
+        tell(HOLDER_UNKNOWN, HOLDER_REMOVAL);
+        assert_false(holder_is_done(&holder));
+        assert_int_equal(wanted(HOLDER_REMOVAL), HOLDER_IDLE);
+        pass(1000);
+        assert_int_equal(holder.requests[HOLDER_REMOVAL].token, TOKEN);
+    }
+    tell(HOLDER_DONE, HOLDER_REMOVAL);
+    assert_true(holder_is_done(&holder));
+}
+
 static void kept_lock_is_only_checked_and_stays(void **state)
 {
     (void)state;
@@ -552,7 +600,8 @@ static void any_events_keep_the_rules_and_leaving_ends(void **state)
         for (int turn = 0; turn < 3; turn++) {
             for (unsigned i = 0; i < HOLDER_REQUESTS; i++) {
                 if (holder.requests[i].work != HOLDER_IDLE)
-                    tell(HOLDER_UNKNOWN, i);
+                    tell(i == HOLDER_REMOVAL && holder.rules.member ? HOLDER_DONE : HOLDER_UNKNOWN,
+                         i);
             }
         }
         assert_true(holder_is_done(&holder));
@@ -585,6 +634,9 @@ int main(void)
         cmocka_unit_test(refused_member_asks_again_after_a_long_pause),
         cmocka_unit_test(wait_ends_only_if_a_node_has_said_that_others_come_first),
         cmocka_unit_test(leaving_waits_for_the_token_of_a_request_under_way),
+        cmocka_unit_test(removal_of_an_earlier_entry_is_repeated_until_a_node_answers),
+        cmocka_unit_test(lock_that_leaves_repeats_no_removal),
+        cmocka_unit_test(member_leaves_until_a_node_answers),
         cmocka_unit_test(kept_lock_is_only_checked_and_stays),
         cmocka_unit_test(renewed_kept_lock_is_removed_when_it_would_have_expired),
         cmocka_unit_test(after_any_events_a_healthy_cluster_ends_the_wait),
