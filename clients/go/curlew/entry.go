@@ -7,6 +7,8 @@ package curlew
 
 import (
 	"context"
+	"net/http"
+	"strconv"
 	"sync/atomic"
 	"time"
 )
@@ -43,6 +45,29 @@ type subject struct {
 	target     string  // with the id appended: where PUT renews it, and DELETE removes it
 	id         string  // empty until the reply to a stream names it; fixed from then on
 	credential string  // of a session
+}
+
+// requestFor returns the request that renews, checks or removes the entry with this id.
+func (s *subject) requestFor(method, id string) *request {
+	r := &request{method: method, target: s.target + id, forLease: true}
+	if s.kind == kindSession {
+		r.header = map[string]string{"curlew-session": s.credential}
+	}
+	return r
+}
+
+// idIn returns the id that the reply to a stream names. It is empty if the entry has ended.
+func (s *subject) idIn(response *http.Response) (string, error) {
+	if response.StatusCode == http.StatusNoContent {
+		return "", nil
+	} else if s.kind == kindSession {
+		return s.id, nil
+	}
+	zxid := response.Header.Get("X-Zxid")
+	if _, err := strconv.ParseUint(zxid, 10, 63); err != nil {
+		return "", errForeign
+	}
+	return zxid, nil
 }
 
 // An entry only moves down this list of states, until its context ends.
@@ -177,7 +202,9 @@ func (e *entry) run() {
 	}
 	e.closeStreams()
 	if e.id != "" {
-		e.remove(e.id)
+		e.remove(e.subject)
+	} else if e.reopens && e.mayExist() {
+		e.nodes.removeLater(e.subject)
 	}
 }
 
@@ -222,16 +249,9 @@ func (e *entry) leaveTurn() {
 	}
 }
 
-// requestFor returns the request that renews or removes the entry with this id.
-func (e *entry) requestFor(method, id string) *request {
-	r := &request{method: method, target: e.target + id, forLease: true}
-	if e.kind == kindSession {
-		r.header = map[string]string{"curlew-session": e.credential}
+// remove tries for one timeout, and leaves the rest to the background.
+func (e *entry) remove(s subject) {
+	if answered, _ := e.nodes.insist(context.Background(), s.requestFor("DELETE", s.id)); !answered {
+		e.nodes.removeLater(s)
 	}
-	return r
-}
-
-// remove ignores a failure, because the entry then times out.
-func (e *entry) remove(id string) {
-	e.nodes.repeat(context.Background(), &call{request: e.requestFor("DELETE", id), deadline: now() + e.nodes.timeout})
 }

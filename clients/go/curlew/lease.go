@@ -29,7 +29,7 @@ type Lease struct {
 // The context limits only the wait. If it ends first, Lock leaves the queue, and returns
 // [ErrLockHeld], or [ErrUnavailable] if no node has answered. In an outage, leaving takes up to a
 // second. After an error you do not hold the lock; [Error.MayBeApplied] then means that your entry
-// may stay until its timeout. Cancelling the context later ends nothing.
+// may stay until a node answers. Cancelling the context later ends nothing.
 func (c *Client) Lock(ctx context.Context, path, label string) (*Lease, error) {
 	return c.lease(c.queue(c.newWait(ctx, true), kindLock, path, label))
 }
@@ -118,7 +118,8 @@ func (l *Lease) Fence() int64 {
 }
 
 // Close frees the lock or ends the session. If no node answers, it returns after [Config.Timeout].
-// After a loss, it returns immediately.
+// After a loss, it returns immediately. In both cases the client removes the lease as soon as a node
+// answers, unless the client is closed first.
 func (l *Lease) Close() {
 	l.entry.close("it was closed")
 	if l.entry.cause().closed {

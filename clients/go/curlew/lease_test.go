@@ -139,6 +139,20 @@ func TestTheDeadlineCountsFromTheAttemptThatSucceeded(t *testing.T) {
 	}
 }
 
+func TestTheLeftoversHaveALimitAndEndWithTheClient(t *testing.T) {
+	node := serve(t, func(*http.Request, net.Conn) {})
+	client := connect(t, Config{URLs: node.urls})
+	for range leftoversMax + 1 {
+		client.nodes.removeLater(subject{kind: kindSession, target: "/v1/sessions/", id: "1"})
+	}
+	if count := len(client.nodes.leftovers.subjects); count != leftoversMax {
+		t.Error(count, "are kept")
+	}
+	if client.Close(); client.nodes.leftovers.subjects != nil {
+		t.Error("some are left")
+	}
+}
+
 func TestNextSkipsToTheNewestSnapshotAndEndsWithClose(t *testing.T) {
 	client, top := connect(t, Config{}), unusedPath()
 	watch, err := client.Watch(ctx, top)

@@ -27,6 +27,8 @@ type nodes struct {
 	trust   *trust
 	turns   chan struct{} // has an item for each new entry that asks
 
+	leftovers leftovers
+
 	open context.Context // ends when Close begins
 	shut context.CancelFunc
 	busy sync.WaitGroup

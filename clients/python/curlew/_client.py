@@ -13,14 +13,16 @@ import weakref
 from ssl import SSLContext
 from typing import Any, Callable, Sequence
 
-from ._entry import WAITING_SECONDS, Entry, State, Subject
+from ._entry import WAITING_SECONDS, Entry, State
 from ._errors import Error, NoNode, closed_error, is_loss, make_error
 from ._exchange import JSON_LINES, FixedToken, Request, TokenSource
 from ._lease import Lease, Member
+from ._leftovers import Leftovers
 from ._nodes import Nodes
 from ._process import T, log, no_fork, now
 from ._settings import lines_of, read_token_file, variable
 from ._stop import is_stopped, on_stop, pause
+from ._subject import Subject
 from ._tls import Tls
 from ._values import Znode, check_seconds, data_of, encode_path, make_znode, to_bytes
 from ._watch import Follower, Watch
@@ -70,6 +72,7 @@ class Client(Writer):
             tls.context()  # refuses bad files early
         self._timeout_ms = round(check_seconds("timeout", timeout, 0.5, 86400) * 1000)
         self._nodes = Nodes(addresses, _token_source(token), self._timeout_ms / 1000)
+        self._leftovers = Leftovers(self._nodes)
         self._stream_query = f"grace={self._timeout_ms}ms&passive" if linger else "grace=0s&passive"
         # Their threads keep these alive. `no_fork` protects both sets.
         self._entries: weakref.WeakSet[Entry] = weakref.WeakSet()
@@ -134,13 +137,14 @@ class Client(Writer):
         subject = functools.partial(self._queue_subject, "groups", path, to_bytes(address, "address"))
 
         def enter() -> Entry:
-            return self._start(Entry(self._nodes, subject()))
+            return self._start(Entry(self._nodes, subject(), self._leftovers))
 
         return self._acquire(subject, 0, lambda entry: Member(path, entry, enter))
 
     def close(self) -> None:
         """Ends all watches, leases and members. Calls that have begun go on. Never raises."""
         self._nodes.close()
+        self._leftovers.close()
         with no_fork():
             followers, entries = list(self._followers), list(self._entries)
         for follower in followers:
@@ -179,7 +183,7 @@ class Client(Writer):
         """Makes entries until one has begun (rule 8). KeyboardInterrupt can come at any step, and must leave none."""
         attempt = _Attempt(seconds, self._nodes.timeout)
         while not self._nodes.closed and not is_stopped():
-            entry = Entry(self._nodes, subject())
+            entry = Entry(self._nodes, subject(), self._leftovers)
             try:
                 with on_stop(entry.close):
                     is_held = attempt.await_begin(self._start(entry))
