@@ -240,26 +240,20 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     return json;
 }
 
-// Adds the reason why there is no leader, if this node knows it.
-static void explain_no_leader(const struct request *request, struct problem *problem)
+// Adds the reason for NO_LEADER or BEHIND, if this node knows it. The status also gives the reply
+// its zxid, so that it is built only once.
+static void explain_unavailable(struct request *request, struct problem *problem)
 {
     const struct backend *backend = &request->service->backend;
+    bool is_behind = problem->error == ERROR_BEHIND;
     struct node_status status = {0};
 
     backend->status(backend->context, &status);
-    if (!status.serving && status.reason[0] != '\0')
+    if (!request->reply.has_zxid)
+        reply_set_zxid(request, status.zxid);
+    if (status.reason[0] != '\0' && (is_behind ? status.format < format_served() : !status.serving))
         problem_set(problem, problem->error, "%s", status.reason);
-}
-
-static void explain_behind(const struct request *request, struct problem *problem)
-{
-    const struct backend *backend = &request->service->backend;
-    struct node_status status = {0};
-
-    backend->status(backend->context, &status);
-    if (status.format < format_served() && status.reason[0] != '\0')
-        problem_set(problem, ERROR_BEHIND, "%s", status.reason);
-    else
+    else if (is_behind)
         problem_set(problem, ERROR_BEHIND,
                     "this node has not executed the latest writes, because its disk or its link "
                     "is too slow, or the disk is full; send the request to another node");
@@ -320,10 +314,9 @@ void reply_problem(struct request *request, struct problem *problem)
                     "this node's state does not permit the read, but may be out of date; send the "
                     "request to another node");
     }
-    if (problem->error == ERROR_NO_LEADER && problem->detail[0] == '\0')
-        explain_no_leader(request, problem);
-    if (problem->error == ERROR_BEHIND && problem->detail[0] == '\0')
-        explain_behind(request, problem);
+    if ((problem->error == ERROR_NO_LEADER || problem->error == ERROR_BEHIND) &&
+        problem->detail[0] == '\0')
+        explain_unavailable(request, problem);
     if (problem->error == ERROR_NO_AUTH && problem->detail[0] == '\0')
         explain_list(request, problem);
     if (problem->path == NULL && is_about_one_znode(request)) {
