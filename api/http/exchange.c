@@ -101,6 +101,15 @@ void exchange_prepare_reply(struct request *request, uint64_t unread)
     auditing_replied(request);
 }
 
+// Behind one address, only a new connection leads a client to another node. An overloaded node
+// keeps its connections, because new ones would add to its load. An election causes few handshakes,
+// because the node holds each request for its `Prefer: wait` before it refuses it.
+bool exchange_ends_connection(const struct request *request)
+{
+    return (request->reply.status == 503 && request->reply.error != ERROR_OVERLOADED) ||
+           atomic_load_explicit(&request->service->frontend->draining, memory_order_relaxed);
+}
+
 void exchange_hold_stream(struct request *request, size_t copied)
 {
     size_t held = stream_held(request->reply.stream) + copied;

@@ -36,6 +36,8 @@ bool exchange_yield(struct request *request, const struct worker *worker);
 // Call this before the reply is sent. It may replace the reply by a problem. `unread` is as for
 // request_hold_reply.
 void exchange_prepare_reply(struct request *request, uint64_t unread);
+// Returns whether the reply is the last of its connection. With HTTP/2, the other streams continue.
+bool exchange_ends_connection(const struct request *request);
 // Charges the request's stream to the budget, with `copied` bytes that were read but not sent.
 void exchange_hold_stream(struct request *request, size_t copied);
 // Reads from the reply's download, at `position` of its range. Returns the number of bytes, or -1

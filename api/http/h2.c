@@ -21,7 +21,7 @@ enum {
     QUEUED_BYTES = 512,          // memory of such a frame
     LAST_READS = 256,            // enough for a full receive buffer
     PAUSE_MS = 3 * H2_TICK_MS,   // a thread that has not run for this long was paused
-    WARNING_MS = 250,            // for requests that cross the news of a stop
+    WARNING_MS = 250,            // for requests that cross the first GOAWAY
     SECOND_MS = 1000,
 };
 
@@ -50,10 +50,11 @@ static bool produce(struct h2_connection *connection, struct buffer *into, size_
 }
 
 // Collects the last frames first. They include the protocol errors that nghttp2 has found, and
-// after those a close does not mean that the client's jobs have ended. Nor does it after a silence,
-// because libraries give up such a connection by themselves.
+// after those a close does not mean that the client's jobs have ended. Nor does it after a silence
+// or the node's GOAWAY, because some libraries give up such a connection by themselves.
 static void end_session(struct h2_connection *connection, bool left)
 {
+    bool is_trusted = connection->state == H2_OPEN && !connection->silent;
     struct h2_stream *next;
 
     connection->ends = true;
@@ -61,7 +62,7 @@ static void end_session(struct h2_connection *connection, bool left)
     for (struct h2_stream *stream = LIST_FIRST(&connection->streams); stream != NULL;
          stream = next) {
         next = LIST_NEXT(stream, link);
-        h2_stream_close(stream, left && !connection->failed && !connection->silent);
+        h2_stream_close(stream, left && is_trusted && !connection->failed);
     }
     nghttp2_session_del(connection->session);
     connection->session = NULL;
@@ -271,20 +272,16 @@ static void serve_touched(struct h2 *h2)
 // ---- Time --------------------------------------------------------------------------------------
 
 // The first GOAWAY only stops new requests. Not all clients resend one that the second refuses.
-static void announce_stop(struct h2_connection *connection, uint64_t now_ns)
+static void finish_warning(struct h2_connection *connection, uint64_t now_ns)
 {
     nghttp2_session *session = connection->session;
 
-    if (connection->state == H2_OPEN) {
-        nghttp2_submit_shutdown_notice(session);
-        enter_state(connection, H2_WARNED);
-    } else if (connection->state == H2_WARNED &&
-               now_ns > connection->state_ns + WARNING_MS * NS_PER_MS) {
-        nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
-                              nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR,
-                              NULL, 0);
-        enter_state(connection, H2_LEAVING);
-    }
+    if (now_ns <= connection->state_ns + WARNING_MS * NS_PER_MS)
+        return;
+    nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
+                          nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR, NULL,
+                          0);
+    enter_state(connection, H2_LEAVING);
 }
 
 // Input after a close would reset the connection, and the kernel would drop what it has not sent.
@@ -308,8 +305,10 @@ static void tick(struct h2 *h2, uint64_t now_ns)
             disconnect(connection, false);
         else if (connection->session != NULL && !h2_check(connection, now_ns, thorough))
             say_goodbye(connection, NGHTTP2_NO_ERROR);
-        else if (connection->session != NULL && draining)
-            announce_stop(connection, now_ns);
+        else if (connection->state == H2_WARNED)
+            finish_warning(connection, now_ns);
+        else if (draining)
+            h2_send_away(connection);
     }
 }
 

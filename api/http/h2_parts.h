@@ -60,7 +60,7 @@ struct h2_stream {
 
 enum h2_state {
     H2_OPEN,
-    H2_WARNED,    // the client was told that the node is stopping
+    H2_WARNED,    // the client was told to use another connection for new requests
     H2_LEAVING,   // and then that no further request is accepted
     H2_LINGERING, // the session has ended; closing now could lose the end of the output
     H2_CLOSED,    // waits only for the work of its streams
@@ -126,6 +126,8 @@ struct h2 {
 
 // Makes the worker write to the connection, or free it, at the end of this iteration.
 void h2_touch(struct h2_connection *connection);
+// Tells the client to open no further stream, unless it was told. The open streams continue.
+void h2_send_away(struct h2_connection *connection);
 // Returns NULL if the client may not have another stream, not even for a refusal.
 struct h2_stream *h2_stream_open(struct h2_connection *connection, int32_t id);
 // Tells the request that its stream has closed, unless it knows. Frees the stream if no work is

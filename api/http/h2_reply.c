@@ -239,6 +239,8 @@ void h2_reply(struct h2_stream *stream)
 {
     struct reply *reply = &stream->request.reply;
 
+    if (exchange_ends_connection(&stream->request)) // first, or the retry would come here again
+        h2_send_away(stream->connection);
     if (reply->hang_up) {
         h2_stream_cut(stream, NGHTTP2_INTERNAL_ERROR);
         return;

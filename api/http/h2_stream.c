@@ -24,6 +24,16 @@ void h2_touch(struct h2_connection *connection)
     connection->touched = true;
 }
 
+void h2_send_away(struct h2_connection *connection)
+{
+    if (connection->state != H2_OPEN || connection->session == NULL)
+        return;
+    nghttp2_submit_shutdown_notice(connection->session);
+    connection->state = H2_WARNED;
+    connection->state_ns = clock_monotonic_ns();
+    h2_touch(connection);
+}
+
 // ---- Callbacks for handlers --------------------------------------------------------------------
 
 static struct h2_stream *stream_of(struct request *request)

@@ -9,6 +9,7 @@
 #include <microhttpd.h>
 #include <string.h>
 
+#include "api/http/exchange.h"
 #include "base/memory.h"
 
 // Returns the memory to which the values point from now on.
@@ -47,8 +48,8 @@ bool handover_begin(struct connection *connection)
 {
     struct request *request = &connection->request;
 
-    connection->is_reusable = connection->has_chunks && !asks_to_close(connection) &&
-                              !atomic_load(&request->service->frontend->draining);
+    connection->is_reusable =
+        connection->has_chunks && !asks_to_close(connection) && !exchange_ends_connection(request);
     if (connection->is_reusable && !has_parsed_all(&connection->client))
         return false;
     connection->header_values = copy_values(&request->headers);

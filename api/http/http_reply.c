@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "api/http/exchange.h"
+
 static void add(void *response, const char *name, const char *value)
 {
     if (value != NULL)
@@ -27,16 +29,11 @@ static void set(void *response, const char *name, const char *value)
     add(response, name, value);
 }
 
-static bool is_draining(const struct request *request)
-{
-    return atomic_load_explicit(&request->service->frontend->draining, memory_order_relaxed);
-}
-
 static void add_all(struct MHD_Response *response, const struct request *request,
                     const struct reply_shape *shape)
 {
     reply_head_all((struct reply_head){add, response}, shape, request);
-    if (is_draining(request))
+    if (exchange_ends_connection(request))
         add(response, MHD_HTTP_HEADER_CONNECTION, "close");
 }
 
@@ -44,7 +41,7 @@ static void add_all(struct MHD_Response *response, const struct request *request
 static bool can_be_kept(const struct reply_shape *shape, const struct request *request)
 {
     return shape->length <= KEPT_REPLY_BYTES_MAX && request->reply.fixed == NULL &&
-           reply_head_is_usual(request) && !is_draining(request);
+           reply_head_is_usual(request) && !exchange_ends_connection(request);
 }
 
 static enum MHD_Result queue_kept(struct MHD_Connection *connection, const struct request *request,
