@@ -65,6 +65,8 @@ static void finish(struct request *request)
 
     if ((reasons & HUB_GONE) != 0)
         request->reply.hang_up = true;
+    else if (hub_is_retired(request->service->frontend->hub))
+        refuse(request, ERROR_NO_LEADER);
     else if ((reasons & HUB_DRAINING) != 0)
         refuse(request, ERROR_DRAINING);
     else if (early_is(request))

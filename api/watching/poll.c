@@ -240,7 +240,9 @@ static void finish(struct request *request)
         request->reply.hang_up = true;
         return;
     }
-    if ((reasons & (HUB_DEADLINE | HUB_DRAINING)) != 0) {
+    if (hub_is_retired(request->service->frontend->hub)) { // after a 304, the client would stay
+        reply_problem(request, &(struct problem){.error = ERROR_NO_LEADER});
+    } else if ((reasons & (HUB_DEADLINE | HUB_DRAINING)) != 0) {
         poll->last_check = true;
         check_after_barrier(request);
     } else {

@@ -35,6 +35,7 @@ struct hub {
     atomic_uint_fast64_t newest;
     atomic_bool signalled;    // the thread has a wake-up pending
     atomic_size_t wait_count; // waits in the hub, except timers and those for sessions
+    atomic_bool retired;
     struct session_changes sessions;
     pthread_mutex_t lock; // protects the following members, and every wait in the hub
     uint64_t scanned;     // all rows up to this zxid have been matched
@@ -485,6 +486,17 @@ void hub_drain(struct hub *hub)
     if (first)
         wake_all(hub, HUB_DRAINING);
     pthread_mutex_unlock(&hub->lock);
+}
+
+void hub_retire(struct hub *hub)
+{
+    atomic_store(&hub->retired, true);
+    hub_drain(hub);
+}
+
+bool hub_is_retired(struct hub *hub)
+{
+    return atomic_load(&hub->retired);
 }
 
 void hub_open(struct hub *hub, struct live *live, uint64_t zxid)

@@ -45,7 +45,7 @@ struct hub_key {
 enum hub_reason {
     HUB_CHANGED = 1,  // a change matched a key
     HUB_DEADLINE = 2, // the deadline has passed
-    HUB_DRAINING = 4, // the server is stopping and accepts no more waits
+    HUB_DRAINING = 4, // the server is stopping or removed, and accepts no more waits
     HUB_GONE = 8,     // hub_end was called
 };
 
@@ -108,6 +108,10 @@ uint64_t hub_newest(struct hub *hub);
 void hub_session_changed(struct hub *hub, uint64_t session);
 // Wakes all waits with HUB_DRAINING, and refuses new ones. Thread: any.
 void hub_drain(struct hub *hub);
+// Drains the hub of a node that was removed from its cluster, and so learns of no further change.
+void hub_retire(struct hub *hub);
+// Returns whether hub_retire was called. Thread: any.
+bool hub_is_retired(struct hub *hub);
 
 // Adds a single wait, whose owner has read all changes up to the zxid `looked`. Thread: any.
 enum hub_added hub_add(struct hub *hub, struct hub_wait *wait, uint64_t looked);
