@@ -183,6 +183,25 @@ static bool is_short(const struct client *client, const struct request *request)
 // half, because that node may soon have room. A cluster that is only slow needs the long attempt.
 enum others { OTHERS_LEFT, OTHERS_FULL, OTHERS_ANSWERED, OTHERS_NONE };
 
+// The only address may be a balancer, which chooses a node for each connection, even one whose
+// machine is lost. So an attempt leaves time for more, unless little is left. Each gets more than
+// the last, because the request or the TLS handshake may be slow. TCP needs no work of the node, so
+// its limit grows more slowly. A change without a key must not be repeated without need.
+static void limit_at_only_address(const struct client *client, const struct request *request,
+                                  uint64_t left_ms, struct attempt *attempt)
+{
+    uint64_t used_ms = client->options.wait_ms - left_ms;
+    unsigned hold_s = at_most(1 + used_ms / 2000, attempt->hold_s);
+    unsigned limit_ms = hold_s * 1000 + SLACK_MS;
+
+    attempt->tcp_ms = CONNECT_MS * (unsigned)(1 + used_ms / 4000);
+    if (request->patient || (request_changes(request) && attempt->key == NULL) ||
+        left_ms < 2 * (uint64_t)limit_ms)
+        return;
+    attempt->hold_s = hold_s;
+    attempt->connect_ms = at_most(attempt->connect_ms, limit_ms);
+}
+
 static void attempt_node(struct client *client, const struct request *request, unsigned node,
                          enum others others, uint64_t left_ms, struct reply *reply)
 {
@@ -200,6 +219,8 @@ static void attempt_node(struct client *client, const struct request *request, u
     if (others == OTHERS_FULL)
         left_ms /= 2;
     attempt.hold_s = at_most((left_ms + 999) / 1000, others_left ? HOLD_S : HOLD_MAX_S);
+    if (client->settings->node_count == 1 && !others_left)
+        limit_at_only_address(client, request, left_ms, &attempt);
     if (request->before_attempt != NULL) { // its caller takes a longer wait for silence
         attempt.hold_s = at_most(attempt.hold_s, 1);
         request->before_attempt(request->context);
@@ -507,6 +528,8 @@ static bool wait_for_round(struct client *client, enum round round, const struct
 
     if (round == ROUND_FULL)
         return false;
+    if (reply->timed_out && client->settings->node_count == 1) // see limit_at_only_address
+        return now < until_ns && !is_stopped(client);
     if (round == ROUND_LIMITED || round == ROUND_NO_TOKEN)
         client_next_node(client); // each node has its own limits
     bool hopeless =

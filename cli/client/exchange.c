@@ -4,6 +4,7 @@
 #include "cli/client/exchange.h"
 
 #include <curl/curl.h>
+#include <errno.h>
 #include <gnutls/gnutls.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -67,6 +68,7 @@ struct transfer {
     struct reply_check check;
     uint64_t heard_ns; // time of the last activity
     uint64_t silence_ns;
+    uint64_t tcp_ns; // shorter limit while TCP connects; 0: none
     const atomic_bool *stop;
     curl_off_t moved; // bytes sent and received up to heard_ns
 };
@@ -173,7 +175,17 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     return has_other_form(transfer) ? 0 : size * count;
 }
 
-// Enforces the idle timeout and `stop`. libcurl calls this at least once a second, and
+// libcurl has one timeout for TCP and TLS, and not all its versions report when TCP has connected.
+static bool awaits_tcp(const struct exchange *exchange)
+{
+    struct sockaddr_storage peer;
+
+    return getpeername(atomic_load(&exchange->socket), (struct sockaddr *)&peer,
+                       &(socklen_t){sizeof peer}) != 0 &&
+           errno == ENOTCONN;
+}
+
+// Enforces the idle timeouts and `stop`. libcurl calls this at least once a second, and
 // ends the transfer if it returns nonzero.
 static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
                          curl_off_t up)
@@ -185,8 +197,11 @@ static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, 
         transfer->moved = down + up;
         transfer->heard_ns = clock_monotonic_ns();
     }
+    uint64_t silent_ns = clock_monotonic_ns() - transfer->heard_ns;
+    if (transfer->tcp_ns != 0 && silent_ns > transfer->tcp_ns && awaits_tcp(transfer->exchange))
+        transfer->silence_ns = transfer->tcp_ns;
     return (transfer->stop != NULL && atomic_load(transfer->stop)) ||
-           clock_monotonic_ns() - transfer->heard_ns > transfer->silence_ns;
+           silent_ns > transfer->silence_ns;
 }
 
 // ---- Sending ------------------------------------------------------------------------------------
@@ -389,6 +404,7 @@ static void note_end(struct transfer *transfer, CURLcode code)
     reply->arrived = sent > 0;
     reply->resent = exchange->resent;
     reply->whole = code == CURLE_OK;
+    reply->timed_out = code == CURLE_ABORTED_BY_CALLBACK || code == CURLE_OPERATION_TIMEDOUT;
     reply->misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_PEER_FAILED_VERIFICATION ||
                            code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM;
     if (code == CURLE_ABORTED_BY_CALLBACK)
@@ -506,6 +522,7 @@ static CURLcode run_transfer(const struct visit *visit, enum way way, const stru
     if (reused && attempt->reused_ms != 0 && attempt->reused_ms < silence_ms)
         silence_ms = attempt->reused_ms;
     transfer.silence_ns = silence_ms * 1000000ull;
+    transfer.tcp_ns = attempt->tcp_ms * NS_PER_MS;
     transfer.heard_ns = clock_monotonic_ns();
     exchange->error[0] = '\0';
     exchange->resent = exchange->lacks_socket = false;

@@ -55,6 +55,7 @@ struct reply {
     bool delivered;     // a sink took some of the reply
     bool whole;         // the reply was complete
     bool proxied;       // a proxy has added headers
+    bool timed_out;     // a timeout of the attempt has ended it
     bool misconfigured; // the URL or a certificate caused the failure
     char trouble[TROUBLE_MAX]; // why the reply is missing or incomplete
 };
@@ -64,7 +65,8 @@ struct attempt {
     const char *node;        // the node's URL, from the settings
     const char *key;         // Idempotency-Key; NULL: none
     const char *token;       // the user's token; "": none
-    unsigned connect_ms;     // connect timeout
+    unsigned connect_ms;     // connect timeout, including the TLS handshake
+    unsigned tcp_ms;         // shorter timeout for TCP's part of that; 0: none
     unsigned silence_ms;     // idle timeout
     unsigned reused_ms;      // shorter idle timeout on a reused connection; 0: none
     unsigned most_ms;        // timeout for the whole transfer; 0: none
