@@ -23,6 +23,7 @@ import (
 const (
 	lookupInterval = 30 * time.Second       // between two lookups of a name in the background
 	lookupWait     = 100 * time.Millisecond // for how long a connection waits if it has an earlier result
+	firstDialTime  = time.Second            // for TCP to connect; it doubles with each further socket
 )
 
 var refusedAsHTTP = regexp.MustCompile(`^HTTP/1\.. 4\d\d`)
@@ -108,13 +109,21 @@ func (a *address) connect(ctx context.Context, x *exchange) (*wire, error) {
 	return nil, err
 }
 
+// dial begins again where TCP would repeat its first packet. A balancer sends that to the same
+// machine, which may be lost, but chooses again for a new socket (rule 2).
 func (a *address) dial(ctx context.Context, number netip.Addr, until instant) (net.Conn, error) {
-	dialer := net.Dialer{Deadline: wallTime(until)}
-	socket, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(number.Unmap().String(), a.port))
-	if err == nil {
-		socket.SetDeadline(wallTime(until))
+	for limit := firstDialTime; ; limit *= 2 {
+		ends := min(now()+limit, until)
+		dialer := net.Dialer{Deadline: wallTime(ends)}
+		socket, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(number.Unmap().String(), a.port))
+		if err == nil {
+			socket.SetDeadline(wallTime(until))
+			return socket, nil
+		}
+		if cause, ok := errors.AsType[net.Error](err); !ok || !cause.Timeout() || ends == until || ctx.Err() != nil {
+			return nil, err
+		}
 	}
-	return socket, err
 }
 
 // secure adds TLS to a new connection. With triesTLS, it connects again if the node shows that it

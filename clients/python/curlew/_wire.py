@@ -24,6 +24,7 @@ IDLE_MAX = 32  # connections that are kept for the calls to an address, and as m
 IDLE_SECONDS = 50  # a firewall may forget an older one
 LOOKUP_SECONDS = 30  # between two lookups of a name in the background
 LOOKUP_WAIT_SECONDS = 0.1  # for how long a connection waits for a lookup if it has an earlier result
+FIRST_DIAL_SECONDS = 1.0  # for TCP to connect; it doubles with each further socket
 CUT = "the reply is cut short"
 
 jitter = random.SystemRandom().random  # leaves the sequence of the program's own generator alone
@@ -153,7 +154,7 @@ class Wire(ForkAware):
         for index, (family, _, _, _, target) in enumerate(found):
             try:
                 self.deadline = now() + (until - now()) / (len(found) - index)
-                self._open(family).connect(target)
+                self._dial(family, target)
                 break
             except OSError:
                 self.release()
@@ -185,14 +186,14 @@ class Wire(ForkAware):
             self.release()
             if isinstance(error, (ssl.SSLCertVerificationError, socket.timeout)) or not self._lacks_tls(family, target):
                 raise
-            self._open(family).connect(target)
+            self._dial(family, target)
 
     def _lacks_tls(self, family: int, target: Any) -> bool:
         """A failed handshake proves nothing, because a full node with TLS also closes the connection, or sends 429 or
         503 before it has read anything. So this sends a request whose method is the first byte of a handshake. Only a
         server without TLS reads that as HTTP, and refuses it with a 4xx."""
         try:
-            self._open(family).connect(target)
+            self._dial(family, target)
             self._limit().sendall(f"\x16 / HTTP/1.1\r\nhost: {self.address.authority}\r\n\r\n".encode())
             with self.makefile("rb") as reader:
                 return bool(re.match(rb"HTTP/1\.. 4(?!08|29)\d\d", reader.read(len("HTTP/1.1 400"))))
@@ -200,6 +201,18 @@ class Wire(ForkAware):
             return False
         finally:
             self.release()
+
+    def _dial(self, family: int, target: Any) -> None:
+        """Begins again where TCP would repeat its first packet. A balancer sends that to the same machine, which may be
+        lost, but chooses again for a new socket (rule 2)."""
+        seconds = FIRST_DIAL_SECONDS
+        while True:
+            opened = self._open(family)  # raises an error once the time is over
+            opened.settimeout(min(seconds, opened.gettimeout() or seconds))
+            with contextlib.suppress(socket.timeout):
+                return opened.connect(target)
+            self.release()
+            seconds *= 2
 
     def _open(self, family: int) -> socket.socket:
         with no_fork():
