@@ -78,6 +78,6 @@ class TestWithOwnCluster:
         """Each 503 ends a connection, but a node holds each request for at least a second."""
         trio.stop(2, 3)
         balancer.chosen = [trio[1]]
-        wait_until(lambda: trio[1].status()['leader'] is None, what='the loss of the leader')
+        wait_until(lambda: trio[1].ask('GET', '/readyz').status == 503, what='the loss of the leader')
         assert connect([balancer.url], timeout=TIMEOUT_S).fails('put', top, '')
         assert 1 < len(balancer.taken) <= TIMEOUT_S
