@@ -4,6 +4,7 @@ import select
 
 import pytest
 
+from harness.certificates import make_node_options
 from harness.command import Curlew
 from harness.faults.balancer import Balancer
 from harness.wait import wait_until
@@ -40,6 +41,14 @@ def test_a_terminal_tries_again_too(curlew, balancer, balanced, top, how):
     balancer.lose(how, 2)
     status, shown = at_terminal(balanced.environ, 'get', top)
     assert status == 0 and 'red' in shown and len(balancer.missed) == 2, shown
+
+
+def test_a_slow_handshake_gets_more_time_than_tcp(start, tmp_path, how):
+    with Balancer([start(*make_node_options(tmp_path / 'tls', '127.0.0.1'))], delay_s=2.5) as balancer:
+        secured = Curlew(f'https://127.0.0.1:{balancer.port}', home=tmp_path)
+        secured.environ['CURLEW_AUTHORITY'] = str(tmp_path / 'tls/authority.pem')
+        balancer.lose(how, 1)
+        assert secured('get', '/') == '' and len(balancer.missed) == 1
 
 
 def test_a_watch_goes_on(curlew, balancer, balanced, top, how):

@@ -33,10 +33,10 @@ def connecting_ports(port):
 
 
 class Balancer(TcpRelay):
-    """New connections go in turn to the nodes in `chosen`."""
+    """New connections go in turn to the nodes in `chosen`, each after `delay_s`."""
 
-    def __init__(self, nodes):
-        self.chosen = list(nodes)
+    def __init__(self, nodes, delay_s=0):
+        self.chosen, self._delay_s = list(nodes), delay_s
         self.missed = set()  # the clients' ports of the new connections that have got no answer
         self._sockets, self._silent, self._to_silence = [], set(), 0
         self._lock, self._closed, self._dropper = threading.Lock(), threading.Event(), None
@@ -74,6 +74,7 @@ class Balancer(TcpRelay):
     def _connect_to(self, node):
         if node not in self.chosen:
             raise ConnectionRefusedError
+        self._closed.wait(self._delay_s)
         made = socket.create_connection((node.host, node.port))
         self._sockets.append(made)
         return made
