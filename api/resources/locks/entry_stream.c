@@ -9,13 +9,14 @@
 //   HOLDING  The token was sent. If no renewal is confirmed for two thirds of the timeout, the
 //            stream is cut, before another client can get the lock.
 //
-// With ?passive, the client renews the entry itself. In HOLDING the stream then asks the majority
-// only whether the entry still exists, so a node without a majority still cuts it.
+// With ?passive, the client renews the entry itself. The stream then asks the majority only whether
+// the entry still exists, so a node without a majority sends no token, and cuts a holder's stream.
 //
 // Each check of the queue chooses one of the first three states. A check after the confirmation
 // leads from PROVING to HOLDING, which is final. The stream ends normally if the entry has ended,
-// if another stream has taken over, or if it gives up the entry after ?wait. Otherwise it is cut,
-// because the entry may still exist and the client can reconnect.
+// if another stream has taken over, or if it gives up the entry: after ?wait, or because every
+// confirmation comes too late. Otherwise it is cut, because the entry may still exist and the
+// client can reconnect.
 //
 // A waiting stream watches the nearest entry ahead. In a semaphore the end of any entry can free a
 // slot, but entries get their slots in order. So only this node's first waiting stream watches the
@@ -39,6 +40,7 @@
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/memory.h"
+#include "base/numbers.h"
 #include "storage/view/lock_entries.h"
 
 enum {
@@ -47,6 +49,7 @@ enum {
     SILENCE_MS = 5000, // time between the heartbeats sent to a waiting client
     HEARD_MS = 8000,   // SILENCE_MS plus one heartbeat interval, with a margin
     PROOF_MS = 5000,   // how long FIRST and PROVING may last beyond the client's ?wait
+    TRYING_MS = 4000,  // see is_hopeless; below PROOF_MS, so that ?wait=0s learns the reason too
     STALE_MS = 7000,   // a node whose state is older renews no waiting entry
     AHEAD_REPORTED_MAX = 1000,
 };
@@ -63,6 +66,8 @@ struct lock_entry {
     struct buffer path;          // the entry's path; set by the first check
     struct lock_entry_name name; // the last component of that path
     uint64_t heartbeat_ns;       // when the last heartbeat was written
+    uint64_t tried_ns;           // for how long it has been first at a node with a majority
+    uint64_t checked_ns;         // when `tried_ns` was last updated; 0: never
     uint32_t written_ahead;      // `ahead` in the last `waiting` event
 
     struct buffer blocker; // path that must change before this entry holds; empty: none
@@ -135,22 +140,28 @@ static void renewed(struct read_wait *wait, enum error error)
     end_renewal(CONTAINER_OF(wait, struct lock_entry, renewal), error);
 }
 
-// A renewal gets as much time as its confirmation counts: see has_proof and renewed_until_ns.
+// Returns for how many thirds of the timeout a confirmation counts. A new holder that relies on its
+// stream gets a third as a reserve.
+static unsigned valid_thirds(const struct lock_entry *entry)
+{
+    return entry->tether.passive || atomic_load(&entry->state) == HOLDING ? 2 : 1;
+}
+
+// A renewal gets as much time as its confirmation counts.
 static void renew(struct lock_entry *entry)
 {
     const struct backend *backend = &entry->tether.request->service->backend;
     uint64_t within_ns = timeout_ns(entry);
-    bool holds = atomic_load(&entry->state) == HOLDING;
 
     if (!begin_renewal(entry))
         return;
     if (within_ns > LOCK_ENTRY_WAITING_MS * NS_PER_MS)
         within_ns = LOCK_ENTRY_WAITING_MS * NS_PER_MS;
-    if (entry->tether.passive && holds)
+    if (entry->tether.passive)
         entry->renewal = read_wait_about(entry->settings.token, &entry->user, 0);
     else
         entry->renewal = read_wait_renewal(entry->settings.token, &entry->user, 0);
-    entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3 * (holds ? 2 : 1);
+    entry->renewal.deadline_ns = entry->sent_ns + within_ns / 3 * valid_thirds(entry);
     entry->renewal.complete = renewed;
     backend->read(backend->context, &entry->renewal);
 }
@@ -196,11 +207,12 @@ static void keep_alive(struct tether *tether)
         renew(entry);
 }
 
-// Returns whether a renewal that began within the last third of the timeout is confirmed. Renewals
-// in the state WAITING do not count, because they ask for no confirmation.
+// Returns whether a renewal that began recently enough is confirmed. Renewals in the state WAITING
+// do not count, because they ask for no confirmation.
 static bool has_proof(const struct lock_entry *entry, uint64_t confirmed_ns)
 {
-    return confirmed_ns > 0 && clock_monotonic_ns() < confirmed_ns + timeout_ns(entry) / 3;
+    return confirmed_ns > 0 &&
+           clock_monotonic_ns() < confirmed_ns + timeout_ns(entry) / 3 * valid_thirds(entry);
 }
 
 static uint64_t renewed_until_ns(const struct lock_entry *entry)
@@ -244,6 +256,23 @@ static void write_lost(struct tether *tether)
         return;
     event_open(&tether->writer, "lost", NULL, 0, tether->zxid);
     event_text(&tether->writer, "reason", tether->ended);
+    event_close(&tether->writer, false);
+}
+
+// As text, the reason has no line end, so that a shell's `read` fails.
+static void write_unconfirmed(struct tether *tether)
+{
+    static const char detail[] =
+        "the cluster's confirmations of this entry take too long for its "
+        "timeout; use a longer timeout";
+
+    if (tether->text) {
+        buffer_text(tether->writer.into, detail);
+        return;
+    }
+    event_open(&tether->writer, "lost", NULL, 0, tether->zxid);
+    event_text(&tether->writer, "reason", "unconfirmed");
+    event_text(&tether->writer, "detail", detail);
     event_close(&tether->writer, false);
 }
 
@@ -415,6 +444,19 @@ static enum stream_step leave(struct lock_entry *entry)
     return STREAM_END;
 }
 
+// Returns whether the entry has been first for its whole timeout, or for TRYING_MS if that is
+// longer. An outage does not count, because a longer timeout would not have helped. Checks come
+// with each heartbeat, so a much longer gap is a stall of this node.
+static bool is_hopeless(struct lock_entry *entry, uint64_t now_ns)
+{
+    const struct backend *backend = &entry->tether.request->service->backend;
+
+    if (entry->checked_ns != 0 && backend->in_contact(backend->context))
+        entry->tried_ns += smaller(now_ns - entry->checked_ns, timeout_ns(entry) / 3);
+    entry->checked_ns = now_ns;
+    return entry->tried_ns >= larger(timeout_ns(entry), TRYING_MS * NS_PER_MS);
+}
+
 // Acts on the current state. The next check follows a change, a confirmation or a heartbeat.
 // `confirmed_ns` must be read before the check, because a renewal is confirmed even if the session
 // has ended, and only a later check shows that.
@@ -433,8 +475,13 @@ static enum stream_step advance(struct lock_entry *entry, const struct lock_entr
         write_ahead(entry, ahead->count);
         return await(entry, ahead, give_up_ns);
     }
-    // A client that has reconnected may already hold the lock, so keep its entry. Not tested: the
-    // majority would have to fail in the millisecond between the reconnect and its renewal.
+    // Late renewals keep the entry, so it would block the lock for ever. A client that has
+    // reconnected may already hold the lock, so here and below its entry is left to its timeout.
+    if (is_hopeless(entry, now_ns)) {
+        write_unconfirmed(&entry->tether);
+        return entry->settings.reconnected ? STREAM_END : leave(entry);
+    }
+    // Not tested with a reconnect: the majority would have to fail right after it.
     if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * NS_PER_MS)
         return entry->settings.reconnected ? STREAM_BROKEN : leave(entry);
     if (state == FIRST) {
