@@ -63,7 +63,8 @@ static void write_leadership(struct buffer *text, const struct node *node,
     exposition_gauge(text, "curlew_is_leader",
                      "Whether this node is the leader and serves requests.",
                      status->role == PAXOS_LEADER && status->serving);
-    exposition_counter(text, "curlew_leader_changes_total", "Leaders that this node has seen.",
+    exposition_counter(text, "curlew_leader_changes_total",
+                       "Elections whose winner this node has seen.",
                        counter_read(&node->metrics.elections));
     if (staleness_ms != UINT64_MAX) {
         exposition_family(text, "curlew_staleness_seconds", "gauge",
@@ -282,10 +283,11 @@ void node_metrics_note_leader(struct node_metrics *metrics, bool known)
     uint64_t now_ns = clock_monotonic_ns();
     uint64_t before_ns = atomic_exchange(&metrics->leader_changed_ns, now_ns);
 
-    counter_add(known ? &metrics->elections : &metrics->leaderless, 1);
     if (known)
         summary_observe(&metrics->election_us,
                         metrics->has_leader ? 0 : (now_ns - before_ns) / 1000);
+    else
+        counter_add(&metrics->leaderless, 1);
     metrics->has_leader = known;
 }
 

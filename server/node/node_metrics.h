@@ -15,7 +15,7 @@ struct node_metrics {
     struct histogram flush;                       // one sample per journal group
     struct histogram apply;                       // transactions of the apply thread
     struct histogram round_trip[PAXOS_NODES_MAX]; // indexed by the peer's `index`
-    struct counter elections;                     // leaders seen, this node included
+    struct counter elections;                     // ballots in which it has known a leader
     struct counter expirations;                   // sessions that this node expired as leader
     // See struct figures.
     struct summary entry_bytes, flush_us, checkpoint_us, election_us;
