@@ -45,20 +45,23 @@ export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 
 const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
 
+export const readyVoters = (members) => members.filter((member) => member.role !== 'spare' && member.ready);
+
 export function healthOf({members, full: refuses, leader, tolerates, voters, missing_links: links = []}) {
 	const link = links[0];
 	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
 	const full = members.filter((member) => member.disk_full && member.ready);
+	const absent = `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready`;
 	if (leader === null) return 'There is no leader, so writes are not possible.';
+	if (readyVoters(members).length <= voters / 2) return `${absent}, so writes have stopped.`;
 	if (full.length) return `The disk of ${named(full)} is full${refuses ? ', so only reads and deletes are possible' : ''}.`;
 	if (link) return `The link between n${link[0]} and n${link[1]} is missing${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
 	if (!ill.length) return members.length === 1 ? `n${leader} serves alone.` : `All ${members.length} nodes serve.`;
-	return `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready. ${named(well)} ${well.length === 1 ? 'serves' : 'serve'}${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
+	return `${absent}. ${named(well)} ${well.length === 1 ? 'serves' : 'serve'}${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
 }
 
 function agreement({members, leader, voters, missing_links: links = []}) {
-	const voting = members.filter((member) => member.role !== 'spare');
-	const ready = voting.filter((member) => member.ready).length;
+	const ready = readyVoters(members).length;
 	const well = ready >= voters && leader !== null && !links.length;
 	const nodes = voters === 1 ? ' node serves' : ' nodes agree';
 	return make(well ? 'span.well' : 'span.ill', make('b', `${ready} of ${voters}`), nodes,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster screen: its health, a row for each node, and curves of up to ten minutes.
-import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, scaleOf, spanOf, timeText} from './around.js';
+import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, readyVoters, scaleOf, spanOf, timeText} from './around.js';
 import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table, withHeads} from './base.js';
 
 const HEIGHT = 40; // of a curve's viewBox
@@ -56,7 +56,7 @@ export async function open(place, shell) {
 	const lead = ({id}) => shell.attempt(() => change('PUT', 'v1/cluster/leader', {body: JSON.stringify({id})}));
 
 	function drawAside({tolerates, voters, members, leader}) {
-		const here = members.filter((member) => member.role !== 'spare' && member.ready);
+		const here = readyVoters(members);
 		const others = here.filter((member) => member.id !== leader);
 		redraw(aside,
 			make('section', make('h2', 'Can tolerate the failure of'), make(tolerates || voters === 1 ? 'p.lead' : 'p.lead.gone', tolerates ? plural(tolerates, 'voter') : 'No voter'),

@@ -62,6 +62,13 @@ def test_the_cluster_with_the_most_urls_is_shown(tmp_path):
     assert status == 1 and lines[4:6] == [f'The status shows only cluster {"a" * 32}.', 'Node 1 leads, and 1 more of 3 may fail.']
 
 
+def test_a_leader_without_a_majority_is_not_said_to_serve(tmp_path):
+    members = [{'id': number, 'ready': number in (1, 4), 'role': 'spare' if number == 4 else 'follower'} for number in (1, 2, 3, 4)]
+    with fakes(answer(1, members=members, tolerates=0)) as urls:
+        status, lines = status_of(urls, tmp_path)
+    assert status == 1 and 'Node 1 leads, but too few voters are ready: writes have stopped.' in lines
+
+
 @pytest.mark.parametrize('outside, words', [
     (answer(3, '0' * 32, leader=None, members=[{'id': 3, 'reason': 'its own reason'}]), 'does not serve yet: its own reason.'),
     (answer(4, leader=None), 'is not a member: the reason of /readyz.')], ids=['starting', 'removed'])
