@@ -86,6 +86,9 @@ static void write_watchers(struct buffer *text, struct service *service)
     exposition_number(text, "curlew_watchers", "kind=\"long_poll\"", counts.polls);
     exposition_gauge(text, "curlew_session_streams",
                      "Session streams that are connected to this node.", counts.sessions);
+    exposition_gauge(text, "curlew_lock_waiters",
+                     "Streams at this node that wait for a lock behind other clients.",
+                     atomic_load(&service->metrics.lock_waiters));
     exposition_counter(text, "curlew_watch_events_sent_total", "Change events written to streams.",
                        counter_read(&service->metrics.events));
     exposition_counter(text, "curlew_watch_resets_total",

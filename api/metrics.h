@@ -26,6 +26,7 @@ struct api_metrics {
     struct counter opened, closed; // client connections
     struct counter streams_opened, streams_closed; // of HTTP/2
     struct counter refused;                        // connections and streams refused by a limit
+    atomic_uint_fast64_t lock_waiters;             // streams of entries that other entries block
     atomic_uint_fast64_t backup_s; // Unix time when a backup was last read to its end
 };
 

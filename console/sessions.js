@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sessions screen: all sessions, newest first, and the znodes that the selected one owns.
+// The sessions screen: the sessions that clients have opened, newest first, and the znodes that the selected one owns.
 import {keptBy} from './around.js';
 import {button, change, count, facts, lately, linkTo, make, pathText, plural, read, readAll, since, span} from './base.js';
 import {openList} from './list.js';
@@ -13,7 +13,12 @@ function cells(session) {
 		session.bound ? make('td', `n${session.node}`) : make('td.soft', 'renews by itself'), owns ? make('td', plural(owns, 'znode')) : make('td.soft', 'nothing')];
 }
 
-const load = async () => (await readAll('v1/sessions?limit=10000', 'sessions')).sort((a, b) => a.ctime - b.ctime).reverse();
+// Each entry of a lock or group has a session too. Their own screens show more about them, so they are only counted.
+async function load() {
+	const all = await readAll('v1/sessions?limit=10000', 'sessions');
+	const opened = all.filter(({entry}) => !entry).sort((a, b) => a.ctime - b.ctime).reverse();
+	return Object.assign(opened, {ofEntries: all.length - opened.length});
+}
 
 export function open(place, shell) {
 	const end = ({id, name}, reload) => shell.attempt(async () => {
@@ -38,6 +43,6 @@ export function open(place, shell) {
 		name: 'sessions', title: 'Sessions', alive: true, filter: 'Filter by name or address', target: targetOf, load, cells, details,
 		heads: ['Name', 'Address', ['Open for'], ['Timeout'], 'Connected to', 'Owns'],
 		idOf: (session) => session.id, words: ({id, name, address}) => [id, name, address],
-		sentence: ({length}) => `Open: ${count(length)}, the newest first.`,
+		sentence: ({length, ofEntries}) => `Open: ${count(length)}, the newest first.${ofEntries ? ` Not listed: ${count(ofEntries)} of locks and groups.` : ''}`,
 	});
 }

@@ -3,9 +3,11 @@
 import json
 import subprocess
 
-from harness.client import Client, expect
+from harness.client import Client, connection_to, expect
 from harness.closed import Closed
+from harness.lock_entries import LockEntry
 from harness.node import Daemon, binary, environment
+from harness.pace import patience
 from harness.wait import wait_until
 from .hands import button, has, labelled, shows
 
@@ -59,6 +61,15 @@ def test_nothing_that_is_shown_becomes_markup(api, top, look):
     tab.run(f'location.hash = "#sessions/{session["id"]}"')
     tab.wait(shows('Owns nothing') + ' && ' + shows(MARKUP) + ' && ' + shows('\nIts client is notified'))
     assert tab.run('document.images.length') == 0 and tab.run('document.title') != 'ran'
+
+
+def test_the_sessions_of_locks_are_only_counted(api, top, look):
+    session = expect(api.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json
+    with LockEntry(None, f'/v1/locks{top}', connection=connection_to(api.host, api.port, patience(20))) as entry:
+        token = entry.token()
+        tab = look('sessions')
+        tab.wait(has(f'a[href="#sessions/{session["id"]}"]') + ' && ' + shows('of locks and groups.'))
+        assert not tab.run('!!' + has(f'a[href="#sessions/{token:#x}"]'))
 
 
 def test_a_subtree_is_found_by_its_name_and_deleted_after_confirmation(api, top, look):

@@ -10,6 +10,7 @@ import pytest
 
 from harness.client import Client, expect
 from harness.examples import examples, page
+from harness.exposition import gauge
 from harness.lock_entries import LockEntry
 from harness.node import environment
 from harness.pace import leisure, patience
@@ -43,6 +44,29 @@ def test_waiting_clients_get_the_lock_in_order(api, lock):
     assert three.token() > after
     three.close()
     wait_until(lambda: line(api, lock)['held'] == [])
+
+
+def test_a_metric_counts_the_waiting_streams(start):
+    port = start().port
+
+    def await_waiters(count):
+        wait_until(lambda: gauge(port, 'curlew_lock_waiters') == count, what=f'{count} waiting streams')
+
+    with LockEntry(port, '/v1/locks/a') as holder, LockEntry(port, '/v1/locks/a') as heir:
+        with LockEntry(port, '/v1/locks/a'):
+            await_waiters(2)
+        await_waiters(1)
+        holder.close()
+        heir.token()
+        await_waiters(0)
+
+
+def test_the_list_of_sessions_marks_those_of_entries(start):
+    api = Client(start().port)
+    opened = expect(api.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json['id']
+    with LockEntry(api.port, '/v1/locks/a') as lock, LockEntry(api.port, '/v1/groups/b') as member:
+        expected = {opened: False, hex(lock.token()): True, hex(member.token()): True}
+        assert {session['id']: session['entry'] for session in line(api, '/v1/sessions')['sessions']} == expected
 
 
 def test_readers_share_the_lock_and_do_not_overtake_a_writer(api, lock):

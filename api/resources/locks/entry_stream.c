@@ -68,6 +68,7 @@ struct lock_entry {
     uint64_t heartbeat_ns;       // when the last heartbeat was written
     uint64_t tried_ns;           // for how long it has been first at a node with a majority
     uint64_t checked_ns;         // when `tried_ns` was last updated; 0: never
+    bool is_counted;             // in the metric `lock_waiters`
     uint32_t written_ahead;      // `ahead` in the last `waiting` event
 
     struct buffer blocker; // path that must change before this entry holds; empty: none
@@ -381,6 +382,17 @@ static struct path_queues *semaphores_of(const struct lock_entry *entry)
     return &entry->tether.request->service->semaphores;
 }
 
+static void count_waiter(struct lock_entry *entry, bool waits)
+{
+    atomic_uint_fast64_t *waiters = &entry->tether.request->service->metrics.lock_waiters;
+
+    if (waits && !entry->is_counted)
+        atomic_fetch_add(waiters, 1);
+    if (!waits && entry->is_counted)
+        atomic_fetch_sub(waiters, 1);
+    entry->is_counted = waits;
+}
+
 // Appends the path to watch, if there is one.
 static void find_blocker(struct lock_entry *entry, const struct lock_entry_ahead *ahead,
                          struct buffer *blocker)
@@ -515,7 +527,9 @@ static enum stream_step fill(void *context, struct buffer *into)
     uint64_t confirmed_ns = atomic_load(&entry->confirmed_ns);
     if (check_queue(entry, &ahead) != ERROR_OK)
         return STREAM_BROKEN;
-    if (tether->ended != NULL || atomic_load(&entry->state) != WAITING)
+    bool waits = tether->ended == NULL && atomic_load(&entry->state) == WAITING;
+    count_waiter(entry, waits);
+    if (!waits)
         path_queues_leave(semaphores_of(entry), &entry->turn);
     if (tether->ended != NULL) {
         write_lost(tether);
@@ -541,6 +555,7 @@ static void close_stream(void *context)
     struct lock_entry *entry = entry_of(context);
 
     tether_close(&entry->tether);
+    count_waiter(entry, false);
     path_queues_leave(semaphores_of(entry), &entry->turn);
     hub_remove(entry->tether.request->service->frontend->hub, &entry->changes);
     pthread_mutex_lock(&entry->lock);

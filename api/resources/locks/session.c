@@ -16,6 +16,7 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/utf8.h"
+#include "storage/view/lock_entries.h"
 #include "storage/view/sessions.h"
 
 enum {
@@ -271,8 +272,11 @@ static bool is_holder_or_operator(struct request *request)
     return false;
 }
 
-static void write_session(struct json_writer *json, const struct session_info *info)
+static void write_session(struct json_writer *json, struct view *view,
+                          const struct session_info *info)
 {
+    struct lock_entry_info entry;
+
     write_id(json, info->id);
     json_known_string(json, "name", info->name);
     json_known_string(json, "address", info->address);
@@ -281,6 +285,7 @@ static void write_session(struct json_writer *json, const struct session_info *i
     json_member_number(json, "timeout_ms", info->timeout_ms);
     json_member_number(json, "ctime", info->created_ms);
     json_member_number(json, "ephemeral_count", info->ephemeral_count);
+    json_member_boolean(json, "entry", view_lock_entry(view, info->id, &entry) == ERROR_OK);
 }
 
 struct owned_listing {
@@ -326,7 +331,7 @@ static void describe(struct request *request, struct view *view)
     }
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    write_session(&json, &info);
+    write_session(&json, view, &info);
     if (page == NULL) {
         json_close(&json, '}');
         json_end(&json);
@@ -387,6 +392,7 @@ void session_delete(struct request *request)
 
 struct listing {
     struct id_page *page;
+    struct view *view;
     bool own_only;    // the user may not see the sessions of other users
     uint32_t skipped; // sessions of other users skipped so far
 };
@@ -408,7 +414,7 @@ static bool write_item(void *context, const struct session_info *info)
         return true;
     }
     json_open(&list->json, '{');
-    write_session(&list->json, info);
+    write_session(&list->json, listing->view, info);
     json_close(&list->json, '}');
     list->count++;
     return true;
@@ -417,7 +423,8 @@ static bool write_item(void *context, const struct session_info *info)
 static void list_sessions(struct request *request, struct view *view)
 {
     struct id_page *page = request->kept;
-    struct listing listing = {.page = page, .own_only = access_level(request, "/", 1) < LEVEL_READ};
+    struct listing listing = {
+        .page = page, .view = view, .own_only = access_level(request, "/", 1) < LEVEL_READ};
 
     list_page_open(request, "sessions");
     id_page_close(page, view_sessions(view, page->last, write_item, &listing));
