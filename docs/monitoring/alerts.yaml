@@ -45,7 +45,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} is {{ $value }} changes behind"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} is {{ $value | humanize }} changes behind"
       - alert: CurlewApplyLag
         expr: curlew_apply_lag > 5000
         for: 1m
@@ -57,18 +57,18 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: local reads of {{ $labels.instance }} are {{ $value }} s old"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: local reads of {{ $labels.instance }} are {{ $value | humanizeDuration }} old"
       - alert: CurlewElections
         expr: increase(curlew_leader_changes_total[15m]) > 4
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} has seen {{ $value }} leaders in 15 minutes"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $labels.instance }} has seen {{ $value | printf \"%.0f\" }} elections in 15 minutes"
       - alert: CurlewFlushSlow
         expr: histogram_quantile(0.99, rate(curlew_wal_fsync_duration_seconds_bucket[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: one flush in a hundred takes {{ $value }} s on {{ $labels.instance }}"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: one flush in a hundred takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
       - alert: CurlewClusterFull
         expr: max by (job, cluster) (curlew_cluster_full) == 1
         labels: {severity: critical}
@@ -133,10 +133,12 @@ groups:
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: a certificate that {{ $labels.instance }} needs for other nodes {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}"
       - alert: CurlewSessionsExpire
+        # Each lock has a session, so one client that dies can end many at once. `for` outlasts such a burst.
         expr: increase(curlew_session_expirations_total[5m]) > 20
+        for: 7m
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $value }} sessions expired in 5 minutes: clients died, or cannot reach the cluster"
+          summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: sessions and locks keep expiring, {{ $value | printf \"%.0f\" }} in the last 5 minutes: clients die, or renew too late"
       - alert: CurlewBackupOld
         # `up` ends the alert when the cluster is no longer scraped under these labels.
         expr: >-

@@ -120,7 +120,30 @@ def test_an_alert_fires_only_for_the_unhealthy_cluster(tmp_path, alert, metric, 
 @needs('promtool')
 def test_lag_is_measured_against_the_nodes_of_the_same_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', node, 'curlew_zxid'): 20500 for node in ('n1', 'n3')},
-                  ('CurlewBehind', N2, 'n2 is 20000 changes behind'))
+                  ('CurlewBehind', N2, 'n2 is 20k changes behind'))
+
+
+@needs('promtool')
+def test_summaries_round_their_numbers(tmp_path):
+    flushes = 'curlew_wal_fsync_duration_seconds_bucket{le="%s"}'
+    values = {'curlew_staleness_seconds': 12.208999999, 'curlew_leader_changes_total': '0+0.777',
+              flushes % '0.25': 0, flushes % '0.5': '0+7', flushes % '+Inf': '0+7'}
+    expect_alerts(tmp_path, {('live', 'n2', metric): value for metric, value in values.items()},
+                  ('CurlewStale', N2, 'local reads of n2 are 12.21s old'),
+                  ('CurlewElections', N2, 'n2 has seen 12 elections in 15 minutes'),
+                  ('CurlewFlushSlow', N2, 'one flush in a hundred takes 497.5ms on n2'))
+
+
+def test_no_summary_has_a_raw_number():
+    assert [name for name, rule in RULES.items() if re.search(r'\{\{ *\$value *\}\}', rule['annotations']['summary'])] == []
+
+
+@needs('promtool')
+def test_sessions_that_keep_expiring_fire_but_one_killed_client_does_not(tmp_path):
+    expired = ('live', 'n2', 'curlew_session_expirations_total')
+    expect_alerts(tmp_path, {expired: '0 0 0 0 0 0 100 200'}, steps=9)
+    expect_alerts(tmp_path, {expired: '0+8'}, ('CurlewSessionsExpire', N2, 'sessions and locks keep expiring, 40 in the last 5 minutes: '
+                                               'clients die, or renew too late'))
 
 
 @needs('promtool')
