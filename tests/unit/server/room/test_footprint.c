@@ -27,8 +27,8 @@ static struct bytes key_of(uint8_t key[8], uint64_t number)
     return (struct bytes){key, 8};
 }
 
-// Writes all rows with this byte. With 0, deletes most of them instead.
-static void change_rows(struct store *store, uint8_t byte)
+// Writes all rows with this byte, and leaves the transaction open. With 0, deletes most of them.
+static void begin_change(struct store *store, uint8_t byte)
 {
     struct state *state = live_state(store->live);
     uint8_t key[8], value[ROW_BYTES];
@@ -43,7 +43,12 @@ static void change_rows(struct store *store, uint8_t byte)
         else if (i % KEPT_EVERY != 0)
             assert_int_equal(table_remove(&state->writer, TABLE_BLOB, key_of(key, i)), ERROR_OK);
     }
-    assert_int_equal(state_commit(state), ERROR_OK);
+}
+
+static void change_rows(struct store *store, uint8_t byte)
+{
+    begin_change(store, byte);
+    assert_int_equal(state_commit(live_state(store->live)), ERROR_OK);
 }
 
 static struct transaction begin_read(struct store *store)
@@ -182,6 +187,22 @@ static void pages_that_are_used_again_between_two_steps_stay(void **context)
     check_rows(begin_read(store), 1, 2);
 }
 
+// Until the commit, the pages that the writer has taken are still in the lists of free pages.
+static void an_open_write_keeps_its_pages(void **context)
+{
+    struct store *store = *context;
+    uint64_t position = 0;
+
+    change_rows(store, 2);
+    change_rows(store, 3); // LMDB reuses pages only two transactions after they were freed
+    change_rows(store, 4);
+    begin_change(store, 5);
+    assert_true(live_release_memory(store->live, &position));
+    assert_int_equal(state_commit(live_state(store->live)), ERROR_OK);
+    check_rows(begin_read(store), 1, 5);
+    assert_int_equal(position, 0); // the step is still to do
+}
+
 #define TESTS(name)                                                                                \
     cmocka_unit_test_setup_teardown(name, in_scratch, teardown),                                   \
         cmocka_unit_test_setup_teardown(name, on_disk, teardown)
@@ -193,6 +214,7 @@ int main(void)
         TESTS(a_long_checkpoint_hides_no_load),
         TESTS(a_reader_keeps_its_pages),
         TESTS(pages_that_are_used_again_between_two_steps_stay),
+        TESTS(an_open_write_keeps_its_pages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
