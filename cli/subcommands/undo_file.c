@@ -236,14 +236,16 @@ enum status undo_file_commit(struct undo_file *file, const struct undo_folder *f
     if (status != STATUS_DONE || file->name == NULL)
         return status;
     char *name = memory_format("%s/%" PRId64, folder->name, json_number(file->head, "at"));
-    if (!file_commit(fileno(file->stream), file->name, name)) {
+    if (!file_commit(fileno(file->stream), file->name, name))
         status = complain_of_file(name);
+    // If only the last flush has failed, undo_file_remove must find the file by its new name.
+    if (status != STATUS_DONE && access(file->name, F_OK) == 0) {
         free(name);
         return status;
     }
     free(file->name);
     file->name = name;
-    return STATUS_DONE;
+    return status;
 }
 
 // ---- Reading ------------------------------------------------------------------------------------
