@@ -175,11 +175,17 @@ struct submission *backlog_take(struct backlog *backlog, uint64_t sequence, uint
     return submission;
 }
 
+static bool is_short_of_time(const struct backlog *backlog, uint64_t now_ns)
+{
+    return now_ns < backlog->stalled_ns + STALLED_MS * NS_PER_MS;
+}
+
 struct fifo backlog_take_tickets(struct backlog *backlog, uint64_t now_ns)
 {
     struct fifo granted = {0};
     struct submission *first;
 
+    backlog->tickets.is_short_of_time = is_short_of_time(backlog, now_ns);
     while ((first = bulk_queue_first(&backlog->bulk)) != NULL && submission_is_ticket(first)) {
         if (passes_over(backlog, first, now_ns))
             continue;
@@ -211,7 +217,7 @@ static size_t count_refusals(struct backlog *backlog, uint64_t now_ns)
     if (now_ns > backlog->checked_ns + STALL_MS * NS_PER_MS)
         backlog->stalled_ns = now_ns;
     backlog->checked_ns = now_ns;
-    return now_ns < backlog->stalled_ns + STALLED_MS * NS_PER_MS ? 1 : REFUSALS_MAX;
+    return is_short_of_time(backlog, now_ns) ? 1 : REFUSALS_MAX;
 }
 
 // Bulk returns to the queue if the way has become quicker, as after a stall.

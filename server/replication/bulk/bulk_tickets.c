@@ -8,7 +8,7 @@ bool bulk_tickets_grant(struct bulk_tickets *tickets, uint64_t bytes, uint64_t r
                         const struct bulk_window *window, uint64_t now_ns)
 {
     if (now_ns >= tickets->step_ns + step_ns) {
-        tickets->extra = ready == 0 ? 2 * tickets->promised : 0;
+        tickets->extra = ready == 0 && !tickets->is_short_of_time ? 2 * tickets->promised : 0;
         tickets->promised = 0;
         tickets->step_ns = now_ns;
     }

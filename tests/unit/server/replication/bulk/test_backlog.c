@@ -438,6 +438,18 @@ static void senders_that_stall_soon_hold_up_no_other_ticket(void **state)
     assert_int_equal(granted, 1000);
 }
 
+// Its own stalls may be why no body arrives.
+static void node_that_is_short_of_time_grants_one_window_in_a_step(void **state)
+{
+    struct fixture *fixture = *state;
+
+    add_tickets(fixture, 1000, 0, 0);
+    for (size_t step = 0; step < 10; step++, fixture->now_ns += 100 * MS) {
+        backlog_take_late(&fixture->backlog, fixture->now_ns);
+        assert_int_equal(count_of(backlog_take_tickets(&fixture->backlog, fixture->now_ns)), 1);
+    }
+}
+
 // ---- Refusals -----------------------------------------------------------------------------------
 
 static size_t refuse(struct fixture *fixture)
@@ -590,6 +602,7 @@ int main(void)
         TEST(tickets_wait_for_memory),
         TEST(tickets_share_the_queue_with_commands),
         TEST(senders_that_stall_soon_hold_up_no_other_ticket),
+        TEST(node_that_is_short_of_time_grants_one_window_in_a_step),
         TEST(bulk_that_would_be_late_is_not_sent),
         TEST(bulk_that_has_waited_through_a_stall_is_sent),
         TEST(node_that_is_short_of_time_refuses_few_tickets),
