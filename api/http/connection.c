@@ -7,6 +7,7 @@
 
 #include "api/http/exchange.h"
 #include "api/http/canned.h"
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
 
@@ -55,8 +56,10 @@ static bool park(struct request *request)
     if (!exchange_park(request))
         return false;
     connection->parked = true;
-    if (connection->handle != NULL)
+    if (connection->handle != NULL && !connection->suspended) {
         MHD_suspend_connection(connection->handle);
+        connection->suspended = true;
+    }
     if (request->gone != NULL)
         hangups_arm(request->service->frontend->hangups, &connection->hangup, report_gone, request);
     return true;
@@ -86,10 +89,32 @@ static void unpark_later(struct request *request)
     worker_post_later(connection->library->worker, &connection->resume);
 }
 
+void connection_advance(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (request->reply.status != STATUS_NONE ||
+        !exchange_yield(request, connection->library->worker))
+        request->finish(request);
+    if (connection->parked || request->reply.hang_up)
+        return;
+    ASSERT(request->reply.status != STATUS_NONE);
+    exchange_prepare_reply(request, 0);
+}
+
+// The library serves a resumed connection after all that are still sending a body. By then the
+// worker may be late in every iteration, and a step that ran there would yield for ever.
 static void resume(struct worker_task *task)
 {
     struct connection *connection = CONTAINER_OF(task, struct connection, resume);
 
+    if (connection->answering) {
+        connection_leave_park(connection);
+        connection_advance(connection);
+        if (connection->parked)
+            return;
+    }
+    connection->suspended = false;
     connection->library->due = true;
     MHD_resume_connection(connection->handle);
 }

@@ -71,7 +71,9 @@ struct connection {
     bool has_backup_timeout;       // the library's timeout is PAUSE_MAX_S, until the next request
     bool has_chunks;               // the request's version of HTTP can end a reply without closing
     bool is_reusable;              // another request may follow the outlet's stream
-    bool parked;                   // suspended; worker thread only
+    bool parked;                   // the request waits; worker thread only, like the next two
+    bool suspended;                // in the library; that lasts from one wait to the next
+    bool answering;                // between the request's first step and the queuing of its reply
 };
 
 struct connections {
@@ -91,6 +93,9 @@ void connections_close(struct connections *connections, struct connection *conne
 // Ends the parked state when the worker gets the request back: it was resumed, or its client
 // disconnected.
 void connection_leave_park(struct connection *connection);
+// Runs the next step of a complete request. Afterwards it is parked, or it has a reply or hangs up.
+// Later steps run as soon as the request is back, and the library gets it only with its reply.
+void connection_advance(struct connection *connection);
 
 // Connects the reply's stream: it can then resume the request, and learns when the client is gone.
 void connection_begin_stream(struct connection *connection);

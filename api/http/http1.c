@@ -23,7 +23,6 @@
 #include "api/http/http_stream.h"
 #include "api/http/outlet.h"
 #include "api/watching/shared_reading.h"
-#include "base/assert.h"
 #include "base/memory.h"
 
 enum {
@@ -96,7 +95,6 @@ static enum MHD_Result queue_reply(struct http1 *http1, struct connection *conne
 {
     struct request *request = &connection->request;
 
-    exchange_prepare_reply(request, 0);
     if (request->reply.stream != NULL && request->method != METHOD_HEAD) {
         if (!handover_begin(connection))
             return http_stream_queue(connection);
@@ -158,6 +156,7 @@ static enum MHD_Result answer_head(struct http1 *http1, struct connection *conne
         return MHD_YES;
     if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
         return MHD_NO;
+    exchange_prepare_reply(request, 0);
     return queue_reply(http1, connection);
 }
 
@@ -199,23 +198,18 @@ static enum MHD_Result answer(struct http1 *http1, struct connection *connection
 {
     struct request *request = &connection->request;
 
-    if (connection->parked) {
-        connection_leave_park(connection);
-    } else {
+    if (!connection->answering) {
         if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
             return MHD_NO;
         dispatch_touch_session(request);
         request->finish = dispatch_run;
+        connection->answering = true;
+        connection_advance(connection);
     }
-    if (request->reply.status != STATUS_NONE ||
-        !exchange_yield(request, connection->library->worker))
-        request->finish(request);
     if (connection->parked)
         return MHD_YES;
-    if (request->reply.hang_up)
-        return MHD_NO;
-    ASSERT(request->reply.status != STATUS_NONE);
-    return queue_reply(http1, connection);
+    connection->answering = false;
+    return request->reply.hang_up ? MHD_NO : queue_reply(http1, connection);
 }
 
 static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, const char *url,

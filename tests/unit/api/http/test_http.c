@@ -261,6 +261,46 @@ static void http_reports_how_long_a_thread_has_been_busy(void **state)
     close(fd);
 }
 
+static const char probe[] = "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n";
+static int probers[API_DAEMON_CONNECTIONS];
+static atomic_int probes_left;
+
+// Makes this iteration late, and sends the probe that does the same to the next one.
+static void tell_status_slowly(void *context, struct node_status *status)
+{
+    int left = atomic_fetch_sub(&probes_left, 1);
+
+    *status = ((struct fake_backend *)context)->status;
+    if (left <= 0)
+        return;
+    (void)send(probers[left - 1], probe, strlen(probe), MSG_NOSIGNAL);
+    usleep(25000);
+}
+
+// Probes never yield, like the reading of large bodies. They fill the first daemon, so the library
+// comes to them before it comes to the write.
+static void http_serves_a_write_although_other_work_never_yields(void **state)
+{
+    struct fixture *fixture = *state;
+
+    fixture->options.limits.workers = 1;
+    fixture->shared.connections = fixture->shared.connections_per_address = 1000;
+    fixture->backend.port.status = tell_status_slowly;
+    start(fixture);
+    for (int i = 0; i < API_DAEMON_CONNECTIONS; i++) {
+        send_text(probers[i] = connect_to(fixture), probe);
+        receive(fixture, probers[i], "\"ok\"");
+    }
+    probes_left = API_DAEMON_CONNECTIONS - 1;
+    send_text(probers[API_DAEMON_CONNECTIONS - 1], probe);
+    ask(fixture, "PUT", "/v1/znodes/a", "x");
+    assert_contains(fixture->reply, "HTTP/1.1 201 ");
+    assert_true(atomic_exchange(&probes_left, 0) > 0);
+    stop_server(fixture);
+    for (int i = 0; i < API_DAEMON_CONNECTIONS; i++)
+        close(probers[i]);
+}
+
 static void http_stops_before_it_is_opened(void **state)
 {
     struct fixture *fixture = *state;
@@ -750,6 +790,7 @@ int main(void)
         TEST(http_holds_requests_until_it_is_opened),
         TEST(http_stops_before_it_is_opened),
         TEST(http_reports_how_long_a_thread_has_been_busy),
+        TEST(http_serves_a_write_although_other_work_never_yields),
         TEST(http_says_not_modified_without_a_body),
         TEST(http_answers_pipelined_requests_in_order),
         TEST(http_passes_on_why_the_backend_refuses),
