@@ -80,9 +80,18 @@ void exchange_leave_park(struct request *request)
     atomic_fetch_sub(&request->service->parked, 1);
 }
 
-bool exchange_yield(struct request *request, const struct worker *worker)
+static bool takes_turn(const struct request *request, struct worker *worker)
 {
-    if (!worker_is_late(worker) || dispatch_is_urgent(request) || !request->carrier->park(request))
+    size_t bytes = request->body.length;
+
+    return !worker_is_late(worker) &&
+           (bytes <= BUDGET_SMALL_BYTES || worker_take_large(worker, bytes));
+}
+
+bool exchange_yield(struct request *request, struct worker *worker)
+{
+    if (takes_turn(request, worker) || dispatch_is_urgent(request) ||
+        !request->carrier->park(request))
         return false;
     request->carrier->unpark_later(request);
     return true;

@@ -17,6 +17,7 @@
 enum {
     EVENTS = 256, // per iteration; epoll reports the other sockets first in the next one
     LATER_GROUP = 256,
+    LARGE_BYTES = 512 << 10, // per iteration; hashing and copying them takes about 1 ms
     LATE_NS =
         20000000, // Shorter than one step of the session clock (server/sessions/heard_time.h).
 };
@@ -25,6 +26,7 @@ struct worker {
     int (*finish)(void *context);
     void *context;
     struct busy_timer *timer;
+    size_t large_bytes; // taken in this iteration
     pthread_t thread;
     int epoll;
     int wake;             // eventfd
@@ -78,6 +80,14 @@ bool worker_is_late(const struct worker *worker)
     return busy_timer_ns(worker->timer) > LATE_NS;
 }
 
+bool worker_take_large(struct worker *worker, size_t bytes)
+{
+    if (worker->large_bytes >= LARGE_BYTES)
+        return false;
+    worker->large_bytes += bytes;
+    return true;
+}
+
 // Returns false if tasks are waiting.
 static bool fall_asleep(struct worker *worker)
 {
@@ -113,6 +123,7 @@ static void *run(void *argument)
         int count = epoll_wait(worker->epoll, events, EVENTS, fall_asleep(worker) ? wait_ms : 0);
         ASSERT(count >= 0 || errno == EINTR);
         busy_timer_begin(worker->timer);
+        worker->large_bytes = 0;
         run_tasks(worker);
         for (int i = 0; i < count; i++) {
             struct worker_socket *socket = events[i].data.ptr;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/fifo.h"
@@ -43,8 +44,11 @@ void worker_post_later(struct worker *worker, struct worker_task *task);
 
 // Sets the epoll events that the socket waits for; they are level-triggered. With 0, not even a
 // hangup is reported. Returns false if the kernel is out of memory or at its limit. Thread: the
-// worker's, also for worker_is_late.
+// worker's, also for the next two functions.
 bool worker_watch(struct worker *worker, struct worker_socket *socket, uint32_t events);
 // Returns whether this iteration has taken so long that its remaining work should wait for the next
 // one, to let newer and perhaps quicker requests run.
 bool worker_is_late(const struct worker *worker);
+// Counts a large body that this iteration is to process. Returns false if it has had its share of
+// those. The rest of its time is for small requests.
+bool worker_take_large(struct worker *worker, size_t bytes);

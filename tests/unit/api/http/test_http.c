@@ -301,6 +301,62 @@ static void http_serves_a_write_although_other_work_never_yields(void **state)
         close(probers[i]);
 }
 
+static atomic_int large_writes, large_before_small;
+
+// Grants tickets, and refuses commands.
+static void note_order(void *context, struct submission *submission)
+{
+    bool is_ticket = submission_is_ticket(submission);
+
+    (void)context;
+    if (!submission->bulk)
+        large_before_small = large_writes;
+    else if (!is_ticket)
+        large_writes++;
+    submission->complete(submission, is_ticket ? ERROR_OK : ERROR_OVERLOADED, NULL);
+}
+
+// All bodies end while the worker is stalled, and the small write arrives last.
+static void http_lets_a_small_write_overtake_complete_large_bodies(void **state)
+{
+    enum { WRITERS = 32, BYTES = 300000 };
+    static char text[BYTES];
+    struct fixture *fixture = *state;
+    int writers[WRITERS];
+
+    fixture->options.limits.workers = 1;
+    fixture->options.limits.body_bytes = BYTES;
+    fixture->shared.memory_bytes = 4 * WRITERS * BYTES;
+    fixture->backend.port.submit = note_order;
+    start(fixture);
+    memset(text, 'x', BYTES - 1);
+    for (int i = 0; i < WRITERS; i++) {
+        send_text(writers[i] = connect_to(fixture),
+                  "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 300000\r\n\r\n");
+        send_text(writers[i], text);
+    }
+    while (atomic_load(&fixture->frontend->budget.held) < WRITERS * (BYTES - 1))
+        usleep(1000);
+    int small = connect_to(fixture), prober = connect_to(fixture);
+    send_text(small, probe);
+    receive(fixture, small, "\"ok\"");
+    pthread_mutex_lock(&fixture->backend.lock);
+    send_text(prober, probe);
+    await_turn(fixture, true);
+    for (int i = 0; i < WRITERS; i++)
+        send_text(writers[i], "x");
+    send_text(small, "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
+    pthread_mutex_unlock(&fixture->backend.lock);
+    receive(fixture, small, "/problems/overloaded");
+    assert_in_range(large_before_small, 0, WRITERS - 1);
+    for (int i = 0; i < WRITERS; i++) {
+        receive(fixture, writers[i], "/problems/overloaded");
+        close(writers[i]);
+    }
+    close(small);
+    close(prober);
+}
+
 static void http_stops_before_it_is_opened(void **state)
 {
     struct fixture *fixture = *state;
@@ -791,6 +847,7 @@ int main(void)
         TEST(http_stops_before_it_is_opened),
         TEST(http_reports_how_long_a_thread_has_been_busy),
         TEST(http_serves_a_write_although_other_work_never_yields),
+        TEST(http_lets_a_small_write_overtake_complete_large_bodies),
         TEST(http_says_not_modified_without_a_body),
         TEST(http_answers_pipelined_requests_in_order),
         TEST(http_passes_on_why_the_backend_refuses),
