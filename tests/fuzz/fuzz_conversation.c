@@ -264,7 +264,7 @@ static void execute(struct harness *harness, struct submission *submission)
     struct blob *result = NULL;
 
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch, FORMAT_FIRST);
+    batch_begin(&fixture->batch, fixture->format);
     batch_begin_part(&fixture->batch, &origin, 1);
     batch_add_command(&fixture->batch, submission->command->data, submission->command->length);
     ASSERT(execute_value(fixture, fixture->batch.data, fixture->batch.length, keep_result,
@@ -319,6 +319,7 @@ static void begin(struct harness *harness)
     *harness = (struct harness){.frontend.budget.limit = 1 << 30};
     ASSERT(fixture_setup(&fixture) == 0);
     harness->fixture = fixture;
+    harness->fixture->format = format_served();
     harness->service.settings = (struct zookeeper_settings){.work_max = 1000,
                                                             .container_ms = 1000,
                                                             .timeout_least_ms = 4000,

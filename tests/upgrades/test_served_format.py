@@ -8,6 +8,7 @@ import pytest
 from harness import released
 from harness.command import Curlew
 from harness.connection import znode
+from harness.zookeeper import raw
 from . import mixed
 from .mixed import REFUSALS, new, restart, wait_logged
 
@@ -67,6 +68,10 @@ def test_a_follower_in_an_old_format_forwards_nothing_until_the_switch(make, tmp
     reply = node.ask('DELETE', '/v1/old-values/before', headers={'Prefer': 'wait=1'})  # it would stop a node in format 18
     assert (reply.status, reply.json['outcome']) == (503, 'not_applied') and 'run `curlew upgrade 20`' in reply.json['detail']
     assert write(cluster.others(node)[0], znode('/meanwhile')).status == 201
+    with contextlib.closing(raw.Raw(node.port, node.host)) as client, pytest.raises(ConnectionError):
+        client.hello()
+    wait_logged(node, 'the cluster uses a format in which this release does not serve')
+    wait_logged(node, 'msg="this node takes no writes"')
     curlew = Curlew(mixed.url(node), home=tmp_path)
     status = curlew.run('status')
     assert status.returncode == 1 and b'run `curlew upgrade 20`' in status.stdout
