@@ -29,8 +29,8 @@ const char *exchange_detail(enum error error);
 bool exchange_park(struct request *request);
 void exchange_leave_park(struct request *request);
 // Yields to other requests if the worker's current iteration has taken too long, or has no time for
-// another large body, unless the request is urgent (dispatch_is_urgent). Returns true if the request
-// is parked; it then continues in a later iteration.
+// another large body, unless the request is urgent (dispatch_is_urgent). Returns true if the
+// request is parked; it then continues in a later iteration.
 bool exchange_yield(struct request *request, struct worker *worker);
 
 // Call this before the reply is sent. It may replace the reply by a problem. `unread` is as for

@@ -1,168 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests of the HTTP server over real sockets: parking, limits, slow senders, drain and stop.
-#include "tests/unit/api/check.h"
-
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <unistd.h>
-
-#include "api/http/api.h"
-#include "edge/door/door.h"
-#include "tests/unit/edge/backend.h"
-
-enum { REPLY_MAX = 1 << 16, PATIENCE_S = 60 };
-
-struct fixture {
-    struct fake_backend backend;
-    struct api_options options;
-    struct frontend_limits shared;
-    struct frontend *frontend;
-    struct api *api;
-    struct door *door;
-    char reply[REPLY_MAX];
-};
-
-static const struct access_mode open_node = {.closed = false};
-
-static struct api_options usual_options(void)
-{
-    return (struct api_options){
-        .access_mode = &open_node,
-        .limits = {.workers = 2,
-                   .stream_workers = 1,
-                   .url_bytes = 4096,
-                   .header_bytes = 4096,
-                   .body_bytes = 10000,
-                   .json_depth = 16,
-                   .multi_ops = 10,
-                   .transaction_nodes = 10,
-                   .list_items = 10,
-                   .page_bytes = 10000,
-                   .request_timeout_ms = 60000,
-                   .idle_timeout_ms = 60000,
-                   .wait_default_ms = 10000,
-                   .wait_max_ms = 60000,
-                   .key_retention_ms = 600000,
-                   .key_capacity = 100},
-    };
-}
-
-static int setup(void **state)
-{
-    struct fixture *fixture = calloc(1, sizeof *fixture);
-
-    backend_start(&fixture->backend);
-    fixture->options = usual_options();
-    fixture->shared = (struct frontend_limits){
-        .connections = 100, .connections_per_address = 100, .memory_bytes = 100000};
-    *state = fixture;
-    return 0;
-}
-
-static void stop_server(struct fixture *fixture)
-{
-    if (fixture->frontend == NULL)
-        return;
-    frontend_drain(fixture->frontend);
-    door_close(fixture->door);
-    api_stop(fixture->api);
-    door_stop(fixture->door);
-    frontend_stop(fixture->frontend);
-    fixture->frontend = NULL;
-}
-
-static int teardown(void **state)
-{
-    struct fixture *fixture = *state;
-
-    stop_server(fixture);
-    backend_stop(&fixture->backend);
-    free(fixture);
-    return 0;
-}
-
-static void start_closed(struct fixture *fixture)
-{
-    struct failure failure = {0};
-
-    fixture->frontend = frontend_start(&fixture->shared);
-    if (api_start(&fixture->options, &fixture->backend.port, fixture->frontend, &fixture->api,
-                  &failure) != ERROR_OK)
-        fail_msg("%s", failure.text);
-    struct door_settings settings = {.listen = "127.0.0.1:0",
-                                     .protocols = {api_protocol(fixture->api)},
-                                     .protocol_count = 1,
-                                     .silence_ms = fixture->options.limits.idle_timeout_ms};
-    if (door_start(&settings, fixture->frontend, &fixture->door, &failure) != ERROR_OK)
-        fail_msg("%s", failure.text);
-}
-
-static void open_api(struct fixture *fixture)
-{
-    api_open(fixture->api, fixture->backend.live);
-    hub_open(fixture->frontend->hub, fixture->backend.live, 0);
-}
-
-static void start(struct fixture *fixture)
-{
-    start_closed(fixture);
-    open_api(fixture);
-}
-
-static int connect_to(const struct fixture *fixture)
-{
-    const struct timeval patience = {.tv_sec = PATIENCE_S};
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(door_port(fixture->door)),
-                                  .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
-
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_true(fd >= 0);
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    assert_int_equal(connect(fd, (struct sockaddr *)(void *)&address, sizeof address), 0);
-    return fd;
-}
-
-static void send_text(int fd, const char *text)
-{
-    assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), strlen(text));
-}
-
-// Reads until the reply contains `wanted` or, if `wanted` is NULL, until the server closes.
-static void receive(struct fixture *fixture, int fd, const char *wanted)
-{
-    size_t length = 0;
-
-    fixture->reply[0] = '\0';
-    while (wanted == NULL || strstr(fixture->reply, wanted) == NULL) {
-        ssize_t got = recv(fd, fixture->reply + length, REPLY_MAX - 1 - length, 0);
-        if (got == 0 && wanted == NULL)
-            return;
-        if (got <= 0)
-            fail_msg("connection closed or timed out after: %s", fixture->reply);
-        length += (size_t)got;
-        fixture->reply[length] = '\0';
-    }
-}
-
-// Sends one request on a new connection, and stores the reply in fixture->reply.
-static void ask(struct fixture *fixture, const char *method, const char *target, const char *body)
-{
-    char request[4096];
-    int fd = connect_to(fixture);
-
-    snprintf(request, sizeof request,
-             "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
-             "%zu\r\n\r\n%s",
-             method, target, strlen(body), body);
-    send_text(fd, request);
-    receive(fixture, fd, NULL);
-    close(fd);
-}
+#include "tests/unit/api/http/server.h"
 
 static void http_reads_what_was_written(void **state)
 {
@@ -237,14 +75,6 @@ static void http_holds_requests_until_it_is_opened(void **state)
     close(writer);
 }
 
-static void await_turn(const struct fixture *fixture, bool lasts)
-{
-    const uint64_t long_ns = 100000000;
-
-    while ((busy_timers_longest_ns(&fixture->frontend->busy_timers) > long_ns) != lasts)
-        usleep(1000);
-}
-
 // The test stalls a worker by holding the lock that it needs to read the backend's status.
 static void http_reports_how_long_a_thread_has_been_busy(void **state)
 {
@@ -259,102 +89,6 @@ static void http_reports_how_long_a_thread_has_been_busy(void **state)
     receive(fixture, fd, "\"ok\"");
     await_turn(fixture, false);
     close(fd);
-}
-
-static const char probe[] = "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n";
-static int probers[API_DAEMON_CONNECTIONS];
-static atomic_int probes_left;
-
-// Makes this iteration late, and sends the probe that does the same to the next one.
-static void tell_status_slowly(void *context, struct node_status *status)
-{
-    int left = atomic_fetch_sub(&probes_left, 1);
-
-    *status = ((struct fake_backend *)context)->status;
-    if (left <= 0)
-        return;
-    (void)send(probers[left - 1], probe, strlen(probe), MSG_NOSIGNAL);
-    usleep(25000);
-}
-
-// Probes never yield, like the reading of large bodies. They fill the first daemon, so the library
-// comes to them before it comes to the write.
-static void http_serves_a_write_although_other_work_never_yields(void **state)
-{
-    struct fixture *fixture = *state;
-
-    fixture->options.limits.workers = 1;
-    fixture->shared.connections = fixture->shared.connections_per_address = 1000;
-    fixture->backend.port.status = tell_status_slowly;
-    start(fixture);
-    for (int i = 0; i < API_DAEMON_CONNECTIONS; i++) {
-        send_text(probers[i] = connect_to(fixture), probe);
-        receive(fixture, probers[i], "\"ok\"");
-    }
-    probes_left = API_DAEMON_CONNECTIONS - 1;
-    send_text(probers[API_DAEMON_CONNECTIONS - 1], probe);
-    ask(fixture, "PUT", "/v1/znodes/a", "x");
-    assert_contains(fixture->reply, "HTTP/1.1 201 ");
-    assert_true(atomic_exchange(&probes_left, 0) > 0);
-    stop_server(fixture);
-    for (int i = 0; i < API_DAEMON_CONNECTIONS; i++)
-        close(probers[i]);
-}
-
-static atomic_int large_writes, large_before_small;
-
-// Grants tickets, and refuses commands.
-static void note_order(void *context, struct submission *submission)
-{
-    bool is_ticket = submission_is_ticket(submission);
-
-    (void)context;
-    if (!submission->bulk)
-        large_before_small = large_writes;
-    else if (!is_ticket)
-        large_writes++;
-    submission->complete(submission, is_ticket ? ERROR_OK : ERROR_OVERLOADED, NULL);
-}
-
-// All bodies end while the worker is stalled, and the small write arrives last.
-static void http_lets_a_small_write_overtake_complete_large_bodies(void **state)
-{
-    enum { WRITERS = 32, BYTES = 300000 };
-    static char text[BYTES];
-    struct fixture *fixture = *state;
-    int writers[WRITERS];
-
-    fixture->options.limits.workers = 1;
-    fixture->options.limits.body_bytes = BYTES;
-    fixture->shared.memory_bytes = 4 * WRITERS * BYTES;
-    fixture->backend.port.submit = note_order;
-    start(fixture);
-    memset(text, 'x', BYTES - 1);
-    for (int i = 0; i < WRITERS; i++) {
-        send_text(writers[i] = connect_to(fixture),
-                  "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 300000\r\n\r\n");
-        send_text(writers[i], text);
-    }
-    while (atomic_load(&fixture->frontend->budget.held) < WRITERS * (BYTES - 1))
-        usleep(1000);
-    int small = connect_to(fixture), prober = connect_to(fixture);
-    send_text(small, probe);
-    receive(fixture, small, "\"ok\"");
-    pthread_mutex_lock(&fixture->backend.lock);
-    send_text(prober, probe);
-    await_turn(fixture, true);
-    for (int i = 0; i < WRITERS; i++)
-        send_text(writers[i], "x");
-    send_text(small, "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
-    pthread_mutex_unlock(&fixture->backend.lock);
-    receive(fixture, small, "/problems/overloaded");
-    assert_in_range(large_before_small, 0, WRITERS - 1);
-    for (int i = 0; i < WRITERS; i++) {
-        receive(fixture, writers[i], "/problems/overloaded");
-        close(writers[i]);
-    }
-    close(small);
-    close(prober);
 }
 
 static void http_stops_before_it_is_opened(void **state)
@@ -613,8 +347,6 @@ static void invalid_listen_address_is_refused(void **state)
     }
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
 static void get(struct fixture *fixture, int fd, const char *target, const char *end)
 {
     char request[256];
@@ -846,8 +578,6 @@ int main(void)
         TEST(http_holds_requests_until_it_is_opened),
         TEST(http_stops_before_it_is_opened),
         TEST(http_reports_how_long_a_thread_has_been_busy),
-        TEST(http_serves_a_write_although_other_work_never_yields),
-        TEST(http_lets_a_small_write_overtake_complete_large_bodies),
         TEST(http_says_not_modified_without_a_body),
         TEST(http_answers_pipelined_requests_in_order),
         TEST(http_passes_on_why_the_backend_refuses),
