@@ -186,6 +186,8 @@ void h2_pump(struct h2_stream *stream)
     if (exchange_yield(request, connection->h2->worker))
         return;
     ssize_t last = fill_pending(stream);
+    if (request->reply.sends_away)
+        h2_send_away(connection);
     bool refused = last == 0 && !request->carrier->park(request);
     if (last == STREAM_BROKEN_OFF || (refused && stream_is_cut(source))) {
         h2_stream_cut(stream, NGHTTP2_INTERNAL_ERROR);

@@ -215,6 +215,7 @@ static void append_chunk(struct outlet *outlet, const char *data, size_t length)
 static void end_stream(struct outlet *outlet, bool is_cut)
 {
     outlet->state = is_cut ? CUTTING : ENDING;
+    outlet->connection->is_reusable &= !outlet->connection->request.reply.sends_away;
     if (!is_cut)
         append_chunk(outlet, "", 0);
 }

@@ -8,6 +8,7 @@ import pytest
 from harness.certificates import make_authority, make_certificate
 from harness.client import Client, expect
 from harness.cluster import Cluster
+from harness.faults.balancer import Balancer
 from harness.pace import leisure
 from harness.wait import wait_until
 from .entries import LEASE_S, NEVER_S, Holder, entries, in_all_ways, outlast, queue_up, with_command
@@ -112,6 +113,22 @@ def test_f5_with_tls_and_one_address(trio, authority, connect, api, top):
     outlast(ELECTION_LEASE_S)
     scene.assert_kept()
     scene.assert_handover()
+
+
+@with_command
+@pytest.mark.parametrize('knows_others', [True, False])
+def test_f5_the_entries_stay_if_their_node_sends_its_tls_clients_away(trio, authority, connect, api, top, knows_others):
+    """Behind the balancer, the clients cannot learn of the other nodes, so they come back."""
+    with Balancer(list(trio)) as balancer:
+        balancer.chosen = [trio[1]]
+        ports = [node.port for node in trio] if knows_others else [balancer.port]
+        scene = Scene(connect, api, top, urls=[f'https://127.0.0.1:{port}' for port in ports], authority=authority, timeout=2 * ELECTION_LEASE_S)
+        trio.stop(1)
+        assert 'sending TLS clients to other nodes' in trio[1].log()
+        balancer.chosen = [trio[2]]
+        scene.assert_copy_follows('new')
+        outlast(2 * ELECTION_LEASE_S)
+        scene.assert_kept()
 
 
 @in_all_ways

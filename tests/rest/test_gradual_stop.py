@@ -96,7 +96,8 @@ def test_only_tls_clients_that_came_before_the_stop_are_sent_away(trio, crowd, t
     assert secured.end() == 'cut' and secured_zookeeper.ended()
     secured.close()
     assert [node.ask('PUT', url, b'').status for url in (renewal, renewal, plain_renewal)] == [503, 200, 200]
-    assert watch.rest() and watches[0].end() == 'ended'
+    assert watch.rest() and watch.socket.recv(1) == b''
+    assert watches[0].end() == 'ended' and watches[0].connection.goaway  # so that a balancer chooses again
     watches[-1].connection.ping()
     assert not watches[-1].is_over()
     expect(node.ask('PUT', '/v1/znodes/value', b''), 201)
