@@ -53,7 +53,7 @@ export function healthOf({members, full: refuses, leader, tolerates, voters, mis
 	const full = members.filter((member) => member.disk_full && member.ready);
 	const absent = `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready`;
 	if (leader === null) return 'There is no leader, so writes are not possible.';
-	if (readyVoters(members).length <= voters / 2) return `${absent}, so writes have stopped.`;
+	if (readyVoters(members).length <= voters / 2) return `${absent}, so writes have stopped, or are about to.`;
 	if (full.length) return `The disk of ${named(full)} is full${refuses ? ', so only reads and deletes are possible' : ''}.`;
 	if (link) return `The link between n${link[0]} and n${link[1]} is missing${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
 	if (!ill.length) return members.length === 1 ? `n${leader} serves alone.` : `All ${members.length} nodes serve.`;

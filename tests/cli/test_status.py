@@ -66,7 +66,7 @@ def test_a_leader_without_a_majority_is_not_said_to_serve(tmp_path):
     members = [{'id': number, 'ready': number in (1, 4), 'role': 'spare' if number == 4 else 'follower'} for number in (1, 2, 3, 4)]
     with fakes(answer(1, members=members, tolerates=0)) as urls:
         status, lines = status_of(urls, tmp_path)
-    assert status == 1 and 'Node 1 leads, but too few voters are ready: writes have stopped.' in lines
+    assert status == 1 and 'Node 1 leads, but too few voters are ready: writes have stopped, or are about to.' in lines
 
 
 @pytest.mark.parametrize('outside, words', [

@@ -21,8 +21,8 @@ def test_a_missing_link_shows_in_the_heading_and_the_status_line(look):
 
 def test_the_heading_says_whether_enough_voters_are_ready(look):
     """The leader is still known for a while after the loss of its majority. n4 is a spare."""
-    headings = {(): 'n1, n2, n3 and n4 are not ready, so writes have stopped.',
-                (1, 4): 'n2 and n3 are not ready, so writes have stopped.',
+    headings = {(): 'n1, n2, n3 and n4 are not ready, so writes have stopped, or are about to.',
+                (1, 4): 'n2 and n3 are not ready, so writes have stopped, or are about to.',
                 (1, 2): 'n3 and n4 are not ready. n1 and n2 serve, and no voter may fail now.'}
     clusters = [{'members': [{'id': number, 'ready': number in ready, 'role': 'spare' if number == 4 else 'voter'} for number in (1, 2, 3, 4)],
                  'leader': 1, 'voters': 3, 'tolerates': 0} for ready in headings]
