@@ -8,11 +8,13 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import functools
+import http.client
 import json
 import os
 import pathlib
 import re
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -272,6 +274,36 @@ def overload_writes(bench: Bench, kind: str, size: int, in_flight: int, tls: boo
                 f"{servers.elections() - elections} elections; recovers in {recovered} s")
 
 
+def small_beside_bulk(bench: Bench, kind: str) -> str:
+    """750 writers of 850 kB use the first node, each with a connection. A client writes one byte there twice a second."""
+    value, over, delays = os.urandom(850000), threading.Event(), []
+
+    def flood(number: int) -> None:
+        while not over.wait(0.1):
+            with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(http.client.HTTPConnection(host)) as connection:
+                while not over.is_set():
+                    connection.request("PUT", f"/v1/znodes/{number}", value)
+                    connection.getresponse().read()
+
+    def write() -> None:
+        began = time.monotonic()
+        client.put("/small", "x")
+        delays.append(time.monotonic() - began)
+
+    with bench.servers(kind, False) as servers, concurrent.futures.ThreadPoolExecutor(60) as pool:
+        host, writes = servers.hosts[0], []
+        servers.limit(0.12)
+        for number in range(750):
+            threading.Thread(target=flood, args=[number], daemon=True).start()
+        with curlew.Client(host.replace("127.0.0.1", "localhost")) as client:  # so it learns of no other node
+            for _ in range(60):
+                writes.append(pool.submit(write))
+                time.sleep(0.5)
+            failed = sum(each.exception() is not None for each in writes)
+        over.set()
+        return f"{failed} of {len(writes)} failed; median {statistics.median(delays):.1f} s; longest {max(delays):.1f} s"
+
+
 # name: (title, the clients, the measurement)
 PARTS: dict[str, tuple[str, list[str], Callable[[Bench, str], str]]] = {
     "saturated": ("restart of a saturated node, TLS", ["go"], scaled_restart(800, 2048, 1)),
@@ -288,6 +320,7 @@ PARTS: dict[str, tuple[str, list[str], Callable[[Bench, str], str]]] = {
     "patient": ("patient handshakes at 3x, 0.1 cores", ["python"], overload_with_patient_clients),
     "large": ("writes of 500 kB at 3x, 0.1 cores", ["python", "js", "http2", "go", "kazoo", "etcd"],
               lambda bench, kind: overload_writes(bench, kind, 500000, 9, False)),
+    "overtake": ("small writes beside bulk, 0.12 cores", ["python"], small_beside_bulk),
     "small": ("writes of 100 bytes at 3x, TLS, 0.1 cores", ["python", "js", "http2", "go", "kazoo", "etcd"],
               lambda bench, kind: overload_writes(bench, kind, 100, 297, True)),
 }
