@@ -8,7 +8,7 @@ and forces no exit. Names and units are those of the Python client: `timeout` an
 
   call    {"id": 7, "on": 3, "name": "lock", "args": ["/a"], "options": {"wait": 2}}
   reply   {"id": 7, "at": T, "result": VALUE}
-          {"id": 7, "at": T, "error": {"type": "lock-held", "class": "LockHeld", "outcome": "not_applied", "problem": {...}}}
+          {"id": 7, "at": T, "error": {"type": "lock-held", "class": "LockHeld", "outcome": "not_applied", "problem": {...}, "message": "..."}}
   events  {"on": 7, "at": T, "snapshot": {"state": "live", "znodes": {PATH: ZNODE}, "members": [...], "error": ERROR, "denied": [...]}}
           {"on": 7, "at": T, "lost": ERROR, "held_until": T}
 
@@ -65,7 +65,7 @@ class Failure(Exception):
     def __init__(self, error):
         super().__init__(error)
         self.type, self.outcome, self.problem = error['type'], error.get('outcome'), error.get('problem')
-        self.class_name = error.get('class')
+        self.class_name, self.message = error.get('class'), error.get('message')
 
 
 def encode(value):

@@ -33,6 +33,7 @@ class Fault:
     answer: bytes = None  # the relay sends this reply and closes the connection. The node gets nothing
     after_s: float = 0  # the pause before that reply
     delay: bool = False  # the request waits for release()
+    late_s: float = 0  # the node gets the request at once, but its reply waits until this long after that
     cut: object = None  # the connection closes after this many bytes of the reply, or after a match of this pattern
     pause: object = None  # the rest of the reply waits for release(), from such a place on
     hit: list = dataclasses.field(default_factory=list)  # the exchanges that have reached the fault
@@ -139,6 +140,8 @@ class Connection:
                 exchange, fault = self.current, self.current.fault
                 before = len(exchange.reply)
                 exchange.reply += piece
+                if fault.late_s:
+                    time.sleep(max(exchange.arrived + fault.late_s - time.monotonic(), 0))
                 self.network.flowing.wait()
                 place = None if exchange in fault.hit else fault.place(exchange.reply)
                 if place is not None:

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """A client calms a slow cluster, and keeps its locks there (rules 2, 5, 7 and 11)."""
+import json
 import math
+import time
 
 import pytest
 
 from harness.cluster import ROOT_TOKEN
 from harness.wait import wait_until
-from .entries import NEVER_S, with_command
-from .network import holding, problem, renewal, write
+from .entries import LEASE_S, NEVER_S, entries, with_command
+from .network import holding, locking, page, problem, renewal, write
 
 pytestmark = pytest.mark.real_time
 LARGE = 'x' * 100000
@@ -48,6 +50,59 @@ def test_a_slow_renewal_stays_open_beside_the_next_and_counts(connect, network, 
     slow.release()
     assert call.result().held()
     wait_until(lambda: not any(request.open for request in others.hit), what='the end of the other attempts')
+
+
+def any_renewal(request):
+    return request.method == 'PUT' and request.path.startswith(('/v1/locks', '/v1/groups', '/v1/sessions'))
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize('timeouts', [0.91, 1.5], ids=['past the deadline', 'never answered'])
+def test_a_lock_whose_renewals_are_always_too_late_leaves_the_queue_and_says_why(connect, network, api, top, timeouts):
+    network.inject(any_renewal, times=math.inf, late_s=timeouts * LEASE_S)
+    client = connect(timeout=LEASE_S)
+    calls, joining = [client.start('lock', top + '/lock'), client.start('session')], client.start('join', top + '/group', 'a:1')
+    joining.result()
+    member = entries(api, top + '/group')
+    for failure in (call.failure() for call in calls):
+        assert failure.class_name == 'Unavailable' and 'use a longer timeout' in failure.message
+    wait_until(lambda: any(request.method == 'DELETE' and request.path.endswith('/lock') for request in network.exchanges), what='the DELETE')
+    wait_until(lambda: not entries(api, top + '/lock'), what='the end of the entry')
+    assert len({request.key for request in network.seen(locking)}) == 1
+    assert member and entries(api, top + '/group') == member
+
+
+@pytest.mark.deep
+def test_an_outage_after_the_grant_does_not_count_as_a_timeout_that_is_too_short(connect, network, top):
+    unanswered = network.inject(renewal, times=math.inf, delay=True)
+    call = connect(timeout=LEASE_S).start('lock', top)
+    unanswered.wait_hit()
+    with network.silent():
+        time.sleep(2 * LEASE_S + max(LEASE_S, 4) + 1)  # the renewal that would give up has ended by then
+        unanswered.release()
+    assert call.result().held()
+
+
+def unconfirmed(token):
+    """Returns the stream of a node that gives an entry up."""
+    event = {'event': 'lost', 'zxid': token, 'reason': 'unconfirmed', 'detail': 'the words of the node'}
+    return page(200, json.dumps(event) + '\n', 'application/x-ndjson', f'X-Zxid: {token}\r\n')
+
+
+def test_a_wait_ends_with_the_reason_of_a_node_that_cannot_confirm_the_entry(connect, network, top):
+    network.inject(locking, answer=unconfirmed(1))
+    failure = connect(timeout=NEVER_S).fails('lock', top)
+    assert failure.class_name == 'Unavailable' and 'the words of the node' in failure.message
+
+
+def test_a_holder_only_replaces_a_stream_whose_node_cannot_confirm_the_entry(connect, network, api, top):
+    lock = connect(timeout=NEVER_S).lock(top)
+    forged = network.inject(locking, answer=unconfirmed(lock.fence()))
+    network.relays[network.seen(locking)[-1].node].cut()
+    arrived = forged.wait_hit().arrived
+    wait_until(lambda: lock.events or any(request.arrived > arrived and request.status == 200 for request in network.seen(locking)),
+               what='the next stream')
+    assert lock.held() and entries(api, top) == [lock.fence()]
 
 
 def test_a_burst_at_a_slow_cluster_opens_few_connections_and_holds_up_no_lease(connect, network, top):

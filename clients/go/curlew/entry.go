@@ -77,7 +77,7 @@ const (
 	asking  state = iota
 	waiting       // a node has said that other clients come first
 	granted       // a node has said "held" or "bound", perhaps long ago
-	held          // a renewal has confirmed the grant
+	held          // a renewal has confirmed the grant, which a member does not need
 )
 
 type entry struct {
@@ -114,7 +114,7 @@ func startEntry(w *wait, s subject) *entry {
 	e.calls, e.endCalls = context.WithCancel(context.Background())
 	e.listens, e.hangUp = context.WithCancel(context.Background())
 	e.deadline.Store(int64(never))
-	e.renewAt, e.renewedAt, e.refusedAt = never, -never, never
+	e.renewAt, e.renewedAt, e.refusedAt, e.hopelessAt = never, -never, never, never
 	e.setTrouble("earlier entries of this client wait for an answer")
 	if e.id == "" { // a session exists already, and must not expire in this queue
 		e.queue = e.nodes.turns
@@ -153,6 +153,21 @@ func (e *entry) loseBy(refusal *Error) {
 	loss := e.ending(refusal.Message)
 	loss.Type, loss.Problem = refusal.Type, refusal.Problem
 	e.end(loss)
+}
+
+// giveUp ends the wait too, because another entry would fare no better.
+func (e *entry) giveUp(why string) {
+	err := failure("unavailable", "%s", why)
+	err.MayBeApplied = true
+	e.end(err)
+}
+
+func (e *entry) begin() {
+	if e.state != held && e.alive() {
+		e.state, e.wait = held, nil
+		e.leaveTurn()
+		close(e.begun)
+	}
 }
 
 func (e *entry) close(why string) {

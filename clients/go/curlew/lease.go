@@ -24,7 +24,8 @@ type Lease struct {
 }
 
 // Lock waits until you hold the lock, also through outages. Other clients see the label.
-// A lock is not reentrant: a second call waits for the first lock to end.
+// A lock is not reentrant: a second call waits for the first lock to end. If [Config.Timeout] is too
+// short for the cluster to confirm the lock, Lock leaves the queue and returns [ErrUnavailable].
 //
 // The context limits only the wait. If it ends first, Lock leaves the queue, and returns
 // [ErrLockHeld], or [ErrUnavailable] if no node has answered. In an outage, leaving takes up to a

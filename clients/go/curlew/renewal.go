@@ -9,10 +9,16 @@ import (
 	"time"
 )
 
+const (
+	tryingTime = 4 * time.Second // renewals that are too late get at least this long
+	tooShort   = "the timeout is too short for this cluster; use a longer timeout"
+)
+
 // renewals is a part of an entry.
 type renewals struct {
 	renewing           bool
 	renewAt, renewedAt instant
+	hopelessAt         instant       // see missed
 	took               time.Duration // the last attempt that succeeded; 0 before the first
 }
 
@@ -41,6 +47,10 @@ func (e *entry) renewIfDue() instant {
 				e.renewed(sentAt, confirms)
 			} else {
 				e.notRenewed(began, err)
+				sentAt = now() // it may not have arrived, and the entry then expires first
+			}
+			if confirms && e.state == granted {
+				e.missed(sentAt)
 			}
 		})
 	})
@@ -58,11 +68,16 @@ func (e *entry) renewed(sentAt instant, confirms bool) {
 	if e.kind != kindMembership { // no work relies on a membership
 		e.deadline.Store(int64(deadline))
 	}
-	if e.state != held {
-		e.state, e.wait = held, nil
-		e.leaveTurn()
-		close(e.begun)
+	e.begin()
+}
+
+// missed notes a renewal that has not confirmed the grant. Late ones still keep the entry, which
+// would block the lock for ever. The first is never enough, because this process may have been paused.
+func (e *entry) missed(since instant) {
+	if now() >= e.hopelessAt {
+		e.giveUp("no renewal succeeds in time, so " + tooShort)
 	}
+	e.hopelessAt = min(e.hopelessAt, since+max(e.nodes.timeout, tryingTime))
 }
 
 func (e *entry) notRenewed(began instant, err *Error) {

@@ -89,7 +89,11 @@ func (w *wait) check(e *entry) instant {
 		w.warnAt = now() + min(w.nodes.timeout, waitingTimeout)
 	}
 	if w.isOver() {
-		e.end(w.failure(e.lastTrouble(), e.mayExist()))
+		trouble := e.lastTrouble()
+		if e.state == granted && w.ctx.Err() == nil {
+			trouble += "; or " + tooShort
+		}
+		e.end(w.failure(trouble, e.mayExist()))
 	} else if w.warnAt != 0 && now() >= w.warnAt {
 		w.warnAt = never
 		e.warn("%s: still waiting for a node to answer; %s", e.name, e.lastTrouble())

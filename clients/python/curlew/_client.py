@@ -13,7 +13,7 @@ import weakref
 from ssl import SSLContext
 from typing import Any, Callable, Sequence
 
-from ._entry import WAITING_SECONDS, Entry, State
+from ._entry import TOO_SHORT, WAITING_SECONDS, Entry, State
 from ._errors import Error, NoNode, closed_error, is_loss, make_error
 from ._exchange import JSON_LINES, FixedToken, Request, TokenSource
 from ._lease import Lease, Member
@@ -231,4 +231,5 @@ class _Attempt:
     def _failure(self, entry: Entry) -> Error:
         if self._has_waited:
             return make_error("lock-held", "other clients hold the lock or wait for it")
-        return make_error("unavailable", f"no node answered in time; {entry.error or entry.trouble}", entry.outcome)
+        trouble = f"{entry.trouble}; or {TOO_SHORT}" if entry.state is State.GRANTED else entry.trouble
+        return make_error("unavailable", f"no node answered in time; {entry.error or trouble}", entry.outcome)
