@@ -144,7 +144,8 @@ def address_of(host: str) -> tuple[str, int]:
 
 def program(kind: str, servers: Servers) -> ContextManager[Callable[..., Any]]:
     jars = f"/usr/share/java/curator-recipes.jar:{class_path()}"
-    command = (["node", HERE / "starved_clients.mjs"] if kind in IN_NODE else [go.build(GO_CLIENTS, race=False)] if kind == "go" else
+    command = (["env", f"NODE_EXTRA_CA_CERTS={servers.authority or ''}", "node", HERE / "starved_clients.mjs"] if kind in IN_NODE else
+               [go.build(GO_CLIENTS, race=False)] if kind == "go" else
                ["java", "-cp", jars, HERE / "StarvedHolders.java"] if kind == "curator" else [sys.executable, HERE / "starved_clients.py"])
     return process([*servers.apart, *command, kind, ",".join(servers.hosts), *filter(None, [servers.authority])], quiet=kind == "curator")
 

@@ -2,9 +2,8 @@
 // The JavaScript clients of starved.py, with the commands of starved_clients.py. Each client has its own connections.
 // With `http2`, its `fetch` uses one connection for each node, as that of a browser does.
 //
-//   node starved_clients.mjs js|http2 HOST:PORT,... [AUTHORITY]
+//   NODE_EXTRA_CA_CERTS=AUTHORITY node starved_clients.mjs js|http2 HOST:PORT,... [AUTHORITY]
 // @ts-nocheck
-import {AsyncLocalStorage} from 'node:async_hooks';
 import {randomBytes} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import http2 from 'node:http2';
@@ -18,12 +17,12 @@ const KEYS = 11, CALLS = 32, TIMELY_S = 2;
 const [kind, hosts, authority] = process.argv.slice(2);
 const secureContext = authority && createSecureContext({ca: readFileSync(authority)});
 const urls = hosts.split(',').map(host => `${authority ? 'https' : 'http'}://${host}`);
-const own = new AsyncLocalStorage(), plainFetch = fetch, holders = [], writers = [];
+const holders = [], writers = [];
 const seconds = () => performance.now() / 1000;
 const times = (count, run) => Promise.all(Array.from({length: count}, (_, number) => run(number)));
 
-function fetchByHttp2(url, {method, body, signal, headers}) {
-	const {origin, pathname, search} = new URL(url), sessions = own.getStore();
+function fetchByHttp2(sessions, url, {method, body, signal, headers}) {
+	const {origin, pathname, search} = new URL(url);
 	if (!sessions.get(origin) || sessions.get(origin).closed || sessions.get(origin).destroyed)
 		sessions.set(origin, http2.connect(origin, {secureContext, maxSessionMemory: 100}).on('error', () => {}));
 	const length = body && {'content-length': body.length};
@@ -38,26 +37,21 @@ function fetchByHttp2(url, {method, body, signal, headers}) {
 	});
 }
 
-new Headers(); // Node loads `fetch` at its first use
-const Agent = globalThis[Symbol.for('undici.globalDispatcher.1')].constructor;
-globalThis.fetch = kind === 'http2' ? fetchByHttp2 : (url, options) => plainFetch(url, {...options, dispatcher: own.getStore()});
 console.warn = () => {};
 
-/** Returns a function that runs its argument with a new client and its connections. */
 function connect(first) {
-	const client = new Client([...urls.slice(first % urls.length), ...urls.slice(0, first % urls.length)]);
-	const connections = kind === 'http2' ? new Map() : new Agent({connect: {secureContext}});
-	return run => own.run(connections, run, client);
+	const options = kind === 'http2' ? {fetch: fetchByHttp2.bind(null, new Map())} : {};
+	return new Client([...urls.slice(first % urls.length), ...urls.slice(0, first % urls.length)], options);
 }
 
-const write = (number, data) => writers[number](client => client.put(`/values/${number % KEYS}`, data)).then(() => true, () => false);
+const write = (number, data) => writers[number].put(`/values/${number % KEYS}`, data).then(() => true, () => false);
 
 const commands = {
 	async hold(count, step = 0) {
 		let next = 0;
 		await times(4, async () => {
 			for (let number; (number = next++) < count;)
-				holders.push(await connect(step * number)(client => client.lock(`/locks/${process.pid}-${number}`)));
+				holders.push(await connect(step * number).lock(`/locks/${process.pid}-${number}`));
 		});
 		return holders.length;
 	},
