@@ -205,6 +205,7 @@ static void enter(struct lock_client *lock_client)
 static void attach(struct lock_client *lock_client)
 {
     static const struct route route = {.pattern = "/v1/locks/{path}", .needs = NEEDS_NOTHING};
+    static const struct client_address plain = {0};
     struct world *world = lock_client->world;
     struct node *node = choose_node(lock_client);
 
@@ -213,8 +214,10 @@ static void attach(struct lock_client *lock_client)
         return;
     }
     lock_client->node = node;
-    lock_client->request = (struct request){
-        .service = notifier_service(node), .carrier = &notifier_carrier, .route = &route};
+    lock_client->request = (struct request){.service = notifier_service(node),
+                                            .carrier = &notifier_carrier,
+                                            .client = &plain,
+                                            .route = &route};
     lock_client->leave_ns =
         world->now_ns + choose_between(&world->choices, 1, world->healing ? 5 : 15) * SECOND_NS;
     schedule_in(lock_client, lock_client->leave_ns - world->now_ns);

@@ -276,8 +276,9 @@ static bool authorize(struct request *request, const struct requester *requester
 static void prepare(const struct watcher *watcher, struct request *request)
 {
     static const struct route route = {.pattern = "/v1/watch", .needs = NEEDS_READ};
+    static const struct client_address plain = {0};
 
-    *request = (struct request){.method = METHOD_GET, .route = &route};
+    *request = (struct request){.method = METHOD_GET, .client = &plain, .route = &route};
     request->headers.value[HEADER_ACCEPT] = "application/x-ndjson";
     request->query.given = QUERY_BIT(PATH);
     request->query.value[QUERY_PATH] = (int64_t)watcher->path_count;

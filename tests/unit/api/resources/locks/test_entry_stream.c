@@ -100,6 +100,7 @@ static const struct carrier carrier = {
 static int set_up(void **state)
 {
     static const struct route route = {.needs = NEEDS_NOTHING};
+    static const struct client_address plain = {0};
     static const uint8_t proof[SESSION_PROOF_BYTES];
     struct entry_settings settings = {.binding = {.node = 1, .boot = 1, .counter = 1},
                                       .timeout_ms = 10000,
@@ -115,8 +116,8 @@ static int set_up(void **state)
         (struct service){.backend = fixture.backend.port, .frontend = &fixture.frontend};
     service_open(&fixture.service, fixture.backend.live, 0);
     fixture.service.backend.read = hold_renewal;
-    fixture.request =
-        (struct request){.service = &fixture.service, .carrier = &carrier, .route = &route};
+    fixture.request = (struct request){
+        .service = &fixture.service, .carrier = &carrier, .client = &plain, .route = &route};
     execute(&(struct op){.type = OP_ENTER,
                          .kind = ZNODE_EPHEMERAL,
                          .path = "/lock",
