@@ -16,15 +16,17 @@ enum {
     STEP_MS = 50,
 };
 
-// Returns false if all other nodes are down or stopping too. Readiness is no guide, because no node
-// is ready during an election.
+// Returns false if all other voters are down or stopping too. Readiness is no guide, because no
+// node is ready during an election.
 static bool does_another_stay(struct node *node)
 {
     struct core_loop_status loop;
 
     core_loop_status(node->loop, &loop);
     for (size_t i = 0; i < loop.peer_count; i++) {
-        if (loop.peers[i].connection.connected && !loop.peers[i].report.draining)
+        const struct core_loop_peer *peer = &loop.peers[i];
+        if (paxos_members_contain(&loop.paxos.members, peer->node) && peer->connection.connected &&
+            !peer->report.draining)
             return true;
     }
     return false;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node that stops sends its TLS clients away one by one, and serves until the last has gone."""
 import contextlib
+import json
 import signal
 
 import pytest
@@ -134,6 +135,16 @@ def test_cluster_that_stops_as_a_whole_does_not_wait(trio, crowd):
     for node in trio:
         node.send(signal.SIGTERM)
     assert [node.finish() for node in trio] == [0, 0, 0]
+
+
+def test_voters_do_not_wait_for_a_spare(tmp_path, keys, crowd, stack):
+    nodes = stack.enter_context(contextlib.closing(Cluster(4, tmp_path, [*keys[1], '--stop-within', '1h'], initial=3, listen='127.0.0.1:0')))
+    nodes.start(1, 2, 3)
+    expect(nodes[1].ask('POST', '/v1/cluster/members', json.dumps({'peer': nodes[4].peer}).encode()), 201)
+    nodes.start(4)
+    crowd(nodes[1])
+    nodes.stop(2, 3)
+    assert nodes[1].terminate() == 0
 
 
 def test_node_with_only_idle_connections_does_not_wait(trio, tls, stack):
