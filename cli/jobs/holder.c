@@ -254,8 +254,8 @@ static void end_renewal(struct holder *holder, const struct holder_request *rene
     holder->renew_ms = smaller(holder->renew_ms, due_ms);
 }
 
-// An entry does not time out during an outage, so an unanswered removal is repeated (rule 8). A lock
-// that leaves does not wait for that, because the program is about to exit.
+// An entry does not time out during an outage, so an unanswered removal is repeated (rule 8). A
+// lock that leaves does not wait for that, because the program is about to exit.
 static void end_removal(struct holder *holder, uint64_t token, enum holder_event_kind kind,
                         uint64_t now_ms)
 {

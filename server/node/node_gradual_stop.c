@@ -9,8 +9,8 @@
 #include "server/node/node_parts.h"
 
 enum {
-    // The longest time between two clients. Each needs up to two handshakes, and a node with a tenth
-    // of a core and a large RSA key does ten in a second.
+    // The longest time between two clients. Each needs up to two handshakes, and a node with a
+    // tenth of a core and a large RSA key does ten in a second.
     INTERVAL_MS = 250,
     LAST_MS = 1000, // for the last client to go; at most a tenth of --stop-within
     STEP_MS = 50,
