@@ -146,13 +146,13 @@ def test_large_bodies_wait_unread_and_none_is_refused(node, api, tmp_path, kind)
 
 
 @pytest.mark.deep
-def test_body_that_misses_its_turn_is_refused_and_its_connection_stays_usable(node, api):
+def test_body_that_misses_its_turn_is_read_and_refused(node, api):
+    """The disk hangs, so the refusal ends the connection. test_http.c shows that it stays usable after `overloaded`."""
     with connect(node) as late, congested(node, api):
         late.sendall(head('late', wait_s=1) + VALUE)
         status, problem = reply_on(late)
         assert status == 503 and b'"outcome":"not_applied"' in problem
-        late.sendall(b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n')
-        assert reply_on(late)[0] == 200
+        assert late.recv(1) == b''
     assert api.stat('/late') is None
 
 

@@ -166,6 +166,31 @@ static void http_passes_on_why_the_backend_refuses(void **state)
     assert_contains(fixture->reply, "\"outcome\":\"unknown\"");
 }
 
+static void refuse_as_overloaded(void *context, struct submission *submission)
+{
+    (void)context;
+    assert_true(submission_is_ticket(submission));
+    submission->complete(submission, ERROR_OVERLOADED, NULL);
+}
+
+static void http_keeps_the_connection_of_a_body_that_an_overloaded_node_refuses(void **state)
+{
+    enum { BYTES = 300000 };
+    static char text[BYTES + 1];
+    struct fixture *fixture = *state;
+
+    fixture->options.limits.body_bytes = BYTES;
+    fixture->backend.port.submit = refuse_as_overloaded;
+    start(fixture);
+    int fd = connect_to(fixture);
+    send_text(fd, "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 300000\r\n\r\n");
+    send_text(fd, memset(text, 'x', BYTES));
+    receive(fixture, fd, "/problems/overloaded");
+    send_text(fd, "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    receive(fixture, fd, "\"ok\"");
+    close(fd);
+}
+
 static void http_limits_connections_with_a_reply(void **state)
 {
     struct fixture *fixture = *state;
@@ -581,6 +606,7 @@ int main(void)
         TEST(http_says_not_modified_without_a_body),
         TEST(http_answers_pipelined_requests_in_order),
         TEST(http_passes_on_why_the_backend_refuses),
+        TEST(http_keeps_the_connection_of_a_body_that_an_overloaded_node_refuses),
         TEST(http_limits_connections_with_a_reply),
         TEST(http_does_not_count_closed_connections),
         TEST(http_times_out_slow_senders),
