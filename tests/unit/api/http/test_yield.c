@@ -43,6 +43,15 @@ static void http_serves_a_write_although_other_work_never_yields(void **state)
 }
 
 static atomic_int large_writes, large_before_small;
+static atomic_bool is_never_late; // or else a slow machine would make small requests yield too
+
+uint64_t __real_busy_timer_ns(const struct busy_timer *timer);
+uint64_t __wrap_busy_timer_ns(const struct busy_timer *timer);
+
+uint64_t __wrap_busy_timer_ns(const struct busy_timer *timer)
+{
+    return is_never_late ? 0 : __real_busy_timer_ns(timer);
+}
 
 // Grants tickets, and refuses commands.
 static void note_order(void *context, struct submission *submission)
@@ -69,6 +78,7 @@ static void http_lets_a_small_write_overtake_complete_large_bodies(void **state)
     fixture->options.limits.body_bytes = BYTES;
     fixture->shared.memory_bytes = 4 * WRITERS * BYTES;
     fixture->backend.port.submit = note_order;
+    is_never_late = true;
     start(fixture);
     memset(text, 'x', BYTES - 1);
     for (int i = 0; i < WRITERS; i++) {
