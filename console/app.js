@@ -4,7 +4,7 @@
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawSilence, drawStall, drawTide} from './around.js';
-import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, noticePresses, onLogin, pathTitle, read, released} from './base.js';
+import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, noticePresses, onLogin, openDialog, pathTitle, read, released} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
 
@@ -58,14 +58,6 @@ function drawFrame() {
 	find('#name').textContent = name;
 	find('header').dataset.colour = colour ?? '';
 	document.title = `${colour ? `${DOTS[colour] ?? ''} ` : ''}${title || 'Curlew'} · ${name ?? location.host}`;
-}
-
-function openDialog(title, ...parts) {
-	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, button('Close', 'esc', () => dialog.close())), parts);
-	dialog.addEventListener('close', () => dialog.remove());
-	document.body.append(dialog);
-	dialog.showModal();
-	return dialog;
 }
 
 // ---- The worker ----
@@ -300,4 +292,4 @@ receiveDrafts().then(() => {
 });
 showUser();
 // Load the other modules in advance, so that they work when the node is down.
-setTimeout(() => [...screens, 'edit'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
+setTimeout(() => [...screens, 'edit', 'undo'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);

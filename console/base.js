@@ -66,6 +66,14 @@ export function drawing(height, label, d) {
 	return svg;
 }
 
+export function openDialog(title, ...parts) {
+	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, button('Close', 'esc', () => dialog.close())), parts);
+	dialog.addEventListener('close', () => dialog.remove());
+	document.body.append(dialog);
+	dialog.showModal();
+	return dialog;
+}
+
 // Announces to screen readers, at most once in five seconds.
 let said = 0;
 export function say(sentence) {
@@ -264,6 +272,10 @@ export const authorised = (line) => user?.user && user.user !== 'anonymous' ? li
 
 // The longest grant that covers a path decides.
 export const levelAt = (grants, path) => grants[Object.keys(grants).filter((top) => isWithin(path, top)).sort().at(-1)] ?? 'none';
+
+const LEVELS = ['none', 'read', 'write', 'admin'];
+// Returns whether the user's grants give `level` at a path. An access list can still refuse.
+export const may = (level, path) => LEVELS.indexOf(levelAt(user?.grants ?? {}, path)) >= LEVELS.indexOf(level);
 
 // Returns the paths that a user may read, but cannot reach from their parents.
 export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants[path] !== 'none' && (path === '/' || levelAt(grants, parentOf(path)) === 'none')).sort();

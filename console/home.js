@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The home page: the cluster's health, locks with waiters, and a day's changes with undo.
-import {askedText, healthOf, holdersOf, locksOf, pastOf, signs} from './around.js';
+import {healthOf, signs} from './around.js';
 import {after, authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, leftOut, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
 import {describe, undo} from './history.js';
+import {askedText, holdersOf, locksOf, pastOf} from './holders.js';
 
 const DAY_MS = 86400000;
 const LISTED = 200; // changes per root

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The locks screen: holders, waiters, and freeing a stuck lock.
-import {askedText, holderOf, holdersOf, keptBy, locksOf, turnsOf} from './around.js';
 import {button, change, count, encodePath, facts, leftOut, make, pathText, read, readAll, since, span, timeOf} from './base.js';
+import {askedText, holderOf, holdersOf, keptBy, locksOf, turnsOf} from './holders.js';
 import {openList} from './list.js';
 
 const LINES = 50; // locks whose waiters are read

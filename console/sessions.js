@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sessions screen: the sessions that clients have opened, newest first, and the znodes that the selected one owns.
-import {keptBy} from './around.js';
 import {button, change, count, facts, lately, linkTo, make, pathText, plural, read, readAll, since, span} from './base.js';
+import {keptBy} from './holders.js';
 import {openList} from './list.js';
 
 const targetOf = (id) => `v1/sessions${id && `/${id}`}`;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The main screen: the tree, the open znode or home page, and the right column. Only visible rows are in the DOM.
 import {ask, below, count, hint, identity, input, isWithin, linkTo, make, ownerOf, parentOf, pathText, read, readAll, rootsOf, znode} from './base.js';
-import {holderOf, locksOf, openAround} from './around.js';
+import {openAround} from './around.js';
+import {holderOf, locksOf} from './holders.js';
 import {openHome} from './home.js';
 import {openNode} from './node.js';
 

@@ -78,5 +78,5 @@ def test_undo_does_not_write_into_the_lease_of_another_client(api, top, look):
     shell = '{attempt: (act) => act(), confirm: () => true, tell: (parts) => parts.flat().join("")}'
     tab = look(top)
     tab.wait(shows('leader'))
-    assert '1 znode with a ttl stays' in tab.run(f'import("./history.js").then(({{undo}}) => undo({item}, {shell}, () => "done"))')
+    assert '1 znode with a ttl stays' in tab.run(f'import("./undo.js").then(({{undo}}) => undo({item}, {shell}, () => "done"))')
     assert api.data(path) == b'b'
