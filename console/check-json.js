@@ -1,48 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the first syntax error in JSON.
+// Finds the mistakes in JSON.
 
-const QUOTE = 'a quote is not closed, or has a wrong escape';
-const COLON = 'a colon is missing';
+/** @typedef {{why: string, at: number, fatal?: boolean}} Mistake Nothing can be read after a fatal one. */
+
+export const COMMENT = 'JSON has no comments';
+const NAME_SHOWN = 40; // characters
+
+// A comment, a string, a word, a sign or the end. A string ends at its first quote without a backslash.
+const TOKEN = /[ \t\n\r]*(\/\/.*|\/\*[^]*?\*\/|"[^"\\\n]*(?:\\.[^"\\\n]*)*"|[^\s"{}[\],:/]+|[^]|$)/y;
+const WORD = /^(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$/;
 
 /**
- * @param {string} why
- * @param {number} at
- * @returns {never}
+ * Returns the text that a string stands for, or undefined if the string is malformed.
+ * @param {string} word
+ * @returns {string | undefined}
  */
-function fail(why, at) {
-	throw {why, at};
+function unquote(word) {
+	try {
+		return JSON.parse(word);
+	} catch {
+		return undefined;
+	}
 }
 
 /**
- * Throws {why, at} for the first mistake.
+ * Returns the mistakes in their order. Comments, repeated members and final commas are not fatal: some programs accept them.
  * @param {string} text
- * @param {number} start where the JSON begins in the text
+ * @returns {Mistake[]}
  */
-export function checkJson(text, start) {
-	const token = /[ \t\n\r]*("(?:[^"\\\0-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*"|[^\s"{}[\],:]+|.|$)/sy;
-	token.lastIndex = start;
-	/** @type {string[]} */
+export function checkJson(text) {
+	/** @type {Map<string, Mistake>} */
+	const found = new Map();
+	/** @type {(why: string, at: number) => unknown} */
+	const note = (why, at) => found.has(why) || found.set(why, {why, at});
+	/** @type {(why: string, at: number) => Mistake[]} */
+	const fail = (why, at) => [...found.values(), {why, at, fatal: true}];
+	/** @type {(Set<string> | null)[]} the names of each open object, or null for an array */
 	const open = [];
-	for (let want = 'value', last = ''; ;) {
-		const end = token.lastIndex;
-		const word = token.exec(text)?.[1] ?? '';
-		const at = token.lastIndex - word.length;
-		const closer = open.at(-1);
-		const sign = '{}[],:'.includes(word);
-		if (word === '"') fail(QUOTE, at);
-		if (want === 'comma' && !closer) return word && fail('text follows after the end', at);
-		if (word === closer && last === ',') fail(`remove the comma before ${word}`, end);
-		if (word === closer && (want === 'comma' || '{['.includes(last))) {
+	TOKEN.lastIndex = 0;
+	for (let want = 'value', last = '', end = 0; ;) {
+		const word = TOKEN.exec(text)?.[1] ?? '';
+		const at = TOKEN.lastIndex - word.length;
+		if (/^\/[/*]/.test(word)) {
+			note(COMMENT, at);
+			continue;
+		}
+		const names = open.at(-1);
+		const closer = names ? '}' : ']';
+		const string = word[0] === '"' ? unquote(word) : null;
+		if (string === undefined) return fail('a quote is not closed, or has a wrong escape', at);
+		if (want === 'comma' && !open.length) return word ? fail('text follows after the end', at) : [...found.values()];
+		if (open.length && word === closer && (want === 'comma' || '{[,'.includes(last))) {
+			if (last === ',') note(`remove the comma before ${word}`, end);
 			open.pop();
 			want = 'comma';
-		} else if (want === 'comma') want = word !== ',' ? fail(`a comma or ${closer} is missing`, end) : closer === '}' ? 'name' : 'value';
-		else if (want === 'colon') want = word === ':' ? 'value' : fail(COLON, end);
-		else if (want === 'name') want = word[0] === '"' ? 'colon' : fail('a name in double quotes is missing', at);
-		else if (word === '{' || word === '[') {
-			open.push(word === '{' ? '}' : ']');
+		} else if (want === 'comma') {
+			if (word !== ',') return fail(`a comma or ${closer} is missing`, end);
+			want = names ? 'name' : 'value';
+		} else if (want === 'colon') {
+			if (word !== ':') return fail('a colon is missing', end);
+			want = 'value';
+		} else if (want === 'name') {
+			if (string === null) return fail('a name in double quotes is missing', at);
+			if (names?.has(string)) note(`the member "${string.slice(0, NAME_SHOWN)}" appears twice`, at);
+			names?.add(string);
+			want = 'colon';
+		} else if (word === '{' || word === '[') {
+			open.push(word === '{' ? new Set() : null);
 			want = word === '{' ? 'name' : 'value';
-		} else if (/^"|^(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$/.test(word)) want = 'comma';
-		else fail(sign ? 'a value is missing' : 'a wrong number, or text without double quotes', sign ? end : at);
-		last = word;
+		} else if (string !== null || WORD.test(word)) want = 'comma';
+		else return '{}[],:'.includes(word) ? fail('a value is missing', end) : fail('a wrong number, or text without double quotes', at);
+		[last, end] = [word, TOKEN.lastIndex];
 	}
 }

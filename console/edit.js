@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The editor: changes a value or creates a znode.
 import {after, ask, below, button, change, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
-import {check, kindByLook, kindByName} from './check.js';
+import {mistakeIn, newMistake} from './check.js';
 import {editor, keepDraft} from './draft.js';
 import {clashOf, clashView, deletedView} from './edit-conflict.js';
 import {LONG, makeSheet} from './edit-sheet.js';
@@ -33,7 +33,6 @@ export function openEdit(article, shell, what, done) {
 	const shown = (value) => pack && isJson(value) ? setOut(value) : value.replace(/\r\n/g, '\n');
 	const text = () => pack ? pack(whole()) : whole().replace(/\n/g, before.includes('\r\n') ? '\r\n' : '\n');
 	const touched = () => text() !== before;
-	const kind = () => kindByName(path()) || kindByLook(path(), before || whole());
 	const draft = (now = text()) => now !== before && {page, path: what.path, create, etag, node: what.node && {data: before, stat: {version}},
 		name: create ? nameField.value : '', text: now, formatted: !pack, from: what.from, unsure: unsure || saving};
 
@@ -65,7 +64,7 @@ export function openEdit(article, shell, what, done) {
 		const now = draft();
 		const changes = changesOf(old.split('\n'), (now ? value : old).split('\n'));
 		const changed = changes.pieces.reduce((sum, {from, to, lines}) => sum + Math.max(to - from, lines.length), 0);
-		const mistake = value && check(kind(), value);
+		const mistake = value && mistakeIn(path(), before, value);
 		mark(mistake?.line);
 		ahead.replaceChildren(make('div', mistake && button(`Line ${mistake.line}: ${mistake.why}`, '', () => jump(mistake.at), '.gone'),
 			!keepDraft(page, now) && make('p.own', 'The browser cannot keep a draft: a reload loses your text.'),
@@ -122,10 +121,9 @@ export function openEdit(article, shell, what, done) {
 
 	// The question gets neither the focus nor a shortcut, so typing cannot answer it.
 	function checkAndStore(body, match, visible) {
-		const type = kind();
-		const mistake = !saving && (before ? !check(type, before) : kindByName(path())) && check(type, visible);
+		const mistake = !saving && newMistake(path(), before, visible);
 		if (!mistake) return store(body, match);
-		question.replaceChildren(make('p', make('b', `Not saved: this is not valid ${type}.`), ` Line ${mistake.line}: ${mistake.why}.`),
+		question.replaceChildren(make('p', make('b', `Not saved: this is not valid ${mistake.kind}.`), ` Line ${mistake.line}: ${mistake.why}.`),
 			make('p.choice', button('Save anyway', '', () => {
 				(field.isConnected ? field : find('.clash')).focus();
 				store(body, match);

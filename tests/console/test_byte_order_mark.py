@@ -16,18 +16,12 @@ def call(look):
 
 
 def test_only_one_mark_at_the_start_is_skipped(call):
-    assert call('check', 'check', 'JSON', MARK + '{"a": 1}') is None
-    assert call('check', 'check', 'JSON', MARK + '{\n"a": x}') == {'why': 'a wrong number, or text without double quotes', 'at': 8, 'line': 2}
+    assert call('check', 'newMistake', '/a.json', '', MARK + '{"a": 1}') is None
+    assert call('check', 'newMistake', '/a.json', '', MARK + '{\n"a": x}') == {
+        'kind': 'JSON', 'why': 'a wrong number, or text without double quotes', 'at': 8, 'line': 2}
     for text in (MARK, MARK * 2 + '{}', f' {MARK}{{}}', '{}' + MARK):
-        assert call('check', 'check', 'JSON', text) and not call('text', 'isJson', text)
-
-
-def test_a_mark_does_not_change_the_guessed_format(call):
-    for text, kind in {'[1]': 'JSON', '{"a":1}\n{"a":2}\n': '', 'a: 1\nb: 2': 'YAML'}.items():
-        assert call('check', 'kindByLook', 'value', MARK + text) == kind
+        assert call('check', 'newMistake', '/a.json', '', text) and not call('text', 'isJson', text)
 
 
 def test_json_in_one_line_keeps_its_mark(call):
     assert call('text', f'packerOf({json.dumps(MARK + "[1,2]")})', '[\n1,\n3\n]') == MARK + '[1,3]'
-    assert call('text', 'hasNameTwice', MARK + '{"a":1,"a":2}')
-    assert not call('text', 'hasNameTwice', MARK + '{"a":1,"b":2}')
