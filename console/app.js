@@ -292,4 +292,4 @@ receiveDrafts().then(() => {
 });
 showUser();
 // Load the other modules in advance, so that they work when the node is down.
-setTimeout(() => [...screens, 'edit', 'undo'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
+setTimeout(() => [...screens, 'delete', 'edit', 'undo'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);

@@ -285,14 +285,16 @@ export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants
 const passes = new Set(['silent', 'starting', 'draining', 'no-leader', 'overloaded', 'behind', 'outcome-unknown']);
 const PATIENCE_MS = 60000;
 
-// Retries a write for up to PATIENCE_MS. The key stays the same, so it is applied only once.
-/** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options @param {(problem: Problem) => void} waits */
-export async function change(method, target, {headers, body} = {}, waits = () => {}) {
+// Retries a write for up to PATIENCE_MS, or until `signal` is aborted. The key stays the same, so it is applied only once.
+/** @param {string} method @param {string} target @param {{headers?: object, body?: string, signal?: AbortSignal}} options @param {(problem: Problem) => void} waits */
+export async function change(method, target, {headers, body, signal} = {}, waits = () => {}) {
 	const begun = Date.now();
 	const keyed = {...headers, 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-')};
+	const stopped = new Promise((done) => signal?.addEventListener('abort', done));
+	const stop = (outcome) => Promise.reject(new Problem(0, {type: 'stopped', detail: 'You have stopped waiting, so it is not sent again.', outcome}));
 	for (let unsure = false; ;) {
 		try {
-			return await ask(method, target, {headers: keyed, body});
+			return await (signal?.aborted ? stop('not_applied') : Promise.race([ask(method, target, {headers: keyed, body}), stopped.then(() => stop('unknown'))]));
 		} catch (problem) {
 			// Only a stored outcome says what became of an earlier attempt.
 			if (unsure && ![404, 409, 412].includes(problem.status)) problem.outcome = 'unknown';
@@ -301,7 +303,7 @@ export async function change(method, target, {headers, body} = {}, waits = () =>
 			if (!again || Date.now() - begun > PATIENCE_MS) throw problem;
 			waits(problem);
 		}
-		await new Promise((done) => setTimeout(done, 500));
+		await Promise.race([new Promise((done) => setTimeout(done, 500)), stopped]);
 	}
 }
 

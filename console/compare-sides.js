@@ -2,6 +2,7 @@
 // Reads one side of a comparison from this cluster, or from the lines of an export.
 import {isWithin, read, znode} from './base.js';
 import {isJson} from './text.js';
+import {valueOf} from './write-values.js';
 
 export const ZNODES_MAX = 5000;
 export const BYTES_MAX = 8000000;
@@ -10,7 +11,7 @@ export function fail(text) {
 	throw new Error(text);
 }
 
-const decode = (bytes, encoding = 'utf-8') => new TextDecoder(encoding, {fatal: true, ignoreBOM: true}).decode(bytes);
+const decode = (bytes, encoding) => new TextDecoder(encoding, {fatal: true, ignoreBOM: true}).decode(bytes);
 const isPath = (path) => typeof path === 'string' && (path === '/' || path[0] === '/' && !/\/\.{0,2}(\/|$)/.test(path));
 const parentKey = (key) => key.slice(0, key.lastIndexOf('/'));
 
@@ -30,7 +31,7 @@ export async function load(top) {
 		for (const {path, data, encoding, denied, ephemeral, acl, ttl_ms, stat} of page.nodes) {
 			bytes += path.length + (data?.length ?? 0);
 			if (bytes > BYTES_MAX || lines.length === ZNODES_MAX) return {name, lines};
-			lines.push({path, data: ephemeral ? '' : data, encoding, denied, ephemeral, acl: Boolean(acl), ttl_ms, stat: {mzxid: stat?.mzxid, numChildren: stat?.numChildren}});
+			lines.push({path, data: ephemeral ? '' : data, encoding, denied, ephemeral, acl: Boolean(acl), ttl_ms, stat: {numChildren: stat?.numChildren}});
 		}
 		cursor = page.next;
 	} while (cursor);
@@ -40,16 +41,6 @@ export async function load(top) {
 function isLine({path, data, encoding, denied, ephemeral}) {
 	const hasValue = data === undefined ? denied || ephemeral : data === null || typeof data === 'string';
 	return isPath(path) && hasValue && ['utf8', 'base64'].includes(encoding ?? 'utf8');
-}
-
-// An export may have text in base64, too.
-function valueOf({data, encoding}) {
-	if (!data || encoding !== 'base64') return {data};
-	try {
-		return {data: decode(Uint8Array.from(atob(data), (letter) => letter.charCodeAt(0)))};
-	} catch {
-		return {data, binary: true};
-	}
 }
 
 // A side maps keys (paths relative to the top) to znodes. `unread` counts the children that have no line.
@@ -62,7 +53,7 @@ export function sideOf({name, lines}, top = lines[0]?.path) {
 		const key = path === top ? '' : path.slice(top === '/' ? 0 : top.length);
 		if (nodes.has(key)) refuse();
 		const unread = stat?.numChildren - (path === '/' ? 1 : 0); // /zookeeper has no line
-		nodes.set(key, {...valueOf(line), denied, skip: ephemeral, acl, ttl_ms, mzxid: stat?.mzxid, unread});
+		nodes.set(key, {...valueOf(line), denied, skip: ephemeral, acl, ttl_ms, unread});
 	});
 	for (const key of nodes.keys()) {
 		if (!key) continue;

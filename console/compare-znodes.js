@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pairs the znodes of two sides, and draws each pair with the buttons that take its lines.
+// Pairs the znodes of two sides, and draws each pair with the buttons that take its members or lines.
 import {count, make, pathText, plural} from './base.js';
-import {diffOf, merge} from './compare-lines.js';
 import {fail, lookUp, ZNODES_MAX} from './compare-sides.js';
+import {merge} from './merge.js';
 import {colour} from './text.js';
 
 const WIDTH = 400; // characters per line
@@ -19,74 +19,64 @@ function remarkOn({kind, here, there}, diff) {
 	if (kind !== 'different') return kind;
 	if (here.binary || there.binary) return 'binary values differ';
 	if (!here.data && !there.data) return 'null and empty values differ';
-	return diff?.rows.every((row) => !row.differs) && 'only the layout differs';
+	return diff?.edits.length === 0 && 'only the layout differs';
 }
 
-function warningOn({here, there}) {
-	const lost = [there.acl && !here?.acl && 'access list', there.ttl_ms && !here && 'TTL'].filter(Boolean);
-	return lost.length > 0 && make('span', `will be copied without its ${lost.join(' and ')}`);
-}
+// Returns what a copy of the znode would lack, or ''.
+export const lossOf = ({here, there}) => [there.acl && !here?.acl && 'access list', there.ttl_ms && !here && 'TTL'].filter(Boolean).join(' and ');
 
-// Returns a function that makes a row's button. Row null means the whole value.
+// Returns a function that makes an edit's button. Edit null means the whole value.
 function takerOf({path, here, there}, diff, stage, shell) {
-	const op = here ? {op: 'set', path, mzxid: here.mzxid} : {op: 'create', path, parents: true};
 	const buttons = new Map();
+	const edits = diff?.edits ?? [];
 	let taken = new Set();
 
-	function toggle(row) {
-		const changed = diff?.rows.filter((each) => each.differs) ?? [];
-		if (row && taken.has(null) && changed.some((each) => !buttons.has(each))) fail('There are too many lines to show. Take back the whole value.');
-		let next;
-		if (!row) next = new Set(taken.has(null) ? [] : [null, ...changed]);
-		else next = new Set(changed.filter((each) => each === row ? !taken.has(each) : taken.has(each)));
-		if (!next.size) stage(path, null);
-		else if (next.has(null)) stage(path, {...op, data: there.data, encoding: there.binary ? 'base64' : 'utf8'});
-		else stage(path, {...op, data: merge(here.data ?? '', diff, next)});
-		taken = next;
+	function toggle(edit) {
+		if (edit && taken.has(null) && edits.some((each) => !buttons.has(each))) fail('There are too many lines to show. Take back the whole value.');
+		if (!edit) taken = new Set(taken.has(null) ? [] : [null, ...edits]);
+		else taken = new Set(edits.filter((each) => each === edit ? !taken.has(each) : taken.has(each)));
+		stage(path, taken.size > 0 && {path, base: here ?? undefined, wanted: taken.has(null) ? there : {data: diff.apply(taken)}});
 		buttons.forEach((control, each) => control.setAttribute('aria-pressed', taken.has(each)));
 	}
 
-	return (text, what, row = null) => {
-		buttons.set(row, make('button', {'aria-label': `Take ${what} of ${path}`, 'aria-pressed': false, onclick: () => shell.attempt(async () => toggle(row))}, text));
-		return buttons.get(row);
+	return (text, what, edit = null) => {
+		buttons.set(edit, make('button', {'aria-label': `Take ${what} of ${path}`, 'aria-pressed': false, onclick: () => shell.attempt(async () => toggle(edit))}, text));
+		return buttons.get(edit);
 	};
 }
 
 // A long line is cut around its first difference.
-function drawLine(kind, line, i, other = '') {
-	if (line === undefined) return make('span');
+function drawLine(line, other = '') {
 	let at = 0;
 	while (line.length > WIDTH && at < line.length && line[at] === other[at]) at++;
 	at = Math.max(0, at - WIDTH / 4);
-	return make(`span${kind}`, make('i.soft', i + 1), at > 0 && '…', colour(line.slice(at, at + WIDTH)), line[at + WIDTH] && '…');
+	return [at > 0 && '…', colour(line.slice(at, at + WIDTH)), line[at + WIDTH] && '…', '\n'];
 }
 
-// Draws the changed rows and their neighbours.
-function drawRows({here, there}, {a, b, rows}, take, room) {
-	const isShown = (k) => [k - 1, k, k + 1].some((near) => rows[near]?.differs);
-	const shown = [...rows.keys()].filter(isShown);
-	const drawn = shown.slice(0, room.rows).map((k) => {
-		const {i, j, differs} = rows[k];
-		const gap = k > shown[0] && !isShown(k - 1);
-		const arrow = differs && here && there && take && (j < 0 ? take('×', `away line ${i + 1}`, rows[k]) : take('←', `line ${j + 1}`, rows[k]));
-		return make(`p.pair${differs ? '' : '.same'}${gap ? '.gap' : ''}`, drawLine(differs ? '.theirs' : '', here ? a[i] : undefined, i, b[j]), arrow || make('span'),
-			drawLine(differs ? '.mine' : '', there ? b[j] : undefined, j, a[i]));
-	});
-	room.rows -= shown.length;
-	return drawn;
+// Draws one row for each edit, as far as there is room.
+function drawRows(edits, take, room) {
+	const rows = [];
+	for (const edit of edits) {
+		if (room.rows <= 0) return [rows, make('p.soft', 'There are too many lines to show.')];
+		const [left, right] = [edit.now, edit.wanted].map((part) => part?.split(/\r?\n/));
+		const side = (kind, lines, others) => make(lines ? `span.${kind}` : 'span', lines?.slice(0, room.rows).map((line, i) => drawLine(line, others?.[i])), lines?.length > room.rows && '…');
+		const arrow = take && (right ? take('←', edit.place, edit) : take('×', `away ${edit.place}`, edit));
+		rows.push(make('p.pair', edit.place && make('i.soft', edit.place), side('theirs', left, right), arrow || make('span'), side('mine', right, left)));
+		room.rows -= Math.max(left?.length ?? 0, right?.length ?? 0);
+	}
+	return rows;
 }
 
-// `room` counts the rows that the page may still show. `stage` is false if the user may not write.
+// `room` counts the lines that the page may still show. `stage` is false if the user may not write.
 export function drawZnode(pair, room, stage, shell) {
 	const {path, kind, here, there} = pair;
 	const readable = kind !== 'not readable';
 	const isText = readable && !here?.binary && !there?.binary;
-	const diff = isText && room.rows > 0 ? diffOf(here?.data ?? '', there?.data ?? '') : null;
+	const diff = isText && here && there ? merge(here.data ?? '', there.data ?? '', here.data ?? '') : null;
 	const take = readable && there && stage && takerOf(pair, diff, stage, shell);
-	const rows = diff && drawRows(pair, diff, take, room);
-	const isCut = isText && (!diff || room.rows < 0);
-	return make('section', make('h2', make('b.mono', pathText(path)), make('span.soft', remarkOn(pair, diff)), take && [warningOn(pair), take('Take all', 'all')]),
-		rows, isCut && make('p.soft', 'There are too many lines to show.'));
+	const edits = diff?.edits ?? (isText && (here ?? there).data ? [{now: here?.data, wanted: there?.data}] : []);
+	return make('section', make('h2', make('b.mono', pathText(path)), make('span.soft', remarkOn(pair, diff)),
+		take && [lossOf(pair) !== '' && make('span', `will be copied without its ${lossOf(pair)}`), take('Take all', 'all')]), drawRows(edits, diff && take, room));
 }
 
 export function pairsOf(...sides) {

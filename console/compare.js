@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares a subtree ("here") with another path, cluster or file ("there"), and copies lines from there.
-import {button, change, confirmBriefly, curl, encodePath, find, input, levelAt, linkTo, make, pathText, plural, read, znode} from './base.js';
+import {button, confirmBriefly, curl, encodePath, find, identity, input, linkTo, make, may, parentOf, pathText, plural, read, znode} from './base.js';
 import {fail, readFile, readPath} from './compare-sides.js';
-import {drawZnode, pairsOf, summaryOf} from './compare-znodes.js';
+import {drawZnode, lossOf, pairsOf, summaryOf} from './compare-znodes.js';
 import {drawAsk} from './share.js';
+import {planValues, readValue} from './write-values.js';
+import {propose} from './write.js';
 
 const SHOWN = 100; // znodes
 const ROWS_MAX = 2000;
@@ -12,47 +14,45 @@ const drawTitle = (label, {top, name, nodes}) => make('b', label, pathText(top),
 
 // A view holds one comparison and its staged changes. A closed view does not touch the page.
 function newView(shell, note) {
-	const staged = new Map(); // path -> its operation
+	const staged = new Map(); // path -> its change
 	const over = new AbortController();
 	const saveButton = make('button.main', {hidden: true}, 'Save');
 	const tell = (text) => over.signal.aborted || note.replaceChildren(text);
-	const mayLeave = async () => !staged.size || shell.confirm('Discard changes', saveButton.disabled ? 'They may still be saved.' : 'They are not saved.');
-	function stage(path, op) {
-		if (op) staged.set(path, op);
+	const mayLeave = async () => !staged.size || shell.confirm('Discard changes', 'They are not saved.');
+	function stage(path, change) {
+		if (change) staged.set(path, change);
 		else staged.delete(path);
 		saveButton.hidden = !staged.size;
-		saveButton.textContent = `Save ${plural(staged.size, 'znode')}`;
+		saveButton.textContent = `Save ${plural(staged.size, 'znode')}…`;
 	}
 	self.addEventListener('beforeunload', (event) => staged.size && event.preventDefault(), over);
-	return {staged, stage, saveButton, tell, result: make('div'), mayLeave, signal: over.signal, close: () => over.abort()};
+	return {pairs: [], staged, stage, saveButton, tell, result: make('div'), mayLeave, signal: over.signal, close: () => over.abort()};
 }
 
 // Returns the summary.
 async function drawComparison(view, shell, path, readThere, swap) {
-	const [here, there, {grants}] = await Promise.all([readPath(path), readThere(), read('v1/whoami')]);
-	const pairs = pairsOf(here, there);
+	const [here, there] = await Promise.all([readPath(path), readThere(), identity()]);
+	const pairs = view.pairs = pairsOf(here, there);
 	const listed = pairs.filter((pair) => pair.kind !== 'equal');
-	const mayWrite = (pair) => !shell.readOnly() && /write|admin/.test(levelAt(grants, pair.path));
+	const mayWrite = (pair) => !shell.readOnly() && may('write', pair.path);
 	const room = {rows: ROWS_MAX};
 	view.result.append(make('p.pair', drawTitle('Here: ', here), make('span', swap && make('a.go-on', {href: swap}, 'Swap')), drawTitle('There: ', there)),
 		...listed.slice(0, SHOWN).map((pair) => drawZnode(pair, room, mayWrite(pair) && view.stage, shell)));
 	return summaryOf(pairs, [here, there]) + (listed[SHOWN] ? ` The first ${SHOWN} are shown.` : '');
 }
 
-// Returns a prefix for the next summary, or nothing if the view stays.
-async function save({staged, saveButton, result, tell, signal}, shell) {
-	const ops = [...staged.keys()].sort().map((path) => staged.get(path)); // parents first
-	result.inert = saveButton.disabled = true;
-	tell('Saving…');
-	const problem = await change('POST', 'v1/multi', {body: JSON.stringify({ops})}).then(() => null, (error) => error);
-	result.inert = saveButton.disabled = false;
-	tell('');
-	if (!problem) return 'Saved. ';
-	if ([409, 412].includes(problem.status) && !signal.aborted) {
-		const again = await shell.confirm('Discard changes', `Not saved, because somebody else saved a change first: ${problem.message}`);
-		return again && 'Not saved. ';
+// Plans the staged changes. A parent that is missing here comes too, with its value from there.
+async function planSave({staged, pairs}) {
+	const pairAt = new Map(pairs.map((pair) => [pair.path, pair]));
+	const changes = new Map(staged);
+	for (const {path, base} of changes.values()) {
+		const parent = parentOf(path);
+		if (base || changes.has(parent) || pairAt.get(parent)?.here || await readValue(parent, '?view=stat').catch(({status}) => status === 403)) continue;
+		changes.set(parent, {path: parent, wanted: pairAt.get(parent)?.there ?? {data: ''}});
 	}
-	shell.tell(`${problem.outcome === 'unknown' ? 'It may have been saved' : 'Not saved'}: ${problem.message}`);
+	const paths = [...changes.keys()].sort(); // parents first
+	const losses = paths.map((path) => pairAt.get(path)).filter((pair) => pair && lossOf(pair)).map((pair) => make('p.own', pathText(pair.path), ` is copied without its ${lossOf(pair)}.`));
+	return await planValues(`Save ${plural(paths.length, 'znode')}`, paths.map((path) => changes.get(path)), losses) ?? {text: 'Nothing to save: this side has these changes already.'};
 }
 
 const addressOf = (path, other) => `#compare${encodePath(path)}?with=${encodeURIComponent(other)}`;
@@ -123,10 +123,9 @@ export function open(firstPlace, shell, firstQuery) {
 	async function show(readThere, swap, outcome = '') {
 		const own = reset();
 		own.saveButton.onclick = async () => {
-			const text = await save(own, shell);
-			if (!text) return;
-			if (own.signal.aborted) confirmBriefly(text);
-			else show(readThere, swap, text);
+			if (find('dialog') || !await propose('Save', () => planSave(own))) return;
+			if (own.signal.aborted) confirmBriefly('Saved');
+			else show(readThere, swap, 'Saved. ');
 		};
 		if (outcome) note.focus();
 		own.tell('Reading…');
@@ -165,7 +164,7 @@ export function open(firstPlace, shell, firstQuery) {
 	document.addEventListener('keydown', (event) => {
 		if (event.key !== 's' || !(event.ctrlKey || event.metaKey)) return;
 		event.preventDefault();
-		if (view.staged.size && !find('dialog')) view.saveButton.click();
+		if (view.staged.size) view.saveButton.click();
 	}, over);
 	go(firstPlace, firstQuery);
 	return {go, mayLeave: () => view.mayLeave(), close: () => { view.close(); over.abort(); }};

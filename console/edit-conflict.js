@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The choices that the editor offers if somebody else has changed or deleted the znode.
+// The choices that the editor offers if the znode was changed or deleted while the user was writing.
 import {button, clock, make} from './base.js';
-import {apply, drawPieces, merge, packerOf} from './text.js';
+import {drawResult} from './text.js';
+import {shownOf} from './write-values.js';
 
 const choice = (kind, text, key, does, act) => make('div', button(text, key, act, kind), make('p', does));
 
@@ -16,23 +17,19 @@ export function deletedView({create, goBack}) {
 	return {section: drawChoices('the znode was deleted', ' while you were writing.', choices, goBack), pieces: ''};
 }
 
-// Merges the user's text with the current znode. If `takes` is true, `both` can be saved; `lines` is how it is shown.
-export function clashOf(before, mine, {data, stat, encoding}) {
-	const merged = merge(before, mine, data ?? '');
-	const lines = apply(merged);
-	const both = (packerOf(mine) && packerOf(data) || String)(lines);
-	return {merged, lines, both, stat, takes: !merged.clash && encoding !== 'base64'};
-}
-
-// The user began with `version`, and the user `other` saved first.
-export function clashView({merged, stat, takes}, version, other, {takeBoth, takeMine, goBack}) {
+// The user began with the text `before`, and `other` saved `now` first. `merged` is the result of carryOver().
+export function clashView({before, now, stat, other, merged}, {takeBoth, takeMine, goBack}) {
 	const theirs = `version ${stat.version}`;
-	const overlap = merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.';
-	const more = ` That was ${theirs} at ${clock(stat.mtime)}, while you were writing. ${overlap}`;
-	const choices = [takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', takeBoth),
-		choice('', 'Mine only', '', `Undoes what ${theirs} changed.`, takeMine)];
+	const result = make('div');
+	const draw = () => result.replaceChildren(drawResult(shownOf(now), shownOf(merged.value()), [theirs, 'you']));
+	const clashes = merged.ticks.length > 0;
+	const overlap = clashes ? 'You both have changed the same lines. Tick where yours should count.' : 'No line was changed by both of you.';
+	const more = [` That was ${theirs} at ${clock(stat.mtime)}, while you were writing. ${overlap}`, make('span', {onchange: draw}, merged.ticks)];
+	const choices = [clashes ? choice('', 'Save as shown', '', 'Saves what you see below.', takeBoth) : choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', takeBoth),
+		choice('', 'Mine only', '', `Undoes all that ${theirs} changed.`, takeMine)];
+	draw();
 	return {
-		section: drawChoices(`${other} saved first.`, more, choices, goBack),
-		pieces: drawPieces(merged, {base: `version ${version}`, mine: 'you', theirs}),
+		section: drawChoices(other ? `${other} saved first.` : 'another version was saved first.', more, choices, goBack),
+		pieces: make('div', result, make('h2', `What ${theirs} changed`), drawResult(before, shownOf(now), ['', theirs])),
 	};
 }

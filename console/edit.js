@@ -1,35 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 // The editor: changes a value or creates a znode.
 import {after, ask, below, button, change, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
-import {mistakeIn, newMistake} from './check.js';
+import {mistakeIn} from './check.js';
 import {editor, keepDraft} from './draft.js';
-import {clashOf, clashView, deletedView} from './edit-conflict.js';
+import {clashView, deletedView} from './edit-conflict.js';
 import {LONG, makeSheet} from './edit-sheet.js';
 import {changesOf, drawPieces, indexIn, isJson, onlySpace, packerOf, setOut} from './text.js';
+import {carryOver, valueOf} from './write-values.js';
+import {doubtsAbout} from './write.js';
 
 // `what` is {page, path, node, etag} or {page, path, create}, maybe with `text` and `select`. `done` gets the path if it was saved.
 export function openEdit(article, shell, what, done) {
 	const {create, page, etag} = what;
 	const {field, whole, show, mark, jump, sheet} = makeSheet();
-	const nameField = create && input('name', {class: 'name', value: what.name ?? nameOf(what.path)});
+	const nameField = create && input('name', {class: 'name', value: what.name ?? nameOf(what.path), onkeydown: onNameKey});
 	const note = make('p.soft', {role: 'status'});
 	const question = make('section.clash', {role: 'alert'});
 	const ahead = make('section.ahead', {'aria-label': 'Save changes'});
 	const version = what.node?.stat.version;
 	const resumed = 'name' in what;
 	const parent = parentOf(what.path);
+	const above = make('span', parent !== '/' && make('a', {href: linkTo(parent)}, pathText(parent)), '/');
 	const over = new AbortController();
 	let before = what.node?.data ?? '';
 	let pack = !what.formatted && before.length > 60 && packerOf(before); // for single-line JSON
 	let trusted = !what.from;
 	let unsure = what.unsure; // it may have been saved
 	let saving = false;
-	let other = 'somebody else';
+	let other = ''; // who has saved in the meantime, if that is known
 	let asking = null;
 	let old = null;
 	let timer = 0;
 
-	const path = () => create ? below(parent, nameField.value) : what.path;
+	const isAbsolute = () => create && nameField.value.startsWith('/');
+	const path = () => create ? (isAbsolute() ? nameField.value : below(parent, nameField.value)).replace(/(.)\/+$/, '$1') : what.path;
 	const shown = (value) => pack && isJson(value) ? setOut(value) : value.replace(/\r\n/g, '\n');
 	const text = () => pack ? pack(whole()) : whole().replace(/\n/g, before.includes('\r\n') ? '\r\n' : '\n');
 	const touched = () => text() !== before;
@@ -37,7 +41,7 @@ export function openEdit(article, shell, what, done) {
 		name: create ? nameField.value : '', text: now, formatted: !pack, from: what.from, unsure: unsure || saving};
 
 	function title(...buttons) {
-		const heading = make('h1', parent === '/' ? '/' : [make('a', {href: linkTo(parent)}, pathText(parent)), '/'], create ? nameField : make('bdi', nameOf(what.path)));
+		const heading = make('h1', above, create ? nameField : make('bdi', nameOf(what.path)));
 		return make('div.title', heading, button('Cancel', 'esc', leave, '.quiet'), buttons);
 	}
 
@@ -52,6 +56,7 @@ export function openEdit(article, shell, what, done) {
 
 	function onInput(event) {
 		question.replaceChildren();
+		above.hidden = isAbsolute();
 		clearTimeout(timer);
 		if (event && before.length + whole().length > LONG) timer = after(500, refresh);
 		else refresh();
@@ -64,7 +69,7 @@ export function openEdit(article, shell, what, done) {
 		const now = draft();
 		const changes = changesOf(old.split('\n'), (now ? value : old).split('\n'));
 		const changed = changes.pieces.reduce((sum, {from, to, lines}) => sum + Math.max(to - from, lines.length), 0);
-		const mistake = value && mistakeIn(path(), before, value);
+		const mistake = value && mistakeIn(path().trim(), before, value);
 		mark(mistake?.line);
 		ahead.replaceChildren(make('div', mistake && button(`Line ${mistake.line}: ${mistake.why}`, '', () => jump(mistake.at), '.gone'),
 			!keepDraft(page, now) && make('p.own', 'The browser cannot keep a draft: a reload loses your text.'),
@@ -88,7 +93,6 @@ export function openEdit(article, shell, what, done) {
 	}
 
 	function waits(problem) {
-		if (over.signal.aborted) throw problem;
 		unsure ||= problem.outcome === 'unknown';
 		drawWaiting();
 	}
@@ -103,13 +107,14 @@ export function openEdit(article, shell, what, done) {
 	async function store(body, match) {
 		if (saving) return;
 		if (shell.readOnly()) return note.replaceChildren('Not saved: this console is read-only.');
+		if (create && !/[^/]/.test(nameField.value)) return note.replaceChildren('Not saved: the znode needs a name.');
 		if (/\/\.\.?(\/|$)/.test(path())) return note.replaceChildren('Not saved: "." and ".." are not names.');
 		hold(true);
 		note.textContent = 'Saving…';
 		const late = after(2000, drawWaiting);
 		try {
-			if (match) await change('PUT', znode(path()), {body, headers: {'If-Match': match}}, waits);
-			else await change('POST', `${znode(path())}?parents`, {body}, waits);
+			if (match) await change('PUT', znode(path()), {body, headers: {'If-Match': match}, signal: over.signal}, waits);
+			else await change('POST', `${znode(path())}?parents`, {body, signal: over.signal}, waits);
 			finish(path());
 		} catch (problem) {
 			await refuse(problem);
@@ -119,11 +124,11 @@ export function openEdit(article, shell, what, done) {
 		}
 	}
 
-	// The question gets neither the focus nor a shortcut, so typing cannot answer it.
-	function checkAndStore(body, match, visible) {
-		const mistake = !saving && newMistake(path(), before, visible);
-		if (!mistake) return store(body, match);
-		question.replaceChildren(make('p', make('b', `Not saved: this is not valid ${mistake.kind}.`), ` Line ${mistake.line}: ${mistake.why}.`),
+	// The question gets neither the focus nor a shortcut, so typing cannot answer it. `visible` has the lines that it counts.
+	function checkAndStore(body, match, visible, replaced = before) {
+		const doubts = saving ? [] : doubtsAbout({path: path(), before: create ? undefined : replaced, after: visible});
+		if (!doubts.length) return store(body, match);
+		question.replaceChildren(make('p', make('b', 'Not saved. '), doubts.join(' ')),
 			make('p.choice', button('Save anyway', '', () => {
 				(field.isConnected ? field : find('.clash')).focus();
 				store(body, match);
@@ -138,9 +143,10 @@ export function openEdit(article, shell, what, done) {
 	}
 
 	const current = () => ask('GET', znode(path())).catch((problem) => problem);
-	const holds = ({data: node}, value) => node && node.encoding !== 'base64' && (node.data ?? '') === value;
+	const holds = ({data: node}, value) => node && !valueOf(node).binary && (valueOf(node).data ?? '') === value;
 
 	async function refuse(problem) {
+		if (over.signal.aborted) return;
 		unsure ||= problem.outcome === 'unknown';
 		const reply = (unsure || !create) && [404, 409, 412].includes(problem.status) && await current();
 		if (holds(reply, text())) return finish(path()); // an earlier attempt succeeded
@@ -150,19 +156,22 @@ export function openEdit(article, shell, what, done) {
 		note.textContent = `${unsure ? 'It may have been saved' : 'Not saved'}: ${problem.message.replace(/\.$/, '')}.`;
 	}
 
+	function finishIfSaved(reply) {
+		if (over.signal.aborted || saving || !unsure || !holds(reply, text())) return;
+		confirmBriefly('Your text was saved');
+		finish(path());
+	}
+
 	// A draft from another page may be wrong about the old value.
 	async function resume() {
 		const reply = await current();
+		finishIfSaved(reply);
 		if (over.signal.aborted || saving) return;
-		if (unsure && holds(reply, text())) {
-			confirmBriefly('Your text was saved');
-			return finish(path());
-		}
-		if (reply.data && reply.etag === etag) [before, old] = [reply.data.data ?? '', null];
+		if (reply.data && reply.etag === etag) [before, old] = [valueOf(reply.data).data ?? '', null];
 		trusted ||= create || reply.data || reply.status === 404;
 		refresh();
 		if (!trusted) note.textContent = `Not saved: ${reply.message}`;
-		else if (reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved in the meantime.`);
+		else if (!create && reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved in the meantime.`);
 	}
 
 	function drawRefusal({section, pieces}) {
@@ -176,10 +185,12 @@ export function openEdit(article, shell, what, done) {
 
 	function drawClash(reply) {
 		const mine = text();
-		const clash = clashOf(before, mine, reply.data);
-		if (clash.takes && unsure && holds(reply, clash.both)) return finish(path());
-		drawRefusal(clashView(clash, version, other, {
-			takeBoth: () => checkAndStore(clash.both, reply.etag, clash.lines),
+		const now = valueOf(reply.data);
+		const merged = carryOver({data: before}, {data: mine}, now);
+		const isSaved = () => holds(reply, merged.value().data) || merged.value() === now;
+		if (!merged.ticks.length && unsure && isSaved()) return finish(path());
+		drawRefusal(clashView({before, now, stat: reply.data.stat, other, merged}, {
+			takeBoth: () => isSaved() ? finish(path()) : checkAndStore(merged.value().data, reply.etag, merged.value().data, now.binary ? '' : now.data ?? ''),
 			takeMine: () => store(mine, reply.etag),
 			goBack: drawEditor,
 		}));
@@ -205,10 +216,18 @@ export function openEdit(article, shell, what, done) {
 		else if (!event.repeat) article.querySelector('.main')?.click();
 	}
 
+	function onNameKey(event) {
+		if (event.key !== 'Enter' || event.isComposing) return;
+		event.preventDefault(); // or the value begins with a line end
+		field.focus();
+	}
+
+	// After a save without an answer, the change may be the user's own.
 	function onChange({event, user, stat}) {
 		if (saving || create || event === 'children') return;
-		other = user ?? other;
-		note.textContent = event === 'deleted' ? 'Somebody has deleted this znode.' : `Version ${stat?.version ?? ''} was saved by ${other} in the meantime. You will see both when you save.`;
+		other = user ?? '';
+		note.textContent = event === 'deleted' ? 'This znode has been deleted.' : `Version ${stat?.version ?? ''} was saved${other && ` by ${other}`} in the meantime. You will see both when you save.`;
+		if (unsure) current().then(finishIfSaved);
 	}
 
 	if (/\r(?!\n)/.test(before) || (before.includes('\r') && /(?<!\r)\n/.test(before))) {

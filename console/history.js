@@ -46,8 +46,8 @@ export async function whatChanged(event) {
 }
 
 // undo.js is loaded later, because the first page does not need it.
-export const undo = (item, shell, done) => shell.attempt(async () => (await import('./undo.js')).undo(item, shell, done));
-const restore = (path, zxid, shell, done) => shell.attempt(async () => (await import('./undo.js')).restore(path, zxid, shell, done));
+export const undo = (item, shell, done) => shell.attempt(async () => await (await import('./undo.js')).undo(item) && done());
+const restore = (path, zxid, shell, done) => shell.attempt(async () => await (await import('./undo.js')).restore(path, zxid) && done());
 
 // ---- The section of a znode ----
 

@@ -8,10 +8,10 @@ CONSOLE_FILES = \
 	console/check-yaml.js \
 	console/check.js \
 	console/cluster.js \
-	console/compare-lines.js \
 	console/compare-sides.js \
 	console/compare-znodes.js \
 	console/compare.js \
+	console/delete.js \
 	console/draft.js \
 	console/edit-conflict.js \
 	console/edit-sheet.js \
@@ -24,7 +24,9 @@ CONSOLE_FILES = \
 	console/icon.svg \
 	console/list.js \
 	console/locks.js \
+	console/merge.js \
 	console/node.js \
+	console/parts.js \
 	console/search.js \
 	console/sessions.js \
 	console/share.js \
@@ -34,4 +36,6 @@ CONSOLE_FILES = \
 	console/undo.js \
 	console/value.js \
 	console/worker.js \
+	console/write-values.js \
+	console/write.js \
 	console/yaml-reader.js

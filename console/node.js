@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows one znode, current or as of a zxid, with its actions. It updates when the znode changes.
-import {ask, authorised, below, button, change, copy, count, curl, encodePath, isWithin, linkTo, make, nameOf, ownerOf, parentOf, pathText, pathTitle, plural, read, redraw, say, znode} from './base.js';
+import {ask, authorised, below, button, copy, count, curl, encodePath, identity, isWithin, linkTo, make, may, nameOf, ownerOf, parentOf, pathText, plural, redraw, say, znode} from './base.js';
 import {draftOf} from './draft.js';
 import {lookBack} from './history.js';
 import {isJson} from './text.js';
@@ -24,7 +24,7 @@ export function openNode(shell) {
 	let stale = false; // the last read got no reply
 	let timer = 0;
 
-	const mayWrite = () => !at && !shell.readOnly() && past?.mayWrite !== false;
+	const mayWrite = () => !at && !shell.readOnly() && may('write', path) && past?.mayWrite !== false;
 	const place = () => znode(path) + (at && `?at=${at}`);
 
 	const breadcrumbs = () => {
@@ -108,13 +108,8 @@ export function openNode(shell) {
 	// The user may navigate away before confirming, or during the delete.
 	const remove = () => shell.attempt(async () => {
 		const doomed = path;
-		const {nodes, next} = await read(`${znode(doomed)}?view=tree&limit=10000`);
-		const all = `${next ? 'more than ' : ''}${plural(nodes.length, 'znode')}`;
-		const one = nodes.length === 1;
-		if (!await shell.confirm(`Delete ${one ? pathTitle(doomed) : all}`, one ? 'Its value is deleted too.' : [pathText(doomed), ` is deleted with everything below it: ${all}.`], true)) return;
-		const scope = one ? '' : `?recursive${next ? '&limit=5000' : ''}`; // never delete children that appeared after the dialog listed none
-		for (let more = true; more;) ({data: {more}} = await change('DELETE', znode(doomed) + scope));
-		if (path === doomed && article.isConnected) location.hash = linkTo(parentOf(doomed));
+		const deleted = await (await import('./delete.js')).remove(doomed);
+		if (deleted && path === doomed && article.isConnected) location.hash = linkTo(parentOf(doomed));
 	});
 
 	// ---- Loading ----------
@@ -122,6 +117,7 @@ export function openNode(shell) {
 	// Draws the value as soon as it arrives, and again with its history.
 	async function look(asked) {
 		const answer = await ask('GET', asked).catch((problem) => problem);
+		if (answer.data || answer.status === 404) await identity(); // the grants decide which buttons there are
 		const refused = answer.status >= 400 && answer.status < 500 && answer.status !== 429;
 		const silent = !answer.data && !refused;
 		if (asked === place() && editing && !silent) [reply, node] = [answer, answer.data]; // so that the page follows a znode that opened with a draft
@@ -175,7 +171,7 @@ export function openNode(shell) {
 		at = moment;
 		editing = null;
 		const draft = !at && draftOf(path);
-		if (draft || query.has('new')) await (draft ? openEditor(draft) : create());
+		if (draft || query.has('new')) await (draft ? openEditor(draft) : identity().then(create));
 		await follow();
 	}
 

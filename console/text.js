@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Line-based text: JSON formatting, diffs and merges.
+// Line-based text: JSON formatting and diffs.
 import {make, plural} from './base.js';
 
 const SET_OUT_MAX = 300000; // characters; linesOf() does not format longer text
@@ -96,35 +96,6 @@ export function differences(a, b) {
 	return pieces;
 }
 
-// Adjacent changes conflict only if one of them is a pure insertion.
-const meet = (one, other) => {
-	const apart = one.from === one.to || other.from === other.to ? 0 : 1;
-	return one.from + apart <= other.to && other.from + apart <= one.to;
-};
-const same = (one, other) => one.from === other.from && one.to === other.to && one.lines.join('\n') === other.lines.join('\n');
-
-function mergeLines(base, mine, theirs) {
-	const others = differences(base, theirs).map((piece) => ({...piece, by: 'theirs'}));
-	const own = differences(base, mine).filter((piece) => !others.some((other) => same(piece, other))).map((piece) => ({...piece, by: 'mine'}));
-	const clash = own.some((piece) => others.some((other) => meet(piece, other)));
-	return {base, clash, pieces: [...others, ...own].sort((one, other) => one.from - other.from || one.to - other.to)};
-}
-
-// JSON.parse keeps only the last of duplicate members.
-const countTokens = (text) => tokensOf(text).filter((token) => token.trim()).length;
-export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(withoutMark(text))));
-
-// Two different changes clash if they overlap, or one is an insertion next to the other. So does a JSON member that
-// both sides added. If lines clash, JSON is formatted and merged again.
-export function merge(...texts) {
-	let merged = mergeLines(...texts.map((text) => text.split('\n')));
-	if (merged.clash && texts.every(isJson)) merged = mergeLines(...texts.map(linesOf));
-	return {...merged, clash: merged.clash || (hasNameTwice(apply(merged)) && !texts.some(hasNameTwice))};
-}
-
-export const apply = ({base, pieces}) => pieces.flatMap(({from, lines}, i) => base.slice(pieces[i - 1]?.to, from).concat(lines))
-	.concat(base.slice(pieces.at(-1)?.to)).join('\n');
-
 const fold = (text, draw) => make('button.fold', {onclick({target}) {
 	target.closest('pre').focus({preventScroll: true});
 	target.replaceWith(...draw());
@@ -174,6 +145,12 @@ export function drawDifference(before, after, [base, mine] = ['', '']) {
 	const drawn = drawPieces(changesOf(split(before), split(after)), {base, mine});
 	if (space) drawn.prepend(make('span.fold', 'Only white space differs.'));
 	return drawn;
+}
+
+// Shows what a write changes. It hides no change of layout, so JSON is set out only if it stays in one line.
+export function drawResult(before, after, [base, mine]) {
+	if (![before, after].some((text) => text.trim().includes('\n'))) return drawDifference(before, after, [base, mine]);
+	return drawPieces(changesOf(before.split('\n'), after.split('\n')), {base, mine});
 }
 
 // Like indexOf, but ignores case.

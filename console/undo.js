@@ -1,74 +1,100 @@
 // SPDX-License-Identifier: Apache-2.0
-// Undoes one change, or restores a subtree as it was.
-import {ask, change, make, pathText, plural, resource, znode} from './base.js';
-import {isText, valuesAround} from './history.js';
-import {apply, drawDifference, isJson, merge, packerOf} from './text.js';
+// Undoes one change and keeps the later ones, or restores a subtree as it was.
+import {ask, linkTo, make, parentOf, pathText, plural, read, resource} from './base.js';
+import {planValues, readValue, shownOf} from './write-values.js';
+import {AskAgain, listOf, propose} from './write.js';
 
-const NAMED = 10; // paths listed when a restore is confirmed
+/** @typedef {import('./write.js').Plan} Plan */
+/** @typedef {{path: string, at: number, until?: number}} Span the changes at and below `path` after zxid `at` */
+/** @typedef {{path: string, zxid: number, event: string, batch?: {path: string, first: number, last: number}}} Item of a history */
 
-const undoTarget = (path, zxid) => `${resource('history', path)}?at=${zxid}&inexact`;
-const planOfAnySize = async (path, zxid) => (await ask('POST', `${undoTarget(path, zxid)}&dry&limit=1000`)).data;
-const listOf = (paths) => [paths.slice(0, NAMED).map((each, i) => [i > 0 && ', ', pathText(each)]), paths.length > NAMED && ` and ${paths.length - NAMED} more`];
+const UNDO = 'Undo the change';
+const VALUES_SHOWN = 10;
+
+// ---- What the node undoes ----
+
+/** @param {Span} span */
+const targetOf = ({path, at, until}) => `${resource('history', path)}?at=${at}${until ? `&until=${until}` : ''}&inexact`;
+/** @param {Span} span */
+const dryRunOfAnySize = async (span) => (await ask('POST', `${targetOf(span)}&dry&limit=1000`)).data;
+/** @param {string} text */
 const shellWord = (text) => /^[\w/.:@=,+-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`;
-const commandFor = (path, zxid, options = '') => make('code', `curlew undo ${options}--to ${zxid} ${shellWord(path)}`);
+/** @param {Span} span */
+const commandFor = ({path, at, until}, options = '') => make('code', `curlew undo ${options}--to ${at} ${until ? `--until ${until} ` : ''}${shellWord(path)}`);
 
-const tellSpared = (spared, path, zxid) => [`${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `,
-	commandFor(path, zxid, '--leases ')];
+/** Says what a dry run leaves alone. @param {any} dry @param {Span} span */
+const whatStays = ({spared, newer, newer_count: all}, span) => [
+	all > 0 && make('p.own', `${plural(all, 'znode')} ${all === 1 ? 'has changed since, and stays' : 'have changed since, and stay'}: `, listOf(newer, all), '. Undo the later changes there.'),
+	spared > 0 && make('p', `${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `, commandFor(span, '--leases '))];
 
-function describePlan({created, changed, deleted, paths, spared, lists, opened}, path, zxid) {
-	return [make('p', 'This undoes all later changes at and below ', pathText(path), '.'),
-		make('p', `${plural(created, 'znode')} created again, ${changed} changed, ${deleted} deleted: `, listOf(paths), '.'),
-		lists?.length > 0 && make('p', 'These znodes get their earlier access list back: ', listOf(lists), '.'),
-		opened && make('p', pathText(opened), ' has got more readers since then, so they will see what is restored below it.'),
-		spared > 0 && make('p', tellSpared(spared, path, zxid))];
+/** @param {any} dry @param {Span} span */
+const whatHappens = ({created, changed, deleted, paths, lists, opened}, span) => [
+	!span.until && make('p', 'This undoes all later changes at and below ', pathText(span.path), '.'),
+	make('p', `${plural(created, 'znode')} created again, ${changed} changed, ${deleted} deleted: `, listOf(paths), '.'),
+	lists?.length > 0 && make('p', 'These znodes get their earlier access list back: ', listOf(lists), '.'),
+	opened && make('p', pathText(opened), ' has got more readers since then, so they will see what is restored below it.')];
+
+/** Returns the first few values that an undo replaces. @param {string[]} paths @param {number} at */
+async function resultsOf(paths, at) {
+	const pairs = await Promise.all(paths.slice(0, VALUES_SHOWN).map((path) => Promise.all([path, readValue(path), readValue(path, `?at=${at}`)]).catch(() => [])));
+	return pairs.filter(([, now, then]) => now && then).map(([path, now, then]) => ({path, before: shownOf(now), after: shownOf(then)}));
 }
 
-// Restores a subtree in one transaction. Asks again if the data changes while the dialog is open.
-async function restoreAtOnce(path, zxid, shell, done) {
-	const target = undoTarget(path, zxid);
-	for (let again = false; ; again = true) {
-		const {data: plan} = await ask('POST', `${target}&dry`);
-		if (!plan.paths.length) return shell.tell(plan.spared ? ['Nothing was restored. ', tellSpared(plan.spared, path, zxid)] : 'Nothing to restore: the data is the same as it was then.');
-		const text = [again && make('p.own', 'Nothing was restored, because the data has just changed.'), describePlan(plan, path, zxid)];
-		if (!await shell.confirm('Restore', text, plan.deleted > 0)) return;
-		if (await change('POST', `${target}&seen=${plan.zxid}`).catch((problem) => problem.status !== 412 && Promise.reject(problem))) return done();
-	}
+/**
+ * An undo of several transactions is left to the command, which can finish it after an interruption.
+ * @param {string} action @param {Span} span @returns {Promise<Plan>}
+ */
+async function planSpan(action, span) {
+	const dry = await ask('POST', `${targetOf(span)}&dry`).then(({data}) => data, (problem) => problem.slug === 'too-many-nodes' ? null : Promise.reject(problem));
+	if (!dry) return {text: [`Nothing was changed, because ${plural((await dryRunOfAnySize(span)).paths.length, 'znode')} are too much for one transaction. To do it in parts, run `, commandFor(span)]};
+	const stays = whatStays(dry, span);
+	if (!dry.paths.length) return {text: stays.some(Boolean) ? ['Nothing can be undone here.', stays] : 'Nothing to undo: the data is as it was before, apart from leases and ephemeral znodes.'};
+	const results = dry.changed ? await resultsOf(dry.paths, span.at) : [];
+	return {action, text: [whatHappens(dry, span), stays], grave: dry.deleted > 0, results: () => results, send: (send) => send('POST', `${targetOf(span)}&seen=${dry.zxid}`)};
 }
 
-// Restores a subtree to its state at `zxid`. A restore of several transactions is left to the command, which can finish
-// it after an interruption.
-export const restore = (path, zxid, shell, done) => shell.attempt(() => restoreAtOnce(path, zxid, shell, done).catch(async (problem) => {
-	if (problem.slug !== 'too-many-nodes' || problem.outcome === 'unknown') throw problem;
-	const {paths} = await planOfAnySize(path, zxid);
-	shell.tell([`Nothing was changed, because ${plural(paths.length, 'znode')} are too much for one transaction. To restore them in parts, run `, commandFor(path, zxid)]);
-}));
+// ---- One change ----
 
-// Returns whether a plain write may bring back text from before the change. It may not if the znode was created again,
-// or if the node's own undo would refuse, warn of an access list or restore it, or spare it as a lease.
-async function mayWriteBack({path, zxid}, node) {
-	if (node.stat.czxid >= zxid) return false;
-	const plan = await planOfAnySize(path, zxid - 1).catch(() => null);
-	return plan !== null && !plan.opened && !plan.lists?.includes(path) && (plan.paths.includes(path) || !plan.spared);
+/**
+ * Returns whether a plain write may bring back text from before the change. It may not if the node's
+ * own undo would refuse, warn of an access list or restore it, or spare the znode as a lease.
+ * @param {Item} item
+ */
+async function mayWriteBack({path, zxid}) {
+	const dry = await dryRunOfAnySize({path, at: zxid - 1}).catch((problem) => problem.status >= 400 && problem.status < 500 ? null : Promise.reject(problem));
+	return dry !== null && !dry.opened && !dry.lists?.includes(path) && (dry.paths.includes(path) || !dry.spared);
 }
 
-// Undoes one change of a summary. If its values are known, later changes to other lines stay.
-export function undo(item, shell, done) {
+/** Plans the undo of a changed value by members or lines, if that is possible. @param {Item} item @returns {Promise<Plan | undefined>} */
+async function planValue(item) {
 	const {path, zxid} = item;
-	return shell.attempt(async () => {
-		const [before, after] = item.before && item.after ? [item.before, item.after] : await valuesAround(item).catch(() => []);
-		if (!isText(before, after)) return restore(path, zxid - 1, shell, done);
-		const {data: node, etag} = await ask('GET', znode(path));
-		const [old, then, now] = [before, after, node].map(({data}) => data ?? '');
-		const merged = merge(then, old, now);
-		const whole = now === then || merged.clash || !isText(node) || (isJson(old) && !isJson(apply(merged)));
-		const body = whole ? old : (packerOf(now) || String)(apply(merged));
-		if (body === now) return shell.tell('Nothing to undo: the value does not have this change.');
-		if (!await mayWriteBack(item, node)) return restore(path, zxid - 1, shell, done);
-		const later = now !== then && (whole ? 'It was changed again in the same place. Those later changes are undone too.' : 'Later changes of other lines stay.');
-		if (!await shell.confirm('Undo the change', [make('p.mono', pathText(path)), make('p', later), drawDifference(now, body, ['now', 'after undo'])])) return;
-		// If-Match does not notice a change of the access list.
-		if (!await mayWriteBack(item, node)) return restore(path, zxid - 1, shell, done);
-		await change('PUT', znode(path), {body, headers: {'If-Match': etag}});
-		done();
-	});
+	const [wanted, base, now] = await Promise.all([`?at=${zxid - 1}`, `?at=${zxid}`, ''].map((query) => readValue(path, query)))
+		.catch((problem) => problem.slug === 'history-gone' ? [] : Promise.reject(problem));
+	if (!wanted || !base || !now || !await mayWriteBack(item)) return undefined;
+	const plan = await planValues(UNDO, [{path, base, wanted}], '');
+	if (!plan) return {text: 'Nothing to undo: the value does not have this change.'};
+	// The condition of a write does not notice a change of the access list.
+	return {...plan, send: async (send) => await mayWriteBack(item) ? plan.send(send) : Promise.reject(new AskAgain())};
 }
+
+/** @param {Item} item @returns {Span} */
+const spanOf = ({path, zxid, batch}) => batch ? {path: batch.path, at: batch.first - 1, until: batch.last} : {path, at: zxid - 1, until: zxid};
+
+/** A deletion may belong to that of a subtree, which only the summary at its top shows. @param {Item} item @returns {Promise<Plan>} */
+async function planDeletion(item) {
+	let top = item.path;
+	while (!await readValue(parentOf(top), '?view=stat').catch(({status}) => status === 403)) top = parentOf(top);
+	const {changes} = await read(`${resource('history', top)}?summary${top === item.path ? `&at=${item.zxid}` : ''}&limit=1`);
+	const whole = changes.find(({batch}) => batch?.first <= item.zxid && item.zxid <= batch.last);
+	if (whole || top === item.path) return planSpan(UNDO, spanOf(whole ?? item));
+	return {text: [make('a.go-on', {href: linkTo(top)}, pathText(top)), ' was deleted later. Undo that first.']};
+}
+
+/** Resolves to whether it was undone. @param {Item} item */
+export const undo = (item) => propose(UNDO, async () => {
+	if (!item.batch && item.event === 'deleted') return planDeletion(item);
+	return (!item.batch && item.event === 'changed' && await planValue(item)) || planSpan(UNDO, spanOf(item));
+});
+
+/** Restores a subtree to its state at a zxid, and resolves to whether it did. @param {string} path @param {number} at */
+export const restore = (path, at) => propose('Restore', () => planSpan('Restore', {path, at}));

@@ -9,7 +9,7 @@ from harness.browsers.chromium import Tab
 from harness.client import Client, expect
 from harness.closed import Closed
 from harness.node import Daemon
-from .hands import button, has, labelled, log_in, reach, shows
+from .hands import button, click, has, labelled, log_in, reach, shows
 
 STATUS = has('.compare [role=status]')
 
@@ -79,8 +79,13 @@ def take(tab, text, section='section'):
             f'row.textContent.includes({json.dumps(text)})).querySelector("button").click()')
 
 
+def confirm(tab):
+    click(tab, has('dialog .end'))
+
+
 def save(tab):
     button(tab, 'Save')
+    confirm(tab)
     tab.wait(shows('Saved. '))
 
 
@@ -126,47 +131,58 @@ def test_only_differences_are_shown(visit, api, top):
 
 TAKEN = [  # here, there, the lines to take, the result
     ('{"a":1.50,"b":2,"c":3}', '{"a": 1, "b": 12345678901234567890.0}', ['"b"'], '{"a":1.50,"b":12345678901234567890.0,"c":3}'),
-    ('{\r\n\t"a" : 1\r\n}\r\n', '{"a":1,"b":[1,2]}', ['"b"'], '{\r\n\t"a" : 1,\r\n\t"b" : [1, 2]\r\n}\r\n'),
-    ('{"a": 1, "b": 2}', '{"a":1,"c":3}', ['"c"'], '{"a": 1, "b": 2, "c": 3}'),
+    ('{\r\n\t"a" : 1\r\n}\r\n', '{"a":1,"b":[1,2]}', ['"b"'], '{\r\n\t"a" : 1,\r\n\t"b" : [1,2]\r\n}\r\n'),
+    ('{"a": 1, "b": 2}', '{"a":1,"c":3}', ['"c"'], '{"a": 1, "c": 3, "b": 2}'),
     ('{\n  "a": [\n    1\n  ],\n  "b": 2\n}', '{"a":[1]}', ['"b"'], '{\n  "a": [\n    1\n  ]\n}'),
     ('{"a":{"x":1},"b":"},"}', '{"n":0,"a":{"x":2},"b":"},"}', ['"n"', '"x"'], '{"n":0,"a":{"x":2},"b":"},"}'),
     ('a: 1\r\nb: 2\nc: 3', 'a: 1\nb: 2\nc: 4\nd: 5', ['d: 5'], 'a: 1\r\nb: 2\nc: 3\r\nd: 5'),
+    ('{"a":1}', '{"a":1,"n":{"x":1,"y":2}}', ['"x"'], '{"a":1,"n":{"x":1,"y":2}}'),
+    ('{"a":1,"b":2,"c":3}', '{"c":4,"a":1,"b":2}', ['"c"'], '{"a":1,"b":2,"c":4}'),
+    ('host: a\ntimeout: 1\n', 'timeout: 2\nhost: a\n', ['timeout: 2'], 'host: a\ntimeout: 2\n'),
     ('gone\nb=1\n', 'b=2\n', ['gone'], 'b=1\n'),
     ('a=1\nb=1\r\nc=1\n', 'a=1\nb=1\nc=2\n', ['c=2'], 'a=1\nb=1\r\nc=2\n'),
 ]
 
 
 def test_taking_a_line_keeps_the_formatting_of_the_rest(visit, api, top):
-    tab = compared(visit, api, top, *({f'/{i}': case[side] for i, case in enumerate(TAKEN)} for side in (0, 1)))
+    tab = compared(visit, api, top, *({f'/{i:02}': case[side] for i, case in enumerate(TAKEN)} for side in (0, 1)))
     for i, (_, _, lines, _) in enumerate(TAKEN):
         for line in lines:
             take(tab, line, f'section:nth-of-type({i + 1})')
     save(tab)
-    assert [api.data(f'{top}/prod/{i}').decode() for i in range(len(TAKEN))] == [case[3] for case in TAKEN]
+    assert [api.data(f'{top}/prod/{i:02}').decode() for i in range(len(TAKEN))] == [case[3] for case in TAKEN]
 
 
-@pytest.mark.parametrize('there, line, reason', [('{"a":1,"b":2,"c":3,"d":{"x":1}}', '"d"', 'would break the JSON'),
-                                                 ('{"c":4,"a":1,"b":2}', '"c": 4', 'a name twice')])
-def test_a_line_that_breaks_json_is_refused(visit, api, top, there, line, reason):
-    tab = compared(visit, api, top, {'': '{"a":1,"b":2,"c":3}'}, {'': there})
-    take(tab, line)
-    tab.wait(shows(reason))
-    assert tab.run(f'{labelled("Save")}.hidden && !{has("[aria-pressed=true]")}')
+def test_the_result_is_shown_and_checked(visit, api, top):
+    tab = compared(visit, api, top, {'/a.yaml': 'a: 1\n'}, {'/a.yaml': 'a: *b\n'})
+    take(tab, '*b')
+    button(tab, 'Save')
+    tab.wait(shows('This is not valid YAML. Line 1') + ' && ' + labelled('Save 1 znode anyway'))
 
 
-def test_nothing_is_written_after_a_concurrent_change(visit, api, top):
-    tab = compared(visit, api, top, {'/a': 'a1', '/b': 'b1'}, {'/a': 'a2', '/b': 'b2'})
-    take(tab, 'a2')
+def test_a_missing_parent_comes_with_its_value(visit, api, top):
+    tab = compared(visit, api, top, {'': ''}, {'/db': 'its value', '/db/pool': '5'})
+    take(tab, '/db/pool')
+    button(tab, 'Save')
+    tab.wait(labelled('Save 2 znodes'))
+    confirm(tab)
+    tab.wait(shows('Saved. '))
+    assert [api.data(f'{top}/prod/{name}') for name in ('db', 'db/pool')] == [b'its value', b'5']
+
+
+def test_a_concurrent_change_stays_and_brings_a_new_question(visit, api, top):
+    tab = compared(visit, api, top, {'/a': 'x=1\ny=1', '/b': 'b1'}, {'/a': 'x=2\ny=1', '/b': 'b2'})
+    take(tab, 'x=2')
     take(tab, 'b2')
-    api.put(f'{top}/prod/b', 'theirs')
     button(tab, 'Save 2 znodes')
-    tab.wait(shows('saved a change first'))
-    button(tab, 'Go back')
-    tab.wait(f'!{has("dialog")}')
-    button(tab, 'Save 2 znodes')  # the taken lines are still there
-    button(tab, 'Discard changes')
-    tab.wait(shows('Not saved. 3 znodes') + ' && ' + shows('theirs'))
-    assert api.data(f'{top}/prod/a') == b'a1'
+    tab.wait(has('dialog .end'))
+    fill(api, top, {'/prod/a': 'x=1\ny=2', '/prod/b': 'theirs'})
+    confirm(tab)
+    tab.wait(shows('Look again') + ' && ' + shows('replace theirs with b2'))
+    assert api.data(f'{top}/prod/a') == b'x=1\ny=2'
+    confirm(tab)
+    tab.wait(shows('Saved. '))
+    assert [api.data(f'{top}/prod/{name}') for name in 'ab'] == [b'x=2\ny=2', b'theirs']
 
 
 def test_staged_changes_can_be_reverted_and_are_not_lost_silently(visit, api, top):
@@ -186,6 +202,8 @@ def test_a_sibling_is_offered_and_keys_alone_take_a_line(visit, api, top):
     reach(tab, f'{top}/staging/limits')
     assert f'{top}/test' not in tab.text()
     reach(tab, '←')
+    reach(tab, 'Save')
+    tab.wait(has('dialog .end'))
     reach(tab, 'Save')
     tab.wait(shows('Saved. 1 znode, 1 equal.'))
     assert api.data(f'{top}/prod/limits') == b'max=2'
@@ -308,13 +326,6 @@ def test_a_closed_or_blocked_window_is_reported(visit, far):
     tab.wait(shows('blocked the window'))
 
 
-def test_a_duplicate_name_is_refused_in_json_that_is_compared_as_text(visit, api, top):
-    long = json.dumps('x' * 300000)
-    tab = compared(visit, api, top, {'': '{\n"a":1,\n"b":2,\n"c":3,\n"z":%s}' % long}, {'': '{\n"c":4,\n"a":1,\n"b":2,\n"z":%s}' % long})
-    take(tab, '"c":4')
-    tab.wait(shows('a name twice'))
-
-
 def test_one_line_can_be_reverted_after_take_all(visit, api, top):
     tab = compared(visit, api, top, {'': 'a=1\nb=1'}, {'': 'a=2\nb=2'})
     button(tab, 'Take all')
@@ -329,6 +340,8 @@ def test_taken_lines_that_are_not_shown_are_not_lost(visit, api, top):
     button(tab, 'Take all')
     take(tab, '0=new')
     tab.wait(shows('Take back the whole value'))
+    tab.press('Escape')
+    tab.wait(f'!{has("dialog")}')
     save(tab)
     assert api.data(f'{top}/prod').decode() == there
 
@@ -349,8 +362,9 @@ def test_a_refused_retry_does_not_say_that_nothing_was_saved(visit, api, top):
         };
     })()''')
     button(tab, 'Save')
+    confirm(tab)
     tab.wait(shows('ask an operator'))
-    assert api.data(f'{top}/prod') == b'two' and 'It may have been saved' in tab.text()
+    assert api.data(f'{top}/prod') == b'two' and 'It may have been done' in tab.text()
 
 
 def test_null_is_not_empty(visit, api, top):
@@ -421,6 +435,7 @@ def test_a_taken_line_is_marked_and_saved_with_ctrl_s(visit, api, top):
     button(tab, '←')
     tab.wait(f'getComputedStyle({has(".pair .theirs")}).textDecorationLine === "line-through"')
     tab.press('s', control=True)
+    confirm(tab)
     tab.wait(shows('Saved.'))
     assert api.data(f'{top}/prod') == b'a = 2'
 

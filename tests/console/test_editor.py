@@ -109,17 +109,17 @@ def test_a_name_cannot_lead_out_of_its_parent(api, top, look):
 
 
 def test_take_both_asks_if_the_result_is_broken(api, top, edit):
-    tab = edit('a: 1\nb: 2\nc: 3\n')
-    write(tab, 'new: 1\na: 1\nb: 2\nc: 3\n')
-    api.put(top, 'a: 1\nb: 2\nc: 3\nnew: 2\n')
+    tab = edit('a: &one 1\nb: 2\n')
+    write(tab, 'a: &one 1\nb: *one\n')
+    api.put(top, 'a: 1\nb: 2\n')
     save(tab)
     tab.wait(shows('Take both'))
     for _ in range(2):
         save(tab)
-        tab.wait(shows('the key new is there twice'))
+        tab.wait(shows('not valid YAML. Line 2'))
     button(tab, 'Save anyway')
     tab.wait(shows('Version 3'))
-    assert api.data(top).count(b'new') == 2
+    assert api.data(top) == b'a: 1\nb: *one\n'
 
 
 def test_escape_asks_once(edit):

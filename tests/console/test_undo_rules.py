@@ -72,11 +72,11 @@ def test_undo_does_not_write_into_the_lease_of_another_client(api, top, look):
     """The home page lists such a change only if its history does not know the ttl, so the test calls `undo` itself."""
     path = f'{top}/leader'
     expect(api.post(path, 'a', ttl='10m'), 201)
-    item = json.dumps({'path': path, 'zxid': api.put(path, 'a, renewed').zxid, 'before': {'data': 'a'}, 'after': {'data': 'a, renewed'}})
+    item = json.dumps({'path': path, 'zxid': api.put(path, 'a, renewed').zxid, 'event': 'changed'})
     api.delete(path)
     expect(api.post(path, 'b', ttl='10m'), 201)
-    shell = '{attempt: (act) => act(), confirm: () => true, tell: (parts) => parts.flat().join("")}'
     tab = look(top)
     tab.wait(shows('leader'))
-    assert '1 znode with a ttl stays' in tab.run(f'import("./undo.js").then(({{undo}}) => undo({item}, {shell}, () => "done"))')
+    tab.run(f'void import("./undo.js").then(({{undo}}) => undo({item}))')
+    tab.wait(shows('Nothing to undo'))
     assert api.data(path) == b'b'

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+// Carries the change from one text to another over to a third, which may have changed too. The change
+// is a list of edits, one for each member or line. No byte outside the edits that are taken changes.
+import {lineEndOf, split} from './parts.js';
+import {differences} from './text.js';
+
+/** @typedef {import('./parts.js').Part} Part */
+/**
+ * @typedef {object} Edit
+ * @property {string} place such as `pool.max`, or `line 7`
+ * @property {string} [now] the part as it is; missing if the edit adds it
+ * @property {string} [wanted] missing if the edit removes it
+ * @property {boolean} clash the third text has changed this part too
+ */
+/** @typedef {(taken: Set<Edit>) => string | undefined} Writer gives a part's text, or nothing if it is removed */
+/** @typedef {{edits: Edit[], fit: (text: string) => string}} Merging `fit` gives new text the line ends of the third one */
+/** @typedef {{part: Part, index: number, guessed?: number[]}} Entry `guessed` has the indexes in the base around it */
+
+// ---- Which part is which ----
+
+/**
+ * Cuts two lists into stretches that are equal and differ in turn.
+ * @param {Part[]} a @param {Part[]} b @param {(part: Part) => unknown} by
+ * @returns {Generator<{olds: Part[], news: Part[], from: number, differs: boolean}>}
+ */
+function* stretches(a, b, by) {
+	let [i, j] = [0, 0];
+	for (const {from, to, at, lines} of differences(a.map(by), b.map(by))) {
+		yield {olds: a.slice(i, from), news: b.slice(j, at), from: i, differs: false};
+		[i, j] = [to, at + lines.length];
+		yield {olds: a.slice(from, to), news: b.slice(at, j), from, differs: true};
+	}
+	yield {olds: a.slice(i), news: b.slice(j), from: i, differs: false};
+}
+
+/**
+ * Gives each part of `side` a key. That is its name, or else the part of `base` that it comes from:
+ * an equal one, one that begins alike, or the one in its place. Where the numbers of parts differ,
+ * that is a guess. `touched` has the indexes in `base` around all changes of parts without a name.
+ * @param {Part[]} base @param {Part[]} side @param {(part: Part) => string | undefined} nameOf
+ */
+function match(base, side, nameOf) {
+	const origins = new Map();
+	const touched = new Set();
+	for (const {olds, news, from, differs} of stretches(base, side, (part) => nameOf(part) ?? part.id)) {
+		const [before, after] = [olds, news].map((parts) => parts.filter((part) => nameOf(part) === undefined));
+		const around = Array.from({length: olds.length + 1}, (_, i) => from + i);
+		const first = origins.size;
+		if (differs && before.length + after.length) around.forEach((index) => touched.add(index));
+		for (const alike of stretches(before, after, (part) => (part.parts[0] ?? part).id)) {
+			const guessed = alike.olds.length === alike.news.length ? undefined : around;
+			alike.news.forEach((part, i) => origins.set(part, {key: alike.olds[i] ?? `+${from} ${origins.size - first} ${part.id}`, guessed}));
+		}
+	}
+	/** @type {Map<unknown, Entry>} */
+	const entries = new Map(side.map((part, index) => [origins.get(part)?.key ?? `=${part.name}`, {part, index, guessed: origins.get(part)?.guessed}]));
+	return {entries, touched};
+}
+
+/** A name that one list has twice does not identify a part. @param {Part[][]} lists */
+function namerFor(lists) {
+	const repeated = new Set();
+	for (const parts of lists) {
+		const seen = new Set();
+		for (const {name} of parts) (seen.has(name) ? repeated : seen).add(name);
+	}
+	return (/** @type {Part} */ {name}) => repeated.has(name) ? undefined : name;
+}
+
+/**
+ * Returns the keys of `first`, and each other key of `second` after the one that it follows there.
+ * @param {Map<unknown, Entry>} first @param {Map<unknown, Entry>} second
+ */
+function weave(first, second) {
+	let followers = [];
+	const after = new Map([[null, followers]]);
+	for (const key of second.keys()) {
+		if (first.has(key)) after.set(key, followers = []);
+		else followers.push(key);
+	}
+	return after.get(null).concat([...first.keys()].flatMap((key) => [key].concat(after.get(key) ?? [])));
+}
+
+// ---- Edits ----
+
+/** @param {string} above @param {Entry} entry */
+function placeOf(above, {part: {name, line}, index}) {
+	if (name === undefined) return line ? above : `${above}[${index}]`;
+	return [above, name].filter(Boolean).join('.');
+}
+
+/**
+ * `clash` is set if the parts do not show it themselves.
+ * @param {Merging} merging @param {string} place @param {(Part | undefined)[]} three base, wanted, now
+ * @param {{whole?: boolean, clash?: boolean}} how @returns {Writer}
+ */
+function mergePart(merging, place, three, {whole, clash} = {}) {
+	const [base, wanted, now] = three;
+	if (wanted?.id === base?.id || wanted?.id === now?.id) return () => now?.text;
+	if (!whole && three.every((part) => part?.type && part.type === base.type)) return mergeInside(merging, place, three);
+	const {line} = now ?? wanted;
+	const shown = (/** @type {Part} */ part) => part && part.lead + part.text.replace(/\r?\n$/, '');
+	const edit = {place: [place, line && `line ${line}`].filter(Boolean).join(', '), now: shown(now), wanted: shown(wanted), clash: clash || now?.id !== base?.id};
+	merging.edits.push(edit);
+	return (taken) => taken.has(edit) ? wanted && merging.fit(wanted.text) : now?.text;
+}
+
+/**
+ * Adds an edit if the change has moved lines. The order of members means nothing.
+ * @param {Merging} merging @param {string} place @param {Map<unknown, Entry>[]} three @returns {Edit | undefined}
+ */
+function mergeOrder(merging, place, three) {
+	const shared = three.map((entries) => [...entries].filter(([key, {part}]) => part.line && three.every((each) => each.has(key))));
+	const [base, wanted, now] = shared.map((entries) => entries.map(([key]) => three[0].get(key).index).join());
+	if (wanted === base || wanted === now) return undefined;
+	const names = (entries) => entries.map(([, {part}]) => part.name ?? part.parts[0].text.trim()).filter(Boolean).join(', ');
+	merging.edits.push({place: place ? `the order in ${place}` : 'the order', now: names(shared[2]), wanted: names(shared[1]), clash: now !== base});
+	return merging.edits.at(-1);
+}
+
+/**
+ * Joins inner parts. A new one gets the commas and spaces of its neighbours.
+ * @param {Merging} merging @param {Part} now @param {Part} wanted @param {{old?: Entry, part: Part, text: string}[]} inner
+ */
+function join(merging, now, wanted, inner) {
+	const model = now.parts.length ? now : wanted;
+	const fit = model === now ? String : merging.fit;
+	const [first, second] = model.parts;
+	const colon = now.type === '{' && first?.lead.slice(first.lead.lastIndexOf('"') + 1);
+	const between = now.type === 'lines' ? '' : second?.gap ?? `,${first?.gap || (colon === ': ' ? ' ' : '')}`;
+	const texts = inner.map(({old, part, text}, i) => {
+		const gap = !i ? fit(first.gap) : old?.index ? old.part.gap : fit(between);
+		return gap + (old ? old.part.lead : part.lead && part.lead.slice(0, part.lead.lastIndexOf('"') + 1) + colon) + text;
+	});
+	return now.head + texts.join('') + (texts.length ? fit(model.foot) : now.parts.length ? now.foot.trim() : now.foot);
+}
+
+/** @param {Merging} merging @param {string} place @param {Part[]} three @returns {Writer} */
+function mergeInside(merging, place, three) {
+	const nameOf = namerFor(three.map(({parts}) => parts));
+	const matches = three.map(({parts}) => match(three[0].parts, parts, nameOf));
+	const lists = matches.map(({entries}) => entries);
+	const [, wanted, now] = lists;
+	const crowded = new Map(); // whether the third text has changed a stretch too, or something beside it
+	const isCrowded = (around) => crowded.get(around) ?? crowded.set(around, around.some((index) => matches[2].touched.has(index))).get(around);
+	const writers = new Map(weave(now, wanted).map((key) => {
+		const {guessed} = wanted.get(key) ?? {};
+		const how = {whole: Boolean(guessed ?? now.get(key)?.guessed), clash: guessed && isCrowded(guessed)};
+		return [key, mergePart(merging, placeOf(place, now.get(key) ?? wanted.get(key)), lists.map((entries) => entries.get(key)?.part), how)];
+	}));
+	const order = mergeOrder(merging, place, lists);
+	return (taken) => {
+		const keys = taken.has(order) ? weave(wanted, now) : [...writers.keys()];
+		const inner = keys.map((key) => ({old: now.get(key), part: wanted.get(key)?.part, text: writers.get(key)(taken)}));
+		return join(merging, three[2], three[1], inner.filter(({text}) => text !== undefined));
+	};
+}
+
+/**
+ * Returns the edits that lead from `base` to `wanted`, except those that `now` has already.
+ * `apply` returns `now` with some of them.
+ * @param {string} base @param {string} wanted @param {string} now
+ * @returns {{edits: Edit[], apply: (taken: Iterable<Edit>) => string}}
+ */
+export function merge(base, wanted, now) {
+	const three = split(base, wanted, now);
+	const isLines = three[0].type === 'lines';
+	const end = lineEndOf(now);
+	const inLines = isLines || now.trim().includes('\n');
+	/** @type {Merging} */
+	const merging = {edits: [], fit: (text) => inLines ? text.replace(/\r?\n/g, end) : text.replace(/\r?\n\s*/g, '')};
+	const write = mergePart(merging, '', three);
+	const addedEnd = now.endsWith('\r') && end === '\n' ? /\n$/ : /\r?\n$/; // split() has given the last line one
+	return {edits: merging.edits, apply: (taken) => isLines ? write(new Set(taken)).replace(addedEnd, '') : write(new Set(taken))};
+}
