@@ -84,6 +84,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
                           .first_choice = GROUP_MEMBERS},
     [QUERY_TOKEN] = {.name = "token", .kind = NUMBER, .least = 1, .most = (INT64_C(1) << 53) - 1},
     [QUERY_AT] = {.name = "at", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},
+    [QUERY_UNTIL] = {.name = "until", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},
     [QUERY_LAST] = {.name = "last", .kind = FLAG},
     [QUERY_TIME] = {.name = "time", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},
     [QUERY_SEEN] = {.name = "seen", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},

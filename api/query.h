@@ -60,6 +60,7 @@ enum query_name {
     QUERY_OPS,
     QUERY_LEASES,
     QUERY_WIDEN,
+    QUERY_UNTIL,
     QUERY_COUNT
 };
 

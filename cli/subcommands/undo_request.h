@@ -10,7 +10,8 @@ enum { UNDO_STEP = 1000 }; // operations in one part
 struct undo {
     struct call *call;
     const char *path;
-    const char *to; // the value of --to; NULL: the last change
+    const char *to;    // the value of --to; NULL: the last change
+    const char *until; // the value of --until, a zxid; "": all later changes are undone too
     bool leases;
     int64_t at;                   // the zxid of the state to restore
     int64_t seen;                 // the zxid of the dry run
@@ -32,6 +33,11 @@ enum status undo_fail(const struct undo *undo);
 // Reads the cluster's id, and opens the folder for the cluster and the path.
 enum status undo_open_folder(struct undo *undo, bool create);
 
+// Returns the option that repeats this value of --until in a command, with a space before it, or "".
+struct until_option {
+    char text[32];
+};
+struct until_option undo_until_option(const char *until);
 // Returns the number of operations in a plan or a result.
 int64_t undo_count(struct json_object *answer);
 // Returns the item of an array of strings, or "".

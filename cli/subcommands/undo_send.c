@@ -207,13 +207,13 @@ static enum status send_part(void *context, struct json_object *ops)
 static void explain_finish(const struct undo *undo, const struct undo_file *file, const char *when)
 {
     if (file->name != NULL)
-        notify("%s, finish it with `curlew undo --to %" PRId64 " %s`", when, undo->at,
-               brief(undo->path).text);
+        notify("%s, finish it with `curlew undo --to %" PRId64 "%s %s`", when, undo->at,
+               undo_until_option(undo->until).text, brief(undo->path).text);
     else
         notify("%s, its temporary plan cannot finish it, and `curlew undo --to %" PRId64
-               " %s` works only while the history goes back that far. To keep such plans, set "
+               "%s %s` works only while the history goes back that far. To keep such plans, set "
                "XDG_STATE_HOME to a directory that you can write",
-               when, undo->at, brief(undo->path).text);
+               when, undo->at, undo_until_option(undo->until).text, brief(undo->path).text);
 }
 
 enum status undo_send(struct undo *undo, struct undo_file *file, bool resumed)

@@ -54,6 +54,19 @@ def test_undo_to_accepts_the_zxid_that_log_shows(curlew, api, top):
     assert (again.returncode, again.stdout) == (0, b'') and 'nothing to undo' in again.stderr
 
 
+def test_until_keeps_later_changes_and_says_what_stays(curlew, api, top):
+    api.put(f'{top}/a', 'good', parents=True)
+    good = api.put(f'{top}/b', 'good').zxid
+    bad = expect(api.multi(*[{'op': 'set', 'path': f'{top}/{name}', 'data': 'bad'} for name in 'ab']), 200).zxid
+    api.put(f'{top}/b', 'later')
+    api.put(f'{top}/c', 'later')
+    for words in ['--until', bad], ['--to', bad, '--until', good], ['--to', good, '--until', '10m'], ['--to', good, '--until=']:
+        assert curlew.run('undo', top, *words).returncode == 64
+    ended = curlew.run('undo', top, '--to', good, '--until', bad)
+    assert (ended.returncode, ended.stdout.decode()) == (0, f'~ {top}/a\n') and f'{top}/b stays as it is' in ended.stderr
+    assert [curlew('get', f'{top}/{name}') for name in 'abc'] == ['good', 'later', 'later']
+
+
 def test_undo_to_accepts_the_time_that_log_shows(curlew, api, top):
     hours = 12 - time.gmtime().tm_hour  # a time zone near noon, so that the date does not change during the test
     curlew.environ['TZ'] = f'AAA{-hours}'

@@ -166,6 +166,7 @@ static enum error decide(struct plan *plan, struct problem *problem)
     enum error error = ERROR_OK;
 
     plan->actions = memory_zalloc((plan->trail.count + 1) * sizeof *plan->actions);
+    until_mark_orphans(plan);
     for (size_t i = plan->trail.count; i > 0 && error == ERROR_OK; i--) {
         error = step_decide(plan, &plan->trail.steps[i - 1], problem);
         plan->created += plan->actions[i - 1].creates;

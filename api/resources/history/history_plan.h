@@ -16,6 +16,11 @@ struct action {
     bool deletes, creates, sets_list, sets; // `sets_list` comes only with `sets`
     bool changes_list;                      // of an existing znode, in either way
     bool needed;                            // the plan creates a child
+    // With ?until:
+    bool orphan : 1;      // the parent is missing, and stays so
+    bool held : 1;        // a child stays
+    bool held_unseen : 1; // a child was created after ?seen
+    bool newer : 1;       // the znode stays, although it has a change to undo
     // Set once the checks have passed an operation that gives the znode its list:
     bool has_list;
     uint8_t permissions; // that the list gives to the user
@@ -42,6 +47,7 @@ struct plan {
     struct action *actions;             // one for each step
     uint32_t created, changed, deleted; // operations of the whole plan
     uint32_t spared;       // leases that it leaves alone, although they differ from the moment
+    uint32_t newer;        // actions with that flag
     uint64_t digest;       // of all operations
     uint64_t oldest_write; // the lowest zxid that wrote an old value; UINT64_MAX: none is needed
     bool needs_kept;       // the watch history lacks a value or a kind that the plan needs
@@ -131,6 +137,13 @@ enum verdict {
 enum verdict leases_judge(const struct plan *plan, const struct trail_step *step,
                           const struct znode *now);
 
+// ---- history_until.c ----------------------------------------------------------------------------
+
+// Sets `orphan` in all actions. Call it before any step is decided.
+void until_mark_orphans(struct plan *plan);
+// Returns whether the step's znode stays as it is because of ?until. `found`: it exists.
+bool until_keeps(struct plan *plan, const struct trail_step *step, bool found);
+
 // ---- history_checks.c ---------------------------------------------------------------------------
 
 // Call these for the steps and parts of a plan in order. They fail as execution would.
@@ -161,5 +174,7 @@ enum error plan_read_cursor(const struct request *request, struct plan_cursor *c
 void plan_reply_page(const struct plan *plan, const struct plan_cursor *cursor);
 // Replies with the paths of the whole plan.
 void plan_reply_paths(const struct plan *plan);
-// Replies with the counts of a part that was executed.
-void plan_reply_done(struct request *request, struct result *result);
+// Appends the members `newer` and `newer_count` to an object that has others, if any znode stays.
+void plan_write_newer(const struct plan *plan, struct buffer *into);
+// Replies with the counts of a part that was executed, and what plan_write_newer wrote for it.
+void plan_reply_done(struct request *request, struct result *result, const struct buffer *newer);

@@ -10,6 +10,8 @@
 #include "storage/command/path.h"
 #include "storage/view/lists.h"
 
+enum { NEWER_PATHS_MAX = 100, NEWER_BYTES_MAX = 16 << 10 };
+
 // ---- Operations as JSON -------------------------------------------------------------------------
 
 // Returns the most that this JSON takes when a client writes it again. Libraries add spaces, and
@@ -104,6 +106,29 @@ enum error plan_write_op(const struct request *request, const struct op *op, str
     return ERROR_OK;
 }
 
+// ---- Znodes that stay ---------------------------------------------------------------------------
+
+void plan_write_newer(const struct plan *plan, struct buffer *into)
+{
+    struct json_writer json = {.into = into, .comma = true};
+    size_t count = 0, end = into->length + NEWER_BYTES_MAX;
+
+    if (plan->newer == 0)
+        return;
+    json_key(&json, "newer");
+    json_open(&json, '[');
+    for (size_t i = 0; i < plan->trail.count && count < NEWER_PATHS_MAX && into->length < end;
+         i++) {
+        const struct trail_step *step = &plan->trail.steps[i];
+        if (!plan->actions[i].newer)
+            continue;
+        json_put_text(&json, trail_path(&plan->trail, step), step->path_length);
+        count++;
+    }
+    json_close(&json, ']');
+    json_member_number(&json, "newer_count", plan->newer);
+}
+
 // ---- Pages --------------------------------------------------------------------------------------
 
 enum error plan_read_cursor(const struct request *request, struct plan_cursor *cursor,
@@ -150,6 +175,7 @@ void plan_reply_page(const struct plan *plan, const struct plan_cursor *cursor)
     if (part->steps > 0)
         buffer_append(json.into, part->ops.data, part->ops.length - 1);
     json_close(&json, ']');
+    plan_write_newer(plan, json.into);
     if (plan_has_more(plan))
         write_next(&json, plan->digest, cursor->steps + part->steps);
     json_close(&json, '}');
@@ -272,6 +298,7 @@ void plan_reply_paths(const struct plan *plan)
     write_list(plan, &json, false);
     write_changed_lists(plan, &json);
     view_list_changes(plan->view, plan->trail.at, write_opened, &(struct opening){plan, &json});
+    plan_write_newer(plan, json.into);
     if (plan->spared > 0)
         json_member_number(&json, "spared", plan->spared);
     if (plan->trail.history == WATCHED_ID && plan->created > 0)
@@ -280,7 +307,7 @@ void plan_reply_paths(const struct plan *plan)
     json_end(&json);
 }
 
-void plan_reply_done(struct request *request, struct result *result)
+void plan_reply_done(struct request *request, struct result *result, const struct buffer *newer)
 {
     uint32_t counts[OP_PUT] = {0};
     struct op_result done;
@@ -291,6 +318,7 @@ void plan_reply_done(struct request *request, struct result *result)
     }
     struct json_writer json =
         open_counts(request, counts[OP_CREATE], counts[OP_SET], counts[OP_DELETE]);
+    buffer_append(json.into, newer->data, newer->length);
     json_close(&json, '}');
     json_end(&json);
 }

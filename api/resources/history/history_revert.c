@@ -13,6 +13,7 @@
 struct undo {
     struct plan_cursor cursor;
     struct buffer command; // encoded; empty if request->result has the stored result of a retry
+    struct buffer newer;   // from plan_write_newer
     bool submitted;
 };
 
@@ -33,6 +34,7 @@ static void refuse(struct request *request, const struct result *result)
 
 static void finish(struct request *request)
 {
+    const struct undo *undo = request->kept;
     struct result result;
 
     if (!result_open(request, &result))
@@ -40,7 +42,7 @@ static void finish(struct request *request)
     if (result.error == ERROR_OK && request->submission.command != NULL)
         submit_check_kept(request, result.op_count);
     if (result.error == ERROR_OK)
-        plan_reply_done(request, &result);
+        plan_reply_done(request, &result, &undo->newer);
     else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
              result.error != ERROR_NOT_EMPTY && result.error != ERROR_BAD_VERSION)
         refuse(request, &result);
@@ -92,6 +94,7 @@ static void use_plan(struct request *request, struct view *view, struct command 
         command->op_count = plan->part.op_count;
         command_encode_begin(&undo->command, command);
         buffer_append(&undo->command, plan->part.ops.data, plan->part.ops.length);
+        plan_write_newer(plan, &undo->newer);
         continues = plan_has_more(plan) && query_has(query, QUERY_AT);
     }
     buffer_deinit(&plan->part.ops);
@@ -109,6 +112,7 @@ static void prepare(struct request *request, struct view *view)
     struct problem problem = {0};
 
     buffer_deinit(&undo->command);
+    buffer_deinit(&undo->newer);
     request_forget_submission(request);
     problem.error = check_grants(request, &problem);
     if (problem.error == ERROR_OK)
@@ -129,6 +133,7 @@ static void undo_deinit(void *kept)
     struct undo *undo = kept;
 
     buffer_deinit(&undo->command);
+    buffer_deinit(&undo->newer);
 }
 
 static enum error check_query(const struct request *request, struct problem *problem)
@@ -139,6 +144,10 @@ static enum error check_query(const struct request *request, struct problem *pro
         return problem_set(
             problem, ERROR_BAD_QUERY,
             "give exactly one of \"at\" (a zxid), \"time\" and \"last\"; GET lists the changes");
+    if (query_has(query, QUERY_UNTIL) &&
+        (query->value[QUERY_LAST] || query->value[QUERY_UNTIL] < query->value[QUERY_AT]))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "\"until\" needs an \"at\" or a \"time\" that comes before it");
     if (query_has(query, QUERY_LIMIT) && query->value[QUERY_LAST] && !query->value[QUERY_DRY])
         return problem_set(
             problem, ERROR_BAD_QUERY,

@@ -19,11 +19,12 @@ struct trail_step {
     uint32_t path;  // offset into trail.bytes
     uint32_t lists; // offset of its struct trail_lists; 0: that is all zero
     uint16_t path_length;
-    uint8_t kind;     // enum change_kind
-    bool expires : 1; // the znode has a TTL, or is a container; a guess with the watch history
-    bool lease : 1;   // the znode has a TTL; never set with the watch history
-    bool only : 1;    // the path has no later change
-    bool hidden : 1;  // the user may not see the change, not even its path
+    uint8_t kind : 2;   // enum change_kind
+    bool overtaken : 1; // the znode has a change after ?until, and not after ?seen
+    bool expires : 1;   // the znode has a TTL, or is a container; a guess with the watch history
+    bool lease : 1;     // the znode has a TTL; never set with the watch history
+    bool only : 1;      // the path has no later change
+    bool hidden : 1;    // the user may not see the change, not even its path
     bool list_is_newer : 1;   // the access list has changed after ?seen
     bool with_persistent : 1; // the transaction changed a persistent znode of the subtree
     bool deleted : 1;         // this or a later change deleted the znode
@@ -79,6 +80,8 @@ const char *trail_path(const struct trail *trail, const struct trail_step *step)
 size_t trail_seek(const struct trail *trail, const char *path, size_t length);
 // Returns the step of a path, or NULL.
 struct trail_step *trail_find(const struct trail *trail, const char *path, size_t length);
+// Returns the step of the znode's parent, or NULL.
+struct trail_step *trail_parent(const struct trail *trail, const struct trail_step *step);
 struct trail_lists trail_lists(const struct trail *trail, const struct trail_step *step);
 // Stores the list that the step's znode had at the moment. Paths of the trail may move.
 // Errors: TOO_MANY_NODES, OVERLOADED.
