@@ -22,7 +22,8 @@
 #define QUERIES_LIST                                                                               \
     (QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) | QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
 #define QUERIES_HISTORY                                                                            \
-    (QUERIES_LIST | QUERY_BIT(SINCE) | QUERY_BIT(AT) | QUERY_BIT(SUMMARY) | QUERY_BIT(TIME))
+    (QUERIES_LIST | QUERY_BIT(SINCE) | QUERY_BIT(AT) | QUERY_BIT(SUMMARY) | QUERY_BIT(TIME) |      \
+     QUERY_BIT(CONTAINS))
 #define QUERIES_REVERT                                                                             \
     (QUERY_BIT(AT) | QUERY_BIT(TIME) | QUERY_BIT(LAST) | QUERY_BIT(SEEN) | QUERY_BIT(INEXACT) |    \
      QUERY_BIT(LIMIT) | QUERY_BIT(DRY) | QUERY_BIT(OPS) | QUERY_BIT(CURSOR) | QUERY_BIT(LEASES) |  \

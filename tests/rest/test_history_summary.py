@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """GET /v1/history/PATH?summary: the changes of a period that matter to a person, from all histories."""
 import collections
+import itertools
 import json
 import random
 import time
@@ -51,8 +52,12 @@ def brief(reply):
     return [(change['event'], change['path'], value(change, 'before'), value(change, 'after')) for change in reply['changes']]
 
 
+def size(change):
+    return sum(change['batch'][name] for name in ('created', 'changed', 'deleted')) if 'batch' in change else 1
+
+
 def total(reply):
-    return sum(1 + change.get('earlier', 0) + change.get('others', 0) for change in reply['changes']) + reply['left_out']
+    return reply['left_out'] + sum(size(change) + change.get('earlier', 0) + change.get('others', 0) for change in reply['changes'])
 
 
 def write(api, path, *values):
@@ -89,12 +94,12 @@ def test_a_change_of_configuration_stands_out_from_the_noise(api):
         member.token()
         reply = summary(api, since='24h')
     assert collections.Counter(change['path'].split('/')[1] for change in reply['changes']) == {
-        'devices': 11, 'queue': 21, 'beat': 3, 'config': 3}
+        'devices': 1, 'queue': 22, 'beat': 3, 'config': 3}
     assert brief(reply)[-3:] == [('changed', '/config/limits', 'backoff_ms 200', 'backoff_ms 250'),
                                  ('created', '/config/limits', ..., 'backoff_ms 200'), ('created', '/config', ..., '')]
     assert [(change['path'], change.get('earlier'), change.get('others')) for change in reply['changes']
             if 'earlier' in change or 'others' in change] == [
-        ('/devices/490', None, 490), ('/beat', 27, None), ('/queue/0000000020', None, 40)]
+        ('/beat', 27, None), ('/queue/0000000020', None, 39)]
     assert reply['complete'] and reply['left_out'] == 0
 
 
@@ -166,8 +171,8 @@ def test_a_container_from_before_the_switch_is_known_by_its_later_changes(start)
 def test_the_reply_stays_within_the_byte_limit(launch):
     api = launch('--max-page-bytes', '4096')
     for parent in range(8):
-        expect(api.multi({'op': 'create', 'path': f'/{parent}'},
-                         *[{'op': 'create', 'path': f'/{parent}/{n}', 'data': 'x' * 1500} for n in range(12)]), 200)
+        for n in range(12):
+            write(api, f'/{parent}/{n}', 'x' * 1500)
     response = expect(api.request('GET', '/v1/history?summary'), 200)
     reply = response.json
     assert len(response.body) <= 4096 and reply['left_out'] > 0 and total(reply) == 8 * 13
@@ -185,12 +190,15 @@ def test_the_summary_stops_at_its_work_limit_for_deep_paths(api):
     assert {change['path'] for change in reply['changes']} == {'/new'}
     assert not reply['complete'] and reply['from_time'] > created
     assert summary(api, '/old', since='1h')['complete']
+    while 'next_at' in reply:
+        reply = summary(api, since='1h', at=reply['next_at'])
+    assert brief(reply) == [('created', '/old', ..., 'v')]
     earlier = summary(api, since='1h', time=before)
     assert earlier['complete'] and brief(earlier) == [('created', '/old', ..., 'v')]
 
 
 @pytest.mark.parametrize('query, word', [
-    ('summary&cursor=MQ', 'cursor'), ('summary&at=1', 'at'), ('summary&since=5', 'duration'), ('summary&since=0', 'duration'),
+    ('summary&cursor=MQ', 'cursor'), ('summary&since=5', 'duration'), ('summary&since=0', 'duration'),
     ('time=5', 'summary'), ('summary=false&time=5', 'summary'), ('summary&limit=10001', 'limit')])
 def test_parameters_that_do_not_fit_are_refused(daemon, query, word):
     assert word in expect(Client(daemon.port).request('GET', f'/v1/history/a?{query}'), 400, 'bad-query').json['detail']
@@ -307,23 +315,29 @@ class Model:
                 yield item
 
     def summary(self, top, limit):
-        listed, left_out, unlisted = [], 0, collections.Counter()
-        for item in self.known(top):
-            path, parent = item['path'], item['path'].rpartition('/')[0]
-            own = sum(other['path'] == path for other in listed)
-            siblings = {other['path'] for other in listed if other['path'].rpartition('/')[0] == parent}
-            if own and (own == (20 if path == top else 3) or len(listed) == limit):
-                unlisted['earlier', path] += 1
-            elif not own and len(siblings) == 10:
-                unlisted['others', parent] += 1
-            elif len(listed) == limit:
-                left_out += 1
-            else:
-                listed.append(item)
-        for item in reversed(listed):
-            for key in ('earlier', item['path']), ('others', item['path'].rpartition('/')[0]):
-                if key in unlisted:
-                    item[key[0]] = unlisted.pop(key)
+        listed, left_out, is_cut = [], 0, False
+
+        def counter(item):
+            """Returns the name of the count that the item would go into, the items that can carry it, and whether they are enough."""
+            own = [other for other in listed if other['path'] == item['path']]
+            if own:
+                return 'earlier', own, len(own) >= (20 if item['path'] == top else 3)
+            siblings = [other for other in listed if other['path'].rpartition('/')[0] == item['path'].rpartition('/')[0]]
+            return 'others', siblings, len({other['path'] for other in siblings}) >= 10
+
+        for _, items in itertools.groupby(self.known(top), lambda item: item['zxid']):
+            items = list(items)
+            if not all(counter(item)[2] for item in items):
+                is_cut |= bool(listed) and len(listed) + len(items) > limit
+                if not is_cut:
+                    listed += items
+                    continue
+            for name, carriers, enough in map(counter, items):
+                if enough or name == 'earlier':
+                    carrier = next((other for other in carriers if name in other), carriers[-1])
+                    carrier[name] = carrier.get(name, 0) + 1
+                else:
+                    left_out += 1
         return listed, left_out
 
     def compare(self):

@@ -310,6 +310,8 @@ static enum error page_of(struct history_page *page, struct problem *problem)
     if (query_has(query, QUERY_TIME))
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"time\" needs \"summary\"; a page ends at the zxid in \"at\"");
+    if (query_has(query, QUERY_CONTAINS))
+        return problem_set(problem, ERROR_BAD_QUERY, "\"contains\" needs \"summary\"");
     if (history_parse(page->request, &page->list, problem) != ERROR_OK)
         return problem->error;
     if (query_has(query, QUERY_CURSOR) && !read_cursor(&page->list.after, &page->before))

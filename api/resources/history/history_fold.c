@@ -35,26 +35,32 @@ static enum life life_of(const struct znode *node)
 
 // ---- Collecting changes -------------------------------------------------------------------------
 
+struct fold_znode *fold_find(const struct fold *fold, const char *path, size_t length)
+{
+    uint64_t hash = hash64(path, length, fold->seed);
+
+    for (struct map_link *link = map_chain(&fold->znodes, hash); link != NULL; link = link->next) {
+        struct fold_znode *znode = (struct fold_znode *)link;
+        if (znode->path_length == length && memcmp(znode->path, path, length) == 0)
+            return znode;
+    }
+    return NULL;
+}
+
 // Returns the znode of a change. Before the period, returns NULL unless it has a later change.
 static struct fold_znode *znode_of(struct fold *fold, uint64_t zxid, const char *path,
                                    size_t length)
 {
-    uint64_t hash = hash64(path, length, fold->seed);
-    struct fold_znode *znode;
+    struct fold_znode *znode = fold_find(fold, path, length);
 
-    for (struct map_link *link = map_chain(&fold->znodes, hash); link != NULL; link = link->next) {
-        znode = (struct fold_znode *)link;
-        if (znode->path_length == length && memcmp(znode->path, path, length) == 0)
-            return znode;
-    }
-    if (zxid <= fold->floor)
-        return NULL;
+    if (znode != NULL || zxid <= fold->floor)
+        return znode;
     znode = memory_zalloc(sizeof *znode + length);
     znode->path_length = (uint32_t)length;
     znode->first = (uint32_t)fold->count;
     fold->znode_bytes += sizeof *znode + length + ZNODE_EXTRA_BYTES;
     memcpy(znode->path, path, length);
-    map_link(&fold->znodes, hash, &znode->link);
+    map_link(&fold->znodes, hash64(path, length, fold->seed), &znode->link);
     return znode;
 }
 
@@ -80,6 +86,7 @@ static void add_change(struct fold *fold, struct fold_change *change, const char
                        size_t user_length)
 {
     change->order = (uint32_t)fold->count++;
+    fold->znode_bytes += change->kind == CHANGE_DELETED ? FOLD_DELETION_BYTES : 0;
     change->user = (uint32_t)fold->bytes.length;
     buffer_u8(&fold->bytes, (uint8_t)user_length);
     buffer_append(&fold->bytes, user, user_length);
@@ -175,6 +182,7 @@ static void drop_changes(struct fold *fold, size_t count)
     while (fold->count > count) {
         const struct fold_change *change = &fold->changes[--fold->count];
         struct fold_znode *znode = change->znode;
+        fold->znode_bytes -= change->kind == CHANGE_DELETED ? FOLD_DELETION_BYTES : 0;
         if (znode->first != change->order)
             continue;
         map_unlink(&fold->znodes, hash64(znode->path, znode->path_length, fold->seed),
@@ -353,23 +361,40 @@ static enum error read_back_from(struct fold *fold, const struct request *reques
     return error;
 }
 
-// Also reads the changes after ?time, because they hold the values that earlier changes wrote. If
-// they alone reach a limit, it starts again from ?time.
+// Finds the zxid at which ?time and ?at end the period.
+static enum error find_end(const struct fold *fold, uint64_t newest, uint64_t *end)
+{
+    const struct query *query = &fold->request->query;
+    enum error error = ERROR_OK;
+
+    *end = 0;
+    if (query_has(query, QUERY_TIME))
+        error = timeline_since(&fold->timeline, (uint64_t)query->value[QUERY_TIME] + 1, end);
+    *end = *end > 0 ? *end : newest;
+    if (query_has(query, QUERY_AT) && (uint64_t)query->value[QUERY_AT] < *end)
+        *end = (uint64_t)query->value[QUERY_AT];
+    return error;
+}
+
+// Also reads the changes after the period, because they hold the values that earlier changes wrote.
+// If that reaches a limit, it starts again from the end of the period.
 enum error fold_read(struct fold *fold, const struct request *request, struct view *view,
                      uint64_t start_ms)
 {
-    uint64_t newest = view_position(view)->zxid, read_after = 0, end = 0;
+    uint64_t newest = view_position(view)->zxid, read_after = 0, end = newest;
 
     enum error error = read_back_from(fold, request, view, start_ms, newest, &read_after);
-    if (error == ERROR_OK && read_after > 0 && query_has(&request->query, QUERY_TIME))
-        error =
-            timeline_since(&fold->timeline, (uint64_t)request->query.value[QUERY_TIME] + 1, &end);
-    if (error == ERROR_OK && end > 0 && end < newest && end <= read_after) {
+    if (error == ERROR_OK && read_after > 0)
+        error = find_end(fold, newest, &end);
+    if (error == ERROR_OK && end < newest) {
         fold_deinit(fold);
         error = read_back_from(fold, request, view, start_ms, end, &read_after);
     }
     if (error != ERROR_OK)
         return error;
+    // A transaction that alone exceeds a limit is skipped.
+    if (read_after > fold->allowed)
+        fold->unread = read_after < end ? read_after : end - 1;
     if (fold->count > 0)
         qsort(fold->changes, fold->count, sizeof *fold->changes, compare_newest_first);
     error = link_changes(fold);
@@ -486,8 +511,23 @@ bool fold_matters(const struct fold *fold, const struct fold_change *change)
     return change->kind != CHANGE_CHANGED || before == NULL || !wrote(fold, change, &before->value);
 }
 
-const char *fold_user(const struct fold *fold, const struct fold_change *change, size_t *length)
+struct history_change fold_plain(const struct fold *fold, const struct fold_change *change)
 {
-    *length = fold->bytes.data[change->user];
-    return (const char *)fold->bytes.data + change->user + 1;
+    return (struct history_change){.zxid = change->zxid,
+                                   .time_ms = change->time_ms,
+                                   .user = (const char *)fold->bytes.data + change->user + 1,
+                                   .user_length = fold->bytes.data[change->user],
+                                   .kind = change->kind,
+                                   .path = change->znode->path,
+                                   .path_length = change->znode->path_length,
+                                   .version = change->version};
+}
+
+size_t fold_transaction_end(const struct fold *fold, size_t begin)
+{
+    size_t end = begin;
+
+    while (end < fold->count && fold->changes[end].zxid == fold->changes[begin].zxid)
+        end++;
+    return end;
 }

@@ -16,6 +16,7 @@ enum {
     FOLD_CHANGES_MAX = 300000,
     FOLD_PATH_BYTES_MAX = 32 << 20, // total length of the paths of these changes
     FOLD_LEVEL_BYTES = 16,          // added for each level of a path, because it costs a lookup
+    FOLD_DELETION_BYTES = 96,       // memory reserved for the batch that a deletion may become
     FOLD_VALUE_MAX = 20000,         // longer values are compared, but not returned
 };
 
@@ -23,7 +24,8 @@ struct fold_znode {
     struct map_link link;
     struct fold_change *oldest; // used while linking the changes
     uint32_t path_length;
-    uint32_t first; // the `order` of the change that added it
+    uint32_t first;           // the `order` of the change that added it
+    uint32_t run, deleted_in; // for history_batch.c
     char path[];
 };
 
@@ -62,6 +64,7 @@ struct fold {
     struct fold_change *changes; // newest first
     size_t count;
     uint64_t from_time_ms; // the list is complete from this time on; 0: nothing is missing
+    uint64_t unread;       // a limit has kept out the changes up to this zxid; 0: none
     uint64_t seed;         // hash seed, so that clients cannot provoke collisions
     struct denied denied;
 
@@ -90,9 +93,12 @@ void fold_deinit(struct fold *fold);
 // is known to expire. Nor is it if it is known to have rewritten the same value, or to have created
 // an empty ancestor of a lock entry or container.
 bool fold_matters(const struct fold *fold, const struct fold_change *change);
-// Returns the name of the user who made the change, not NUL-terminated. `*length` is 0 if there is
-// none.
-const char *fold_user(const struct fold *fold, const struct fold_change *change, size_t *length);
+// Returns the zxid, time, user, kind, path and version of a change. The pointers are the fold's.
+struct history_change fold_plain(const struct fold *fold, const struct fold_change *change);
+// Returns the index after the last change that has the same zxid as the one at `begin`.
+size_t fold_transaction_end(const struct fold *fold, size_t begin);
+// Returns NULL if the list has no change of the znode.
+struct fold_znode *fold_find(const struct fold *fold, const char *path, size_t length);
 // Get the value before or after a change. It stays valid until the view is used again. Both return
 // false if there is no value, if it is unknown, or if it is longer than FOLD_VALUE_MAX.
 bool fold_before(const struct fold *fold, const struct fold_change *change, struct znode *value);

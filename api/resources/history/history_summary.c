@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/history/{path}?summary: the changes of a period in one reply. Znodes and parents that
-// change often get only a few items, so that they cannot crowd out the others. Each change in the
-// period that fold_matters accepts is listed, or counted in `earlier`, `others` or `left_out`.
+// GET /v1/history/{path}?summary: the changes of a period for people. A batch (history_batch.h) is
+// one item. Znodes and parents that change often get only a few items, so that they cannot crowd
+// out the others. Each chosen change is listed, in a batch, or counted in `earlier`, `others` or
+// `left_out`.
+//
+// A transaction is listed whole or not at all. So a count is about changes before its item's zxid,
+// and ?at reaches them.
 #include <stdlib.h>
 
 #include "api/long_read.h"
@@ -9,7 +13,7 @@
 #include "api/reply.h"
 #include "api/handlers.h"
 #include "api/resources/history/history.h"
-#include "api/resources/history/history_fold.h"
+#include "api/resources/history/history_batch.h"
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/memory.h"
@@ -20,26 +24,27 @@ enum {
     TOP_ITEMS_MAX = 20, // for the requested znode itself
     CHILDREN_MAX = 10,
     COUNTS_BYTES = 40, // reserved for the counts and the end of each item
-    ENDING_BYTES = 32, // reserved for the text after the last item
+    ENDING_BYTES = 64, // reserved for the text after the last item
 };
 
 // Counts what is listed for one znode, or for the children of one parent.
 struct tally {
     uint32_t listed;   // for a znode: changes; for a parent: children
     uint32_t unlisted; // changes that are only counted
-    uint32_t oldest;   // index of the item that reports `unlisted`
+    uint32_t carrier;  // index of the item that reports `unlisted`; it is newer than all of them
 };
 
 struct item {
-    size_t end; // offset in selection.text
-    const struct tally *znode, *parent;
+    size_t end;                         // offset in selection.text
+    const struct tally *znode, *parent; // NULL for a batch
 };
 
 struct selection {
     struct request *request;
-    struct fold fold;
-    uint64_t start_ms; // of the period
+    const struct fold *fold;
+    const struct batches *batches;
     uint32_t limit;
+    uint64_t next_at; // the changes up to this zxid are only counted
     uint32_t count;
     uint32_t left_out;
     bool values_left_out; // because the reply has no room for more
@@ -59,60 +64,80 @@ static void write_value(struct json_writer *json, const char *name, const struct
     json_close(json, '}');
 }
 
-static void write_item(struct selection *selection, const struct fold_change *change)
+static void write_batch(struct json_writer *json, const struct deed *deed)
 {
-    struct json_writer json = {.into = &selection->text, .comma = selection->count > 0};
-    struct history_change item = {.zxid = change->zxid,
-                                  .time_ms = change->time_ms,
-                                  .kind = change->kind,
-                                  .path = change->znode->path,
-                                  .path_length = change->znode->path_length,
-                                  .version = change->version};
-    struct znode value;
-
-    item.user = fold_user(&selection->fold, change, &item.user_length);
-    history_open_item(&json, &item);
-    if (!selection->values_left_out && fold_before(&selection->fold, change, &value))
-        write_value(&json, "before", &value);
-    if (!selection->values_left_out && fold_after(&selection->fold, change, &value))
-        write_value(&json, "after", &value);
+    json_key(json, "batch");
+    json_open(json, '{');
+    json_member_text(json, "path", deed->path, deed->path_length);
+    json_member_number(json, "first", deed->first);
+    json_member_number(json, "last", deed->last);
+    json_member_number(json, "created", deed->created);
+    json_member_number(json, "changed", deed->changed);
+    json_member_number(json, "deleted", deed->deleted);
+    json_close(json, '}');
 }
 
-// Writes the item if it fits into the reply. Otherwise writes nothing and returns false.
-static bool try_item(struct selection *selection, const struct fold_change *change)
+// Returns whether the reply has room for the item.
+static bool write_item(struct selection *selection, size_t index)
 {
     const struct request *request = selection->request;
-    size_t start = selection->text.length;
+    const struct fold_change *change = &selection->fold->changes[index];
+    const struct history_change item = fold_plain(selection->fold, change);
+    const struct batch *batch = batches_of(selection->batches, index);
+    struct json_writer json = {.into = &selection->text, .comma = selection->count > 0};
     size_t rest = request->reply.body.length + (selection->count + 1) * COUNTS_BYTES + ENDING_BYTES;
+    struct znode value;
 
-    write_item(selection, change);
-    if (selection->text.length + rest <= request->service->limits.page_bytes)
+    history_open_item(&json, &item);
+    if (!selection->values_left_out && fold_before(selection->fold, change, &value))
+        write_value(&json, "before", &value);
+    if (!selection->values_left_out && fold_after(selection->fold, change, &value))
+        write_value(&json, "after", &value);
+    if (batch != NULL)
+        write_batch(&json, &batch->deed);
+    return selection->text.length + rest <= request->service->limits.page_bytes;
+}
+
+// Like write_item, but omits the values when space runs out.
+static bool fit_item(struct selection *selection, size_t index)
+{
+    size_t start = selection->text.length;
+
+    if (write_item(selection, index))
         return true;
     selection->text.length = start;
-    return false;
-}
-
-// When space runs out, it first omits the values, and then ends the list.
-static bool fit_item(struct selection *selection, const struct fold_change *change)
-{
-    if (selection->count == selection->limit)
-        return false;
-    if (try_item(selection, change))
-        return true;
     selection->values_left_out = true;
-    if (try_item(selection, change))
-        return true;
-    selection->limit = selection->count;
-    return false;
+    return write_item(selection, index);
 }
 
-// ---- Choosing the items -------------------------------------------------------------------------
+// ---- Tallies ------------------------------------------------------------------------------------
+
+struct place {
+    uint64_t key, parent_key;
+    struct tally *znode, *parent; // NULL: nothing is listed
+    bool is_top;
+};
 
 // The seed is random, so two paths get the same key in fewer than 1 in 10^8 requests. A collision
 // would only merge their counts.
-static uint64_t key_of(const struct selection *selection, const char *path, size_t length)
+static struct place place_of(const struct selection *selection, size_t index)
 {
-    return hash64(path, length, selection->fold.seed) | 1;
+    const struct fold_znode *znode = selection->fold->changes[index].znode;
+    struct place place = {.is_top = znode->path_length == selection->request->path_length};
+    size_t parent_length = place.is_top ? 0 : path_parent_length(znode->path, znode->path_length);
+
+    place.key = hash64(znode->path, znode->path_length, selection->fold->seed) | 1;
+    place.parent_key = hash64(znode->path, parent_length, selection->fold->seed) | 1;
+    place.znode = map_get(&selection->znodes, place.key);
+    place.parent = map_get(&selection->parents, place.parent_key);
+    return place;
+}
+
+static bool is_crowded(struct place place)
+{
+    if (place.znode != NULL)
+        return place.znode->listed >= (place.is_top ? TOP_ITEMS_MAX : ZNODE_ITEMS_MAX);
+    return place.parent != NULL && place.parent->listed >= CHILDREN_MAX;
 }
 
 static struct tally *new_tally(struct map *tallies, uint64_t key)
@@ -123,38 +148,134 @@ static struct tally *new_tally(struct map *tallies, uint64_t key)
     return tally;
 }
 
-static void take(struct selection *selection, const struct fold_change *change)
+static void count_listed(struct selection *selection, struct place place, struct item *item)
 {
-    const char *path = change->znode->path;
-    size_t length = change->znode->path_length;
-    bool is_top = length == selection->request->path_length;
-    uint64_t key = key_of(selection, path, length);
-    uint64_t parent_key = key_of(selection, path, is_top ? 0 : path_parent_length(path, length));
-    struct tally *znode = map_get(&selection->znodes, key);
-    struct tally *parent = map_get(&selection->parents, parent_key);
+    if (place.parent == NULL)
+        place.parent = new_tally(&selection->parents, place.parent_key);
+    if (place.znode == NULL) {
+        place.znode = new_tally(&selection->znodes, place.key);
+        place.parent->listed++;
+    }
+    place.znode->listed++;
+    if (place.znode->unlisted == 0)
+        place.znode->carrier = selection->count;
+    if (place.parent->unlisted == 0)
+        place.parent->carrier = selection->count;
+    item->znode = place.znode;
+    item->parent = place.parent;
+}
 
-    if (znode == NULL && parent != NULL && parent->listed == CHILDREN_MAX) {
-        parent->unlisted++;
-        return;
+static void count_unlisted(struct selection *selection, struct place place)
+{
+    if (place.znode != NULL)
+        place.znode->unlisted++;
+    else if (is_crowded(place))
+        place.parent->unlisted++;
+    else
+        selection->left_out++;
+}
+
+static void free_tallies(struct map *tallies)
+{
+    uint64_t key;
+    void *tally;
+
+    for (size_t at = 0; map_next(tallies, &at, &key, &tally);)
+        free(tally);
+    map_deinit(tallies);
+}
+
+// ---- Choosing the items -------------------------------------------------------------------------
+
+static bool is_item(const struct selection *selection, size_t index)
+{
+    const struct batch *batch = batches_of(selection->batches, index);
+
+    return batch != NULL ? batch->head == &selection->fold->changes[index]
+                         : selection->batches->marks[index].chosen;
+}
+
+static bool is_worth_listing(const struct selection *selection, size_t begin, size_t end)
+{
+    for (size_t i = begin; i < end; i++) {
+        if (is_item(selection, i) &&
+            (batches_of(selection->batches, i) != NULL || !is_crowded(place_of(selection, i))))
+            return true;
     }
-    bool has_enough = znode != NULL && znode->listed == (is_top ? TOP_ITEMS_MAX : ZNODE_ITEMS_MAX);
-    if (has_enough || !fit_item(selection, change)) {
-        if (znode != NULL)
-            znode->unlisted++;
-        else
+    return false;
+}
+
+static void count_transaction(struct selection *selection, size_t begin, size_t end)
+{
+    for (size_t i = begin; i < end; i++) {
+        const struct batch *batch = batches_of(selection->batches, i);
+        if (is_item(selection, i) && batch != NULL)
+            selection->left_out += deed_size(&batch->deed);
+        else if (is_item(selection, i))
+            count_unlisted(selection, place_of(selection, i));
+    }
+}
+
+// Returns whether the reply has room for it. The first few items of a page are accepted at any
+// size, so that each page makes progress. Only ?contains gives a transaction more than these.
+static bool list_transaction(struct selection *selection, size_t begin, size_t end)
+{
+    const bool is_first = selection->count == 0;
+    bool fits = true;
+
+    for (size_t i = begin; i < end; i++) {
+        if (!is_item(selection, i))
+            continue;
+        if (!fits && selection->count >= BATCH_CHANGES) {
             selection->left_out++;
-        return;
+            continue;
+        }
+        fits = fit_item(selection, i) && fits;
+        struct item item = {.end = selection->text.length};
+        if (batches_of(selection->batches, i) == NULL)
+            count_listed(selection, place_of(selection, i), &item);
+        buffer_append(&selection->items, &item, sizeof item);
+        selection->count++;
     }
-    if (parent == NULL)
-        parent = new_tally(&selection->parents, parent_key);
-    if (znode == NULL) {
-        znode = new_tally(&selection->znodes, key);
-        parent->listed++;
+    return fits || is_first;
+}
+
+// Chooses the items after selection->next_at, and returns 0. If they are too many, it returns the
+// `next_at` to start again with. That is the last one outside all runs. If the first items overlap
+// with a run, they may exceed the limit; only the size of the reply ends a page inside a run.
+static uint64_t select_items(struct selection *selection)
+{
+    const struct fold *fold = selection->fold;
+    uint64_t run_first = UINT64_MAX, page_end = 0;
+
+    for (size_t begin = 0, end; begin < fold->count; begin = end) {
+        const uint64_t zxid = fold->changes[begin].zxid;
+        end = fold_transaction_end(fold, begin);
+        if (zxid <= selection->next_at || !is_worth_listing(selection, begin, end)) {
+            count_transaction(selection, begin, end);
+            continue;
+        }
+        if (selection->count > 0 && zxid < run_first)
+            page_end = zxid;
+        bool fits = list_transaction(selection, begin, end);
+        bool is_enough = selection->count > selection->limit || zxid <= selection->batches->unsure;
+        if (!fits || (is_enough && page_end != 0))
+            return page_end != 0 ? page_end : zxid;
+        for (size_t i = begin; i < end; i++) {
+            const struct batch *batch = batches_of(selection->batches, i);
+            if (batch != NULL && batch->deed.first < run_first)
+                run_first = batch->deed.first;
+        }
     }
-    znode->listed++;
-    znode->oldest = parent->oldest = selection->count++;
-    const struct item item = {.end = selection->text.length, .znode = znode, .parent = parent};
-    buffer_append(&selection->items, &item, sizeof item);
+    return 0;
+}
+
+static void selection_deinit(struct selection *selection)
+{
+    free_tallies(&selection->znodes);
+    free_tallies(&selection->parents);
+    buffer_deinit(&selection->items);
+    buffer_deinit(&selection->text);
 }
 
 // ---- The reply ----------------------------------------------------------------------------------
@@ -162,7 +283,7 @@ static void take(struct selection *selection, const struct fold_change *change)
 static void write_count(struct json_writer *json, const char *name, const struct tally *tally,
                         uint32_t item)
 {
-    if (tally->oldest == item && tally->unlisted > 0)
+    if (tally != NULL && tally->carrier == item && tally->unlisted > 0)
         json_member_number(json, name, tally->unlisted);
 }
 
@@ -180,13 +301,13 @@ static void write_items(const struct selection *selection, struct buffer *body)
     }
 }
 
-static void write_summary(struct selection *selection)
+static void write_summary(struct request *request, const struct fold *fold,
+                          const struct batches *batches, uint64_t start_ms)
 {
-    struct request *request = selection->request;
-    const struct query *query = &request->query;
-    const struct fold *fold = &selection->fold;
-    bool has_end = query_has(query, QUERY_TIME);
-    uint64_t start_ms = selection->start_ms, end_ms = (uint64_t)query->value[QUERY_TIME];
+    const struct list_page *list = request->kept;
+    const struct selection empty = {
+        .request = request, .fold = fold, .batches = batches, .limit = list->most};
+    struct selection selection = empty;
     bool complete = fold->from_time_ms <= start_ms;
     struct json_writer json = reply_json(request, 200);
 
@@ -196,29 +317,22 @@ static void write_summary(struct selection *selection)
     json_member_number(&json, "from_time", complete ? start_ms : fold->from_time_ms);
     json_key(&json, "changes");
     json_open(&json, '[');
-    // Without ?time the period has no end, because the leader's clock may be ahead of this node's.
-    for (size_t i = 0; i < fold->count; i++) {
-        const struct fold_change *change = &fold->changes[i];
-        if (change->time_ms >= start_ms && (!has_end || change->time_ms <= end_ms) &&
-            fold_matters(fold, change))
-            take(selection, change);
+    uint64_t next_at = select_items(&selection);
+    if (next_at != 0) {
+        selection_deinit(&selection);
+        selection = empty;
+        selection.next_at = next_at;
+        select_items(&selection);
     }
-    write_items(selection, &request->reply.body);
+    write_items(&selection, &request->reply.body);
     json_close(&json, ']');
-    json_member_number(&json, "left_out", selection->left_out);
+    json_member_number(&json, "left_out", selection.left_out);
+    if (next_at != 0 || fold->unread != 0)
+        json_member_number(&json, "next_at", next_at != 0 ? next_at : fold->unread);
     denied_write(&fold->denied, &json);
     json_close(&json, '}');
     json_end(&json);
-}
-
-static void free_tallies(struct map *tallies)
-{
-    uint64_t key;
-    void *tally;
-
-    for (size_t at = 0; map_next(tallies, &at, &key, &tally);)
-        free(tally);
-    map_deinit(tallies);
+    selection_deinit(&selection);
 }
 
 static uint64_t start_of_period(const struct query *query)
@@ -232,20 +346,19 @@ static uint64_t start_of_period(const struct query *query)
 
 static void work(struct request *request, struct view *view)
 {
-    const struct list_page *list = request->kept;
-    struct selection selection = {
-        .request = request, .start_ms = start_of_period(&request->query), .limit = list->most};
+    const uint64_t start_ms = start_of_period(&request->query);
+    struct batches batches;
+    struct fold fold;
 
-    enum error error = fold_read(&selection.fold, request, view, selection.start_ms);
-    if (error == ERROR_OK)
-        write_summary(&selection);
-    else
+    enum error error = fold_read(&fold, request, view, start_ms);
+    if (error == ERROR_OK) {
+        batches_find(&batches, &fold, start_ms);
+        write_summary(request, &fold, &batches, start_ms);
+        batches_deinit(&batches);
+    } else {
         reply_problem(request, &(struct problem){.error = error});
-    fold_deinit(&selection.fold);
-    free_tallies(&selection.znodes);
-    free_tallies(&selection.parents);
-    buffer_deinit(&selection.items);
-    buffer_deinit(&selection.text);
+    }
+    fold_deinit(&fold);
 }
 
 static void answer(struct request *request, struct view *view)
@@ -257,10 +370,9 @@ static void answer(struct request *request, struct view *view)
 
 static enum error check_query(const struct query *query, struct problem *problem)
 {
-    if (query_has(query, QUERY_CURSOR) || query_has(query, QUERY_AT))
+    if (query_has(query, QUERY_CURSOR))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"summary\" excludes \"cursor\" and \"at\"; use \"time\" to see "
-                           "older changes");
+                           "\"summary\" excludes \"cursor\"; give its \"next_at\" as \"at\"");
     if (query_has(query, QUERY_SINCE) && query->value[QUERY_SINCE] == 0)
         return problem_set(problem, ERROR_BAD_QUERY,
                            "with \"summary\", \"since\" must be a duration, such as 24h");
