@@ -50,10 +50,11 @@ const struct subcommand subcommands[] = {
      "Shows what it will change, and asks at a terminal. A second undo takes the first\n"
      "one back. To go back further, give --to a zxid from `curlew log`, or a time such\n"
      "as 10m (ago), 14:30 or 2026-12-24T14:30:00Z. Locks and ephemeral znodes stay.\n"
-     "The zxid is that of the last good change, not of the mistake. A large import or\n"
-     "rm -r is several changes, and needs --to. Znodes with a ttl may be the leases of\n"
-     "other clients, and stay unless you give --leases. If a large undo is\n"
-     "interrupted, run the same command again to finish it.\n",
+     "The zxid is that of the last good change, not of the mistake. A deleted subtree\n"
+     "is one change, even if it went znode by znode. A large import is several, and\n"
+     "needs --to. Znodes with a ttl may be the leases of other clients, and stay\n"
+     "unless you give --leases. If a large undo is interrupted, run the same command\n"
+     "again to finish it.\n",
      subcommand_undo},
     {"import", "DIR PATH", "Import a directory into a subtree",
      "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"

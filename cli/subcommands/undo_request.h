@@ -9,7 +9,8 @@ enum { UNDO_STEP = 1000 }; // operations in one part
 
 struct undo {
     struct call *call;
-    const char *path;
+    const char *path;  // as given; it names the folder
+    const char *top;   // the subtree that is undone: `path`, or a deleted one below it
     const char *to;    // the value of --to; NULL: the last change
     const char *until; // the value of --until, a zxid; "": all later changes are undone too
     bool leases;

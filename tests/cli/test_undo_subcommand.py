@@ -44,6 +44,18 @@ def test_undo_brings_a_deleted_subtree_back(curlew, top):
     assert curlew('get', f'{top}/a/b') == 'precious'
 
 
+def test_undo_keeps_what_changed_elsewhere_during_a_deletion(curlew, api, top):
+    paths = [f'{top}/svc', f'{top}/svc/a', f'{top}/svc/b']
+    for path in paths:
+        api.put(path, parents=True)
+    for path in reversed(paths):
+        api.put(f'{top}/other', path)
+        api.delete(path)
+    status, shown = at_terminal(curlew.environ, 'undo', top, answers=[('[y/N]', 'y\n')])
+    assert status == 0 and shown.startswith(''.join(f'+ {path}\n' for path in paths)) and shown.endswith(f' {top}/svc\n')
+    assert (api.children(paths[0]), curlew('get', f'{top}/other')) == (['a', 'b'], paths[0])
+
+
 def test_undo_to_accepts_the_zxid_that_log_shows(curlew, api, top):
     zxids = [api.put(top, value).zxid for value in ('good', 'bad', 'worse')]
     assert [int(line[6]) for line in log(curlew, top)] == zxids[::-1]

@@ -41,6 +41,10 @@ def lines(reply):
     return [change.get('batch', change['path']) for change in reply['changes']]
 
 
+def last(api, path='', query='dry'):
+    return expect(api.request('POST', f'/v1/history{path}?last&inexact&{query}'), 200).json
+
+
 def test_a_large_transaction_is_one_item_with_exact_counts(api):
     api.put('/setting', 'broken')
     made = send(api, 'create', ['/big', *(f'/big/{number}' for number in range(900))])
@@ -104,8 +108,46 @@ def test_what_ends_a_run(start, between, count):
     ann.delete('/t/a')
     between(closed)
     delete_singly(ann, ['/t', '/t/c'])
-    found = lines(summary(ann))[0]
-    assert found['deleted'] == count
+    found, plan = lines(summary(ann))[0], last(ann)
+    assert (found['deleted'], plan['created'], plan['at']) == (count, count, found['first'] - 1)
+
+
+@pytest.mark.parametrize('state_format', [18, 20])
+def test_last_undoes_a_whole_run_and_names_its_top_among_other_changes(start, state_format):
+    api, paths = Client(start(state_format=state_format).port), subtree('/t/svc')
+    send(api, 'create', ['/t', '/t/gone', *paths], data='v')
+    api.delete('/t/gone')
+    first = delete_singly(api, paths[5:])[0]
+    api.put('/t/other')
+    expect(Session(api, 60000).ephemeral('/t/svc/alive'), 201)
+    delete_singly(api, [*paths[:5], '/t/svc/alive'])
+    above, own = last(api, '/t'), last(api, '/t/svc')
+    assert (above['at'], above['top'], above['paths']) == (first - 1, '/t/svc', ['/t/other', *paths])
+    assert (own['at'], own['paths']) == (first - 1, paths) and 'top' not in own
+    assert last(api, '/t/svc', 'dry=0')['created'] == 10
+
+
+def test_last_undoes_a_recursive_deletion_in_parts(api):
+    send(api, 'create', subtree('/t', 9))
+    while api.stat('/t') is not None:
+        api.delete('/t', recursive=True, limit=5)
+    assert lines(summary(api))[0]['deleted'] == last(api)['created'] == 28
+
+
+def test_deletions_without_their_top_are_separate_changes(api):
+    send(api, 'create', ['/t', '/t/a', '/t/b'])
+    delete_singly(api, ['/t/a', '/t/b'])
+    assert last(api)['paths'] == ['/t/a'] and lines(summary(api))[:2] == ['/t/a', '/t/b']
+
+
+@pytest.mark.deep
+def test_a_run_can_last_longer_than_two_gaps(api):
+    paths = ['/t', *(f'/t/{number:02}' for number in range(23))]
+    send(api, 'create', paths)
+    for path in reversed(paths):
+        time.sleep(0.5)
+        api.delete(path)
+    assert last(api)['paths'] == paths
 
 
 def test_a_batch_counts_only_what_the_user_may_see(start):

@@ -209,7 +209,7 @@ static enum error read_trail(struct plan *plan, struct problem *problem)
         error = lists_mark(trail);
     if (plan->request->query.value[QUERY_LAST] && (error == ERROR_OK || error == ERROR_MISSING)) {
         enum error refusal =
-            lists_check_last(trail, error == ERROR_OK ? trail->at + 1 : trail->from, problem);
+            lists_check_last(trail, error == ERROR_OK ? trail->last : trail->from, problem);
         error = refusal != ERROR_OK ? refusal : error;
     }
     return trail_explain(trail, error, problem);

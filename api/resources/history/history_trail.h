@@ -45,6 +45,7 @@ struct trail {
     struct view *view;
     uint64_t zxid;   // the trail has no change after this one
     uint64_t at;     // the moment: all changes after this zxid are undone
+    uint64_t last;   // with ?last: the zxid of the last change
     uint64_t now_ms; // the wall clock when it was read
     // The id of the history that the steps come from. The watch history has the values that
     // changes wrote, but does not record whether a znode had a TTL or was a container.
@@ -54,6 +55,7 @@ struct trail {
     uint64_t from;   // the histories have all changes after this zxid; UINT64_MAX: there is none
     bool restores;   // not all steps are creations
     uint64_t beside; // memory that the read uses for another trail
+    struct buffer run_top; // with ?last, if that is a run of several transactions
     struct buffer bytes;
     struct buffer storage; // holds `steps`
 };
@@ -71,6 +73,10 @@ enum error trail_explain(const struct trail *trail, enum error error, struct pro
 enum error trail_resume(struct trail *trail, const struct request *request, struct view *view,
                         struct trail *news);
 void trail_deinit(struct trail *trail);
+
+// Moves `at` back to before the run of deletions that ends at `last`, if there is one.
+// Errors: OVERLOADED, CORRUPT.
+enum error trail_include_run(struct trail *trail, const struct history_info *history);
 
 // Lists the histories that the request may use, as timeline_open does.
 enum error trail_open_timeline(const struct trail *trail, struct timeline *timeline);
