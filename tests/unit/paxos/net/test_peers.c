@@ -43,25 +43,33 @@ static void a_frame_may_be_empty(void **state)
     assert_int_equal(two->last.length, 0);
 }
 
+// Sends a frame from node 1 to node 2. If the machine stalls, a connection times out and loses the
+// frame in flight, so it is sent again on the next one.
+static void deliver(struct party *party, enum peer_channel channel, const void *data, size_t length)
+{
+    struct peers *peers = party->members[1].peers;
+    const unsigned *received = &party->members[2].received[1][channel];
+
+    while (*received == 0) {
+        WAIT_FOR(party, peers_connection(peers, 2, channel) != 0);
+        uint64_t connection = peers_connection(peers, 2, channel);
+        assert_true(peers_send(peers, 2, channel, data, length));
+        WAIT_FOR(party, *received > 0 || peers_connection(peers, 2, channel) != connection);
+    }
+}
+
 static void the_largest_frames_arrive_whole(void **state)
 {
     struct party *party = *state;
-    const struct member *one = &party->members[1], *two = &party->members[2];
-    const unsigned *received = two->received[1];
+    const struct member *two = &party->members[2];
     uint8_t *data = memory_alloc(PEER_FRAME_MAX);
 
     party_gather(party, 2);
     for (size_t i = 0; i < PEER_FRAME_MAX; i++)
         data[i] = (uint8_t)(i * 31 + i / 4096);
     bytes_put_u32(data, 1);
-    while (received[PEER_CONTROL] == 0 || received[PEER_BULK] == 0) {
-        // If the machine stalls, connections time out and lose the frames in flight, so retry.
-        unsigned downs = one->downs[2];
-        WAIT_FOR(party, party_connected(party, 1, 2));
-        peers_send(one->peers, 2, PEER_CONTROL, data, PEER_FRAME_MAX);
-        peers_send(one->peers, 2, PEER_BULK, data, PEER_FRAME_MAX);
-        WAIT_FOR(party, (received[PEER_CONTROL] && received[PEER_BULK]) || one->downs[2] != downs);
-    }
+    deliver(party, PEER_CONTROL, data, PEER_FRAME_MAX);
+    deliver(party, PEER_BULK, data, PEER_FRAME_MAX);
     assert_int_equal(two->received_bytes[1][PEER_CONTROL] % PEER_FRAME_MAX, 0);
     assert_int_equal(two->last.length, PEER_FRAME_MAX);
     assert_memory_equal(two->last.data, data, PEER_FRAME_MAX);
