@@ -34,7 +34,7 @@ enum status undo_fail(const struct undo *undo);
 // Reads the cluster's id, and opens the folder for the cluster and the path.
 enum status undo_open_folder(struct undo *undo, bool create);
 
-// Returns the option that repeats this value of --until in a command, with a space before it, or "".
+// Returns " --until ZXID" for a command that a message suggests, or "" if `until` is empty.
 struct until_option {
     char text[32];
 };

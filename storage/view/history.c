@@ -7,6 +7,7 @@
 #include "storage/command/acl.h"
 #include "storage/command/container.h"
 #include "storage/state/changes.h"
+#include "storage/state/gaps.h"
 #include "storage/state/lock_entries.h"
 #include "storage/state/past.h"
 #include "storage/view/changes.h"
@@ -16,6 +17,11 @@
 int32_t history_next_version(int32_t version)
 {
     return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
+}
+
+size_t history_common_length(const struct history_change *change, const char *path, size_t length)
+{
+    return gaps_common_length(path, length, change->path, change->path_length);
 }
 
 // ---- The history of watchers -------------------------------------------------------------------

@@ -78,4 +78,6 @@ bool history_names_entry(const struct history_change *change);
 // Returns whether the znode is ephemeral, a lock entry or a group member. Only the history of
 // watchers has their changes.
 bool history_is_ephemeral(struct view *view, const struct history_change *change);
+// Returns the length of the deepest path that has both the change and `path` at or below it.
+size_t history_common_length(const struct history_change *change, const char *path, size_t length);
 int32_t history_next_version(int32_t version);

@@ -10,6 +10,7 @@ import pytest
 from harness.client import PATIENT, Client, Wire, expect
 from harness.exposition import gauge
 from harness.wait import wait_until
+from .test_history_summary import total
 
 SUMMARY = '/v1/history/?summary&since=24h'
 
@@ -44,10 +45,6 @@ def pause():
     """Waits until all earlier changes are more than 2 ms old."""
     now = time.time_ns()
     wait_until(lambda: time.time_ns() > now + 3 * 10**6)
-
-
-def total(summary):
-    return sum(1 + change.get('earlier', 0) + change.get('others', 0) for change in summary['changes']) + summary['left_out']
 
 
 def test_reads_of_recent_changes_stop_early_and_stay_on_their_worker(start):

@@ -253,9 +253,10 @@ ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&vie
             'lastEventId': '0', 'widen': ''}
 ACCEPTED_BY_PATCH = {'raw': '&add=1'}
 ACCEPTED_BY_WATCH = {'since': '0'}
-ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5&at=0', 'dry': '&at=0', 'time': '0&dry', 'last': '&dry', 'seen': '0&at=0&dry',
+ACCEPTED_BY_HISTORY = {'until': '5&at=5&dry',
+                       'since': '0', 'limit': '5&at=0', 'dry': '&at=0', 'time': '0&dry', 'last': '&dry', 'seen': '0&at=0&dry',
                        'inexact': '&at=0&dry', 'ops': '&at=0&seen=0&dry', 'leases': '&at=0&dry'}
-ACCEPTED_BY_HISTORY_GET = {**ACCEPTED_BY_HISTORY, 'time': '0&summary&since=24h'}
+ACCEPTED_BY_HISTORY_GET = {'contains': 'a&summary', **ACCEPTED_BY_HISTORY, 'time': '0&summary&since=24h'}
 ACCEPTED_BY_DELETE = {'limit': '5&recursive'}
 ACCEPTED_BY_PLAIN_LISTS = {'limit': '5'}
 PLAIN_LISTS = ('/v1/sessions', '/v1/sessions/{id}', '/v1/locks', '/v1/groups', '/v1/users', '/v1/quotas')

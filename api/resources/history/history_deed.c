@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "storage/command/path.h"
-#include "storage/state/gaps.h"
 
 void deed_add(struct deed *deed, const struct history_change *change)
 {
@@ -17,8 +16,7 @@ void deed_add(struct deed *deed, const struct history_change *change)
                               .user = change->user,
                               .path_length = (uint32_t)change->path_length,
                               .user_length = (uint32_t)change->user_length};
-    size_t common =
-        gaps_common_length(deed->path, deed->path_length, change->path, change->path_length);
+    size_t common = history_common_length(change, deed->path, deed->path_length);
     deed->deletes_path = (deed->deletes_path && common == deed->path_length) ||
                          (change->kind == CHANGE_DELETED && common == change->path_length);
     deed->path_length = (uint32_t)common;
