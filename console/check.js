@@ -12,15 +12,7 @@ const LOG_LEVEL = /^(trace|debug|info|warn|warning|error|fatal): /i;
 const TWO_ENTRIES = /^(---\s+)?(- )?[a-z_][\w./-]*:(?=\s)(.*\n)+? *(- |[\w./-]+:\s)/i;
 
 /** @type {(kind: string, text: string) => Mistake[]} */
-const check = (kind, text) => {
-	if (kind === 'JSON') return checkJson(withoutMark(text));
-	try {
-		if (kind) checkYaml(withoutMark(text));
-	} catch ({why, at}) { // no `why`: the check gave up
-		if (why) return [{why, at, fatal: true}];
-	}
-	return [];
-};
+const check = (kind, text) => kind ? (kind === 'JSON' ? checkJson : checkYaml)(withoutMark(text)) : [];
 
 /** @type {(mistakes: Mistake[]) => boolean} */
 const isUnreadable = (mistakes) => mistakes.some(({fatal}) => fatal);

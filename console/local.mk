@@ -22,6 +22,7 @@ CONSOLE_FILES = \
 	console/holders.js \
 	console/home.js \
 	console/icon.svg \
+	console/js-yaml.js \
 	console/list.js \
 	console/locks.js \
 	console/merge.js \
@@ -37,5 +38,9 @@ CONSOLE_FILES = \
 	console/value.js \
 	console/worker.js \
 	console/write-values.js \
-	console/write.js \
-	console/yaml-reader.js
+	console/write.js
+
+# js-yaml.js is js-yaml 4.3.2: an unchanged copy of dist/js-yaml.mjs from Debian's package node-js-yaml 4.3.2+~4.0.9-1.
+# It is a copy because that package needs Node. To update it, unpack a newer package with `dpkg-deb -x`, copy the file,
+# compare its licence with js-yaml.LICENSE and debian/copyright, and run tests/console/test_yaml_check.py.
+EXTRA_DIST += console/js-yaml.LICENSE

@@ -34,7 +34,7 @@ RUN apt-get update -qq && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \
     install -d -m 0700 -o curlew -g curlew /data
-COPY LICENSE /usr/share/doc/curlew/
+COPY LICENSE console/js-yaml.LICENSE /usr/share/doc/curlew/
 USER 2180:2180
 VOLUME /data
 # A node in a container cannot see which machines can reach it. CURLEW_PUBLISHED gives it the published address. Without
@@ -49,7 +49,7 @@ ENTRYPOINT ["/usr/bin/curlewd"]
 ARG VERSION
 LABEL org.opencontainers.image.title=curlew \
       org.opencontainers.image.description="A coordination service that you talk to with curl" \
-      org.opencontainers.image.licenses=Apache-2.0 \
+      org.opencontainers.image.licenses="Apache-2.0 AND MIT" \
       org.opencontainers.image.version=$VERSION
 # The programs come last, so that a change of the source repeats only this step of the stage.
 COPY --from=build /src/curlewd /src/curlew /usr/bin/

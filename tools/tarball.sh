@@ -140,6 +140,7 @@ make_linux_tarball() {
     copy_libraries "$work" "$machine" "$tree" >"$work/copied"
     describe_libraries "$work" "$tree"
     cp "$1/LICENSE" "$tree"
+    cp "$1/console/js-yaml.LICENSE" "$tree/licenses/js-yaml"
     sed "s/@NAME@/$name/; s/@MACHINE@/$machine/" "$1/tools/tarball-install.sh" >"$tree/install"
     chmod +x "$tree/install"
     (cd "$tree" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum) >"$work/SHA256SUMS"

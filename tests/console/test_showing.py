@@ -227,7 +227,7 @@ def test_a_value_shows_with_only_the_modules_that_the_page_names(api, top, look)
     expect(api.put(top, 'the first value'), 200)
     page = (SOURCE / 'console/index.html').read_text(encoding='utf-8')
     later = {name for name in MODULES if f'"{name}"' not in page}
-    assert later >= {'check.js', 'cluster.js', 'compare.js', 'edit.js', 'events.js', 'groups.js', 'locks.js', 'sessions.js', 'share.js'}
+    assert later >= {'check.js', 'cluster.js', 'compare.js', 'edit.js', 'events.js', 'groups.js', 'js-yaml.js', 'locks.js', 'sessions.js', 'share.js'}
     look(top, blocked=[f'*/{name}' for name in later]).wait(shows('the first value'))
 
 

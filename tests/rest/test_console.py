@@ -8,7 +8,7 @@ import pytest
 from harness.client import Client, expect
 from harness.node import SOURCE
 
-FILES = sorted((SOURCE / 'console').iterdir())
+FILES = sorted(file for file in (SOURCE / 'console').iterdir() if file.suffix not in ('.mk', '.LICENSE'))
 BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'}
 
 
