@@ -4,6 +4,7 @@ import {make} from './base.js';
 
 const ROW = 20; // pixels, as in style.css
 export const LONG = 20000; // characters
+const IN_PARTS = 10 * LONG;
 
 // Browsers are slow with long text in a field, so it holds only the part between `head` and `tail`.
 export function makeSheet() {
@@ -30,7 +31,7 @@ export function makeSheet() {
 
 	function show(text, at = 0) {
 		const cut = (i) => i > 0 ? i + (text.slice(i, i + 200).indexOf('\n') + 1 || Number(/[\udc00-\udfff]/.test(text[i]))) : 0;
-		part.hidden = text.length < 10 * LONG;
+		part.hidden = text.length < IN_PARTS;
 		head = part.hidden ? '' : text.slice(0, cut(at - LONG));
 		tail = part.hidden ? '' : text.slice(cut(at + LONG));
 		field.value = text.slice(head.length, text.length - tail.length);
@@ -39,13 +40,29 @@ export function makeSheet() {
 	}
 
 	function jump(at) {
-		if (!part.hidden) show(whole(), at);
+		if (!part.hidden || field.textLength >= IN_PARTS) show(whole(), at);
 		at -= head.length;
 		field.blur();
 		field.setSelectionRange(at, at);
 		field.focus();
 		field.scrollTop = field.value.slice(0, at).split('\n').length * ROW - field.clientHeight / 2;
 	}
+
+	// A selection of the whole part stands for the whole text. The field then gets all of it, so that the browser can
+	// copy, replace and undo as usual.
+	function widen() {
+		if (part.hidden || field.selectionStart > 0 || field.selectionEnd < Math.max(1, field.textLength)) return;
+		field.value = whole();
+		head = tail = '';
+		part.hidden = true;
+		field.select();
+		draw();
+	}
+
+	for (const name of ['select', 'copy', 'cut', 'beforeinput']) field.addEventListener(name, widen); // `select` can come late
+	field.addEventListener('input', ({isComposing}) => {
+		if (!isComposing && field.textLength >= IN_PARTS) jump(head.length + field.selectionEnd);
+	});
 
 	return {field, whole, show, mark, jump, sheet: [part, make('div.sheet', numbers, field)]};
 }
