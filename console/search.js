@@ -15,7 +15,7 @@ const lower = (text) => text.toLowerCase();
 
 // Converts a pasted URL to a console address.
 function addressIn(text) {
-	const [, hash, kind, path] = text.match(/https?:\/\/[^\s'"]*?\/(?:console\/(#[^\s'"]*)|v1\/(znodes|history|watch|groups|locks|sessions)([^\s'"?]*))/) ?? [];
+	const [, hash, kind, path] = text.match(/https?:\/\/[^\s'"]*?\/(?:console\/(#[^\s'"]*)|v1\/(znodes|history|watch|groups|locks|sessions)\b([^\s'"?]*))/) ?? [];
 	return hash ?? (kind && `#${['groups', 'locks', 'sessions'].includes(kind) ? kind : ''}${path.replace(/\/+$/, '') || '/'}`);
 }
 
@@ -63,12 +63,19 @@ function resultOf({path, in_path: inPath, line, excerpt}, {phrase, words}, sough
 }
 
 // The node searches for one text at a time. So search for the phrase first, then for each word; the other words must be
-// in the same path or line.
+// in the same path or line. An excerpt shows only a part of a long line, so the searches also compare their line numbers.
 async function* searchTree(wish, roots, denied) {
 	const phrase = wish.phrase.replace(/^(\/.+)\/$/, '$1');
 	const tops = [...new Set(roots.map((root) => isWithin(root, wish.top) ? root : isWithin(wish.top, root) && wish.top))].filter(Boolean);
+	const seen = new Map(); // 'LINE PATH' -> the words that were found there
+	function hasAllWords({path, line, excerpt = ''}) {
+		const key = `${line} ${path}`;
+		const text = lower(`${path} ${excerpt}`);
+		seen.set(key, wish.words.filter((word) => text.includes(word) || seen.get(key)?.includes(word)));
+		return seen.get(key).length === wish.words.length;
+	}
 	for (const sought of wish.words.length > 1 ? [phrase, ...wish.words] : [phrase]) {
-		const fits = (node) => !node.denied && node.stat.mtime >= wish.after && (sought === phrase || wish.words.every((word) => lower(`${node.path} ${node.excerpt ?? ''}`).includes(word)));
+		const fits = (node) => !node.denied && node.stat.mtime >= wish.after && (sought === phrase || hasAllWords(node));
 		for (const top of tops) {
 			for (let cursor = ''; cursor !== undefined;) {
 				const page = await read(`${znode(top)}?view=tree&contains=${encodeURIComponent(sought)}&limit=${HITS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`)
@@ -93,7 +100,7 @@ function others(text, {actions, locks, sessions}) {
 	const result = (name, kind, to, fits = lower(name).includes(wanted)) => fits && [kind + (to.address ?? name),
 		{rank: lower(name) === wanted ? 1 : kind === 'lock' ? 7 : 4, ...to, parts: [make('span', marked(name, [wanted])), make('i', kind)]}];
 	const address = addressIn(text) ?? (/^0x[0-9a-f]+$/.test(wanted) && `#sessions/${wanted}`);
-	return [address && result(text, 'address', {address}),
+	return [address && result(text, 'address', {address, rank: 0}),
 		...Object.entries(SCREENS).map(([name, hash]) => result(name, 'screen', {address: hash}, lower(name).startsWith(wanted))),
 		...Object.entries(actions).map(([name, act]) => result(name, 'action', {act}, lower(name).startsWith(wanted))),
 		...text ? [locks.map(({path}) => result(path, 'lock', {address: `#locks${encodePath(path)}`})),
@@ -145,7 +152,6 @@ export function openSearch(actions, locks) {
 		add(others(text, {actions, locks: locks(), sessions: []}));
 		const wish = parse(text);
 		if (!wish.phrase) return 'Type part of a name or value. More words, below:/config and since:1d narrow the search.';
-		if (addressIn(text)) return 'Press Enter to open it.';
 		await new Promise((done) => after(PAUSE_MS, done));
 		if (search !== own || (text[0] === '/' && !add([await openPath(text)]))) return;
 		if (!add(others(text, {actions, locks: [], sessions: await sessions}))) return;

@@ -133,3 +133,15 @@ def test_a_user_finds_only_what_they_may_read(alone):
     tab = node.server.look('/')
     log_in(tab, user.token)
     assert search(tab, 'needle') == ['/config/aneedle', '/config/secret/open/cneedle']
+
+
+def test_words_are_found_far_apart_in_one_line(api, top, look):
+    for name, gap in ('one', ' '), ('two', '\n'):
+        expect(api.put(f'{top}/{name}', f'alpha {"x" * 300}{gap}omega'), 201)
+    assert [found.startswith(f'{top}/one') for found in search(look(top), f'omega alpha below:{top}')] == [True]
+
+
+def test_a_value_is_found_that_looks_like_a_url_of_the_api(api, top, look):
+    url = f'https://shop.example/v1/sessions{top}'
+    expect(api.put(top, f'login: {url}'), 200)
+    assert search(look(top), url) == [f'{url}address', f'{top}login: {url}']
