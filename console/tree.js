@@ -12,7 +12,10 @@ const DOTS = 200; // the most changes that are marked
 const DECORATED = 1000; // children whose stat is read too
 const AGAIN_MS = 2000; // retry delay
 const RECOUNT_MS = 1000; // between two reads of a folded folder's stat
-const folders = new Map(); // path -> {names, stats: Map of name -> stat, zxid, took: ms}
+const GATHER_MS = 50; // between a change and the read that it causes
+const REST_MS = 500; // the longest rest of a small folder between two reads
+const NAMES_PER_MS = 10; // a large folder may rest 1 ms longer for this many names
+const folders = new Map(); // path -> {names, stats: Map of name -> stat, zxid, restsUntil}
 const unfolded = new Set(JSON.parse(sessionStorage.unfolded ?? '[]'));
 let changed = []; // paths with unseen changes
 let roots = []; // the paths at which the user's grants begin
@@ -26,15 +29,19 @@ let room = null;
 
 // ---- Loading ----------
 
+// A folder may change constantly, so it rests after it was read again: ten times as long as the read took. Its size
+// limits the rest, because a busy machine makes the read of a small folder slow too.
 async function readFolder(path) {
-	const began = Date.now();
+	const began = performance.now();
+	const again = folders.has(path);
 	const target = `${znode(path)}?view=children`;
 	const {data, zxid} = await ask('GET', `${target}&detail=stat&limit=${DECORATED}`);
-	const folder = {names: data.children, stats: new Map(data.nodes.map((node, i) => [data.children[i], node.stat])), zxid, took: 0};
+	const folder = {names: data.children, stats: new Map(data.nodes.map((node, i) => [data.children[i], node.stat])), zxid, restsUntil: 0};
 	if (!folders.has(path)) folders.set(path, folder); // show a long folder's first rows early
 	layOut();
 	if (data.next) folder.names = folder.names.concat(await readAll(`${target}&limit=10000`, 'children', data.next));
-	folder.took = Date.now() - began;
+	const ended = performance.now();
+	if (again) folder.restsUntil = ended + Math.min(10 * (ended - began), REST_MS + folder.names.length / NAMES_PER_MS);
 	folders.set(path, folder);
 	layOut();
 }
@@ -64,6 +71,7 @@ function reloadIn(ms, path) {
 	if (soon.has(path)) return;
 	soon.set(path, setTimeout(async () => {
 		await loading.get(path)?.catch(() => {}); // a running read may have missed the change
+		await new Promise((done) => setTimeout(done, (folders.get(path)?.restsUntil ?? 0) - performance.now()));
 		soon.delete(path);
 		const known = folders.has(path);
 		await reload(path);
@@ -71,8 +79,7 @@ function reloadIn(ms, path) {
 	}, ms));
 }
 
-// Waits ten times as long as the last read took, because a folder may change constantly.
-const reloadSoon = (path) => folders.has(path) && reloadIn(Math.max(50, 10 * folders.get(path).took), path);
+const reloadSoon = (path) => folders.has(path) && reloadIn(GATHER_MS, path);
 
 // A folded folder is not watched, but the feed reports its children. Only its stat is read then, and only one stat in
 // RECOUNT_MS, so that the load does not grow with the tree.
