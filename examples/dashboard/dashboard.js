@@ -4,7 +4,7 @@ import {Client, CurlewValue} from '../../clients/js/curlew.js';
 
 /** @typedef {import('../../clients/js/curlew.js').Snapshot} Snapshot */
 /** @typedef {import('../../clients/js/curlew.js').CurlewError} CurlewError */
-/** @typedef {'good' | 'lead' | 'bad'} Mood */
+/** @typedef {'good' | 'lead' | 'bad' | 'unknown'} Mood */
 
 const urls = [2181, 2182, 2183].map(port => `http://${location.hostname}:${port}`);
 const client = CurlewValue.client = new Client(urls); // for nodes that need tokens, add {token: '...'}
@@ -142,16 +142,20 @@ const prober = new Client(urls, {timeoutMs: 3000});
 const noteNodes = changes(name => note('bad', `${name} is not ready`), name => note('good', `${name} is ready`));
 
 async function showNodes() {
-	/** @type {{leader: number | null, tolerates: number, members: {id: number, ready: boolean, reason: string | null}[]}} */
-	const {leader, tolerates, members} = await prober.request('GET', '/v1/cluster').catch(() => ({
-		members: urls.map((_, index) => ({id: index + 1, ready: false, reason: 'no answer'})),
-	}));
+	/** @type {{leader: number | null, tolerates: number, members: {id: number, ready: boolean, reason: string | null}[]} | null} */
+	const cluster = await prober.request('GET', '/v1/cluster').catch(() => null);
+	if (!cluster) { // the nodes may be well, and only this page cut off
+		byId('nodes').replaceChildren(...urls.map((_, index) => row('unknown', `n${index + 1}`, 'unknown', '')));
+		byId('tolerates').textContent = 'No node has reported the state of the cluster';
+		return;
+	}
+	const {leader, tolerates, members} = cluster;
 	byId('nodes').replaceChildren(...members.map(({id, ready, reason}) => {
 		if (!ready) return row('bad', `n${id}`, 'not ready', reason ?? '');
 		return id === leader ? row('lead', `n${id}`, 'leads the cluster', '') : row('good', `n${id}`, 'follows', '');
 	}));
 	const spare = tolerates > 0 ? `The cluster survives the loss of ${tolerates} more` : 'The cluster needs all remaining nodes';
-	byId('tolerates').textContent = leader ? spare : 'There is no majority';
+	byId('tolerates').textContent = leader ? spare : 'There is no leader';
 	noteNodes(members.filter(({ready}) => !ready).map(({id}) => `n${id}`));
 }
 

@@ -101,11 +101,12 @@ def test_the_page_shows_what_the_manual_says(demo, tab):
     assert tab.run('document.images.length') == 0
 
     demo.type(kill_other_nodes)
-    tab.wait(f'{STATE} === "stale" && {rows("nodes", ".bad")} === "n1,n2,n3"', 30)
+    tab.wait(f'{STATE} === "stale" && {rows("nodes", ".unknown")} === "n1,n2,n3"', 30)
+    assert 'No node has reported' in tab.text() and 'There is no' not in tab.text()
     assert tab.run(LEADER) == leader
 
     demo.restart_ended(4)
-    tab.wait(f'{STATE} === "live" && {rows("nodes", ".bad")} === "" && {rows("workers", ".bad")} === ""', 60)
+    tab.wait(f'{STATE} === "live" && {rows("nodes", ":not(.bad, .unknown)")} === "n1,n2,n3" && {rows("workers", ".bad")} === ""', 60)
     demo.type(put)
     tab.wait(f'{RESULT} === "Hi from " + {LEADER}', 60)
     assert demo.output().count('has ended') == 4, 'the other workers have survived the outage'
