@@ -6,7 +6,7 @@ import random
 import pytest
 
 from .hands import shows
-from .without_browser import call_each  # noqa: F401
+from .without_browser import call_each, run_script  # noqa: F401
 
 SEED = 37
 WORDS = ['a', 'b c', ': ', '//', '/*', '*/', '"', '[', '}', ',', '\n', '\t', 'ü', '\\']

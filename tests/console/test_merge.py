@@ -2,41 +2,29 @@
 """The console's merge: changes of different members never clash, and no other byte changes. Node runs it."""
 import copy
 import json
-import pathlib
 import random
-import shutil
-import subprocess
 
 import pytest
 
-from harness.needs import need
+from .without_browser import run_script  # noqa: F401
 
-CONSOLE = pathlib.Path(__file__).parents[2] / 'console'
 SEED = 136
 ROUNDS = 1500
 RUNNER = '''
-import {readFileSync} from 'node:fs';
 import {merge} from './merge.js';
-console.log(JSON.stringify(JSON.parse(readFileSync(0, 'utf8')).map(([base, wanted, now]) => {
+const output = input.map(([base, wanted, now]) => {
     const {edits, apply} = merge(base, wanted, now);
     return {clashes: edits.filter(({clash}) => clash).map(({place}) => place), count: edits.length,
         none: apply([]), safe: apply(edits.filter(({clash}) => !clash)), half: apply(edits.filter((_, i) => i % 2)), all: apply(edits)};
-})));
+});
 '''
 SCALARS = ['1', '1.50', '-0e0', '12345678901234567890', 'true', 'null', '"},"', '"a\\"b\\\\"', '"\\u00e4"', '"ä: 1"', '""']
 
 
 @pytest.fixture(scope='module')
-def merge(tmp_path_factory):
-    """Returns a function that merges a list of (base, wanted, now). Node loads modules only below a package.json."""
-    need('node')
-    folder = tmp_path_factory.mktemp('merge')
-    for file in CONSOLE.glob('*.js'):
-        shutil.copy(file, folder)
-    (folder / 'package.json').write_text('{"type": "module"}')
-    (folder / 'runner.js').write_text(RUNNER)
-    return lambda cases: json.loads(subprocess.run(['node', folder / 'runner.js'], input=json.dumps(cases).encode(), stdout=subprocess.PIPE,
-                                                   check=True, timeout=120).stdout)
+def merge(run_script):  # noqa: F811
+    """Returns a function that merges a list of (base, wanted, now)."""
+    return lambda cases: run_script(RUNNER, cases)
 
 
 def as_json(indent, end, colon, comma, inline_from):

@@ -9,23 +9,28 @@ import pytest
 from harness.needs import need
 from harness.node import SOURCE
 
-RUNNER = '''
-import {readFileSync} from 'node:fs';
-const [module, name, calls] = JSON.parse(readFileSync(0, 'utf8'));
+CALLS = '''
+const [module, name, calls] = input;
 const exports = await import(`./${module}.js`);
-console.log(JSON.stringify(calls.map((values) => exports[name](...values) ?? null)));
+const output = calls.map((values) => exports[name](...values) ?? null);
 '''
 
 
 @pytest.fixture(scope='module')
-def call_each(tmp_path_factory):
-    """Returns a function that calls an export of a module once for each list of arguments, and returns the results."""
+def run_script(tmp_path_factory):
+    """Returns a function that runs JavaScript beside the console's modules. The script gets `input`, and defines `output`."""
     need('node')
     folder = shutil.copytree(SOURCE / 'console', tmp_path_factory.mktemp('modules') / 'console')
     (folder / 'package.json').write_text('{"type": "module"}')
-    (folder / 'runner.js').write_text(RUNNER)
 
-    def call(module, name, calls):
-        request = json.dumps([module, name, list(calls)]).encode()
-        return json.loads(subprocess.run(['node', folder / 'runner.js'], input=request, stdout=subprocess.PIPE, check=True).stdout)
-    return call
+    def run(script, given):
+        (folder / 'runner.js').write_text("import {readFileSync} from 'node:fs'; const input = JSON.parse(readFileSync(0, 'utf8'));"
+                                          f'{script} console.log(JSON.stringify(output));')
+        return json.loads(subprocess.run(['node', folder / 'runner.js'], input=json.dumps(given).encode(), stdout=subprocess.PIPE, check=True).stdout)
+    return run
+
+
+@pytest.fixture(scope='module')
+def call_each(run_script):
+    """Returns a function that calls an export of a module once for each list of arguments, and returns the results."""
+    return lambda module, name, calls: run_script(CALLS, [module, name, list(calls)])
