@@ -48,13 +48,21 @@ static bool gather(void *context, const struct znode *node)
     return true;
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_ranks(struct queue_rank left, struct queue_rank right)
 {
-    const struct queue_item *left = a, *right = b;
+    if (left.number == right.number)
+        return (left.czxid > right.czxid) - (left.czxid < right.czxid);
+    return (left.number > right.number) - (left.number < right.number);
+}
 
-    if (left->entry.number == right->entry.number) // format 18 repeats the highest number
-        return (left->czxid > right->czxid) - (left->czxid < right->czxid);
-    return (left->entry.number > right->entry.number) - (left->entry.number < right->entry.number);
+static struct queue_rank rank_of(const struct queue_item *item)
+{
+    return (struct queue_rank){item->entry.number, item->czxid};
+}
+
+static int by_rank(const void *a, const void *b)
+{
+    return compare_ranks(rank_of(a), rank_of(b));
 }
 
 static void mark_holders(struct queue *queue)
@@ -84,7 +92,7 @@ static enum error read_queue(struct view *view, const char *path, size_t length,
     if (more)
         return ERROR_TOO_MANY_NODES;
     if (queue->count > 0)
-        qsort(queue->sorted, queue->count, sizeof *queue->sorted, by_number);
+        qsort(queue->sorted, queue->count, sizeof *queue->sorted, by_rank);
     mark_holders(queue);
     return ERROR_OK;
 }
@@ -95,22 +103,49 @@ static void queue_deinit(struct queue *queue)
     buffer_deinit(&queue->names);
 }
 
-// Holders come first in the queue, because numbers only grow and no entry overtakes a waiting one.
 enum error queue_count(struct view *view, const char *path, size_t length,
                        struct queue_count *count)
 {
     struct queue queue = {0};
 
     enum error error = read_queue(view, path, length, &queue);
-    *count = (struct queue_count){.entries = queue.count};
+    *count = (struct queue_count){0};
     for (uint32_t i = 0; i < queue.count && error == ERROR_OK; i++) {
         if (queue.sorted[i].holds)
-            count->last = queue.sorted[i].entry.number;
+            count->last[queue.sorted[i].entry.sort] = rank_of(&queue.sorted[i]);
         else
             count->waiting++;
     }
     queue_deinit(&queue);
     return error;
+}
+
+// Among the entries of one sort, the holders come first, because none overtakes a waiting one.
+bool queue_is_holder(const struct queue_count *count, const struct queued_entry *entry)
+{
+    const struct queue_rank own = {entry->name.number, entry->info.node.stat.czxid};
+
+    return compare_ranks(own, count->last[entry->name.sort]) <= 0;
+}
+
+enum error queue_read_value(struct view *view, const char *path, size_t length, struct znode *node)
+{
+    enum error error = view_get(view, path, length, false, node);
+
+    if (error == ERROR_OK && node->stat.data_length <= LOCK_ENTRY_VALUE_MAX)
+        return view_get(view, path, length, true, node);
+    node->stat.data_length = 0;
+    return error;
+}
+
+void queue_write_session(struct json_writer *json, const struct znode *entry)
+{
+    char id[SESSION_ID_MAX];
+
+    if (entry->lock_entry || entry->stat.owner == 0)
+        return;
+    session_id_write(id, entry->stat.owner);
+    json_member_string(json, "session", id);
 }
 
 void queue_write_entry(struct json_writer *json, const struct znode *entry, const char *path,
@@ -123,6 +158,7 @@ void queue_write_entry(struct json_writer *json, const struct znode *entry, cons
     if (entry->lock_entry) {
         json_member_number(json, "token", entry->stat.czxid);
     }
+    queue_write_session(json, entry);
     json_member_text(json, "value", entry->data, entry->stat.data_length);
     json_member_number(json, "ctime", entry->stat.ctime);
     json_member_text(json, "path", path, length);
@@ -140,19 +176,6 @@ struct walk {
     struct denied denied;
 };
 
-// A ZooKeeper library may store a large value in its znode. A value above LOCK_ENTRY_VALUE_MAX is
-// shown as empty.
-static enum error read_value(struct view *view, const struct buffer *path, struct znode *node)
-{
-    const char *text = (const char *)path->data;
-    enum error error = view_get(view, text, path->length, false, node);
-
-    if (error == ERROR_OK && node->stat.data_length <= LOCK_ENTRY_VALUE_MAX)
-        return view_get(view, text, path->length, true, node);
-    node->stat.data_length = 0;
-    return error;
-}
-
 static enum error write_one(struct walk *walk, const struct queue_item *queue_item, uint32_t ahead)
 {
     const struct request *request = walk->request;
@@ -163,9 +186,10 @@ static enum error write_one(struct walk *walk, const struct queue_item *queue_it
     buffer_append(path, request_path(request), request->path_length);
     buffer_u8(path, '/');
     buffer_append(path, walk->queue->names.data + queue_item->name, queue_item->name_length);
-    enum error error = access_level(request, (const char *)path->data, path->length) < LEVEL_READ
-                           ? ERROR_NO_AUTH
-                           : read_value(walk->view, path, &node);
+    enum error error =
+        access_level(request, (const char *)path->data, path->length) < LEVEL_READ
+            ? ERROR_NO_AUTH
+            : queue_read_value(walk->view, (const char *)path->data, path->length, &node);
     if (error == ERROR_NO_AUTH)
         denied_add(&walk->denied, (const char *)path->data, path->length);
     if (error != ERROR_OK)

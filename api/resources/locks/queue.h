@@ -27,17 +27,27 @@ void queue_reply_entry(struct request *request, const struct lock_entry_info *in
 void queue_show(struct request *request, struct view *view);
 // Serves the GET of a lock or group. Without ?token, `list` writes the reply.
 void queue_get(struct request *request, read_answer list);
-// The length of a queue and its holders, which are the entries up to sequence number `last`.
-// queue_count fills it in.
+// An entry's position in its queue. Format 18 repeats the highest number; the older entry is first.
+struct queue_rank {
+    uint64_t number;
+    uint64_t czxid;
+};
+// The number of a queue's waiters, and where its holders end. queue_count fills it in.
 // Errors: TOO_MANY_NODES, NO_AUTH (an access list hides the queue), CORRUPT.
 struct queue_count {
-    uint32_t entries;
     uint32_t waiting;
-    uint64_t last; // sequence number of the last holder, if there is one
+    struct queue_rank last[LOCK_ENTRY_MEMBER + 1]; // the last holder of each sort; zero: none
 };
 enum error queue_count(struct view *view, const char *path, size_t length,
                        struct queue_count *count);
-// Writes an entry as an object: ahead (unless it is 0), token (if it has one), value, ctime, path.
+// Returns whether an entry of the counted queue holds the lock.
+bool queue_is_holder(const struct queue_count *count, const struct queued_entry *entry);
+// Reads an entry with its value. A ZooKeeper library may store a large value in its znode, so one
+// above LOCK_ENTRY_VALUE_MAX is read as empty. Errors: as view_get.
+enum error queue_read_value(struct view *view, const char *path, size_t length, struct znode *node);
+// Writes the member "session" if the entry is an ephemeral without a token.
+void queue_write_session(struct json_writer *json, const struct znode *entry);
+// Writes an entry as an object: ahead (unless it is 0), token or session, value, ctime, path.
 void queue_write_entry(struct json_writer *json, const struct znode *entry, const char *path,
                        size_t length, uint32_t ahead);
 
