@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The groups screen: each group with its members and their addresses.
 import {count, encodePath, leftOut, linkTo, make, pathText, plural, read, readAll, since} from './base.js';
-import {openList} from './list.js';
+import {isWhole, openList} from './list.js';
 
 const READ = 50; // groups whose addresses are read for the list
 const IN_ROW = 20; // addresses shown in the list
@@ -24,14 +24,14 @@ async function load() {
 	const groups = [...new Map(listed.map((group) => [group.path, group])).values()].sort((one, other) => one.path < other.path ? -1 : 1);
 	await Promise.all(groups.slice(0, READ).map(async (group) => {
 		const reply = await read(targetOf(idOf(group))).catch(() => null);
-		if (reply) Object.assign(group, {members: reply.members.length, addresses: reply.members.map(addressOf)});
+		if (reply) Object.assign(group, {members: reply.members.length, addresses: reply.members.map(addressOf), denied: reply.denied});
 	}));
 	return Object.assign(groups, {denied: listed.denied});
 }
 
-function cells({path, members, addresses}) {
+function cells({path, members, addresses, denied}) {
 	const shown = addresses?.slice(0, IN_ROW).map((address, i) => [i > 0 && ', ', make('bdi', address)]);
-	return [make('td.mono', pathText(path)), make('td.num', count(members)),
+	return [make('td.mono', pathText(path)), make('td.num', denied && 'at least ', count(members)),
 		shown ? make('td.mono.own.fill', shown, members > IN_ROW && ', …') : make('td.soft.fill', 'select it to see them')];
 }
 
@@ -44,12 +44,14 @@ function drawMember(member) {
 async function details(id) {
 	const {members, denied} = await read(targetOf(id));
 	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), denied && make('p', leftOut(denied)),
-		make('p', members.length ? `${plural(members.length, 'member')}, and for how long:` : !denied && 'It has no members.'),
+		make('p', members.length ? `${denied ? 'At least ' : ''}${plural(members.length, 'member')}, and for how long:` : !denied && 'It has no members.'),
 		make('ol.members', members.slice(0, IN_DETAILS).map(drawMember)), members.length > IN_DETAILS && make('p.soft', `and ${count(members.length - IN_DETAILS)} more`))];
 }
 
-const sentence = (groups) => groups.length ? `Groups: ${count(groups.length)}. Members: ${count(groups.reduce((sum, {members}) => sum + members, 0))}.` :
-	groups.denied?.length ? 'No group is listed.' : 'No group has members. A server becomes one with curlew join.';
+function sentence(groups) {
+	if (!groups.length) return isWhole(groups) ? 'No group has members. A server becomes one with curlew join.' : 'No group is listed. You see only the paths that you may read.';
+	return `Groups${isWhole(groups) ? '' : ' that you may read'}: ${count(groups.length)}. Members: ${count(groups.reduce((sum, {members}) => sum + members, 0))}.`;
+}
 
 export const open = (place, shell) => openList(place, shell, {
 	name: 'groups', title: 'Groups', alive: true, filter: 'Filter by path or address', target: targetOf, load, cells, details, idOf, sentence,

@@ -1,13 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 // The holders of locks: their names, and how long they have held a lock.
-import {encodePath, make, pathText, read, resource, since, span} from './base.js';
+import {encodePath, identity, make, may, pathText, read, resource, since, span} from './base.js';
 
 const PAST_ENTRIES = 200; // changes read for a lock's history
 const PASTS_KEPT = 100; // holders whose lock's history is remembered
+const CLIENTS_KEPT = 5000; // sessions whose client's name is remembered
+const CLIENTS_ASKED = 50; // sessions that wait to be read
 const READER = /__rlock__|__READ__/; // in the name of a lock entry
 
 // `ends` says what happens at the timeout.
 export const keptBy = ({bound, node, timeout_ms: timeout}, ends) => ['Kept by', bound ? `its connection to n${node}; ${ends} ${span(timeout)} after that is lost` : `its renewals; ${ends} ${span(timeout)} after the last one`];
+
+/** Returns whether the user may end the sessions of other clients. On an open node, a client without a user may. @returns {Promise<boolean>} */
+export async function mayEndSessions() {
+	const {user} = await identity();
+	return may('admin', '/') || user === null;
+}
+
+// Sessions are read one at a time, so that the browser's few connections stay free for the rest of the page.
+const clients = new Map(); // session id -> its name or address; undefined until it is read
+let asked = 0;
+let lastAsked = Promise.resolve();
+
+/** Returns a session's name or address, if it is known. Otherwise begins to read it. @param {string} id @returns {string | undefined} */
+function clientOf(id) {
+	if (clients.has(id) || asked >= CLIENTS_ASKED || !may('read', '/')) return clients.get(id);
+	clients.set(id, undefined);
+	if (clients.size > CLIENTS_KEPT) clients.delete(clients.keys().next().value);
+	asked++;
+	lastAsked = lastAsked.then(() => read(`v1/sessions/${id}?limit=1`))
+		.then(({name, address}) => clients.set(id, name ?? address), () => clients.delete(id)).then(() => { asked--; });
+}
+
+/** Waits until holderOf() knows the sessions of these entries. @param {object[]} places @returns {Promise<void>} */
+export async function learnNames(places) {
+	const before = asked;
+	places.forEach(holderOf);
+	if (asked > before) await lastAsked;
+}
 
 // The value is {"host","pid","user","command"} from `curlew lock`, or any text. Fields that go to make() must not be
 // objects, which it takes for attributes.
@@ -16,20 +46,30 @@ export function holderOf(place) {
 		const {host, pid, user, command} = JSON.parse(place.value);
 		if (host && typeof host === 'string') return {name: host, pid, where: [host, pid && `process ${pid}`, user && `user ${user}`].filter(Boolean).join(', '), command: command && String(command)};
 	} catch {} // not JSON
-	return {name: place.value || 'somebody'};
+	return {name: place.value || (place.session ? clientOf(place.session) ?? `session ${place.session}` : 'somebody')};
 }
 
-// Returns the names of a lock's entries. If two are equal, it adds the pids.
+// Returns the names of a lock's entries. If two are equal, it adds the pids or the sessions.
 export function holdersOf(places) {
 	const holders = places.map(holderOf);
 	const alike = new Set(holders.map(({name}) => name)).size < holders.length;
-	return holders.map(({name, pid}) => alike && pid ? `${name} (${pid})` : name);
+	return holders.map(({name, pid}, i) => {
+		const mark = pid ?? places[i].session;
+		return alike && mark && !name.endsWith(` ${mark}`) ? `${name} (${mark})` : name;
+	});
 }
 
-// Several entries may hold one lock. Locks with the most waiting clients are first, then the newest.
+/** Returns a link to an entry's session, or only the text if it has none that the user may read. @param {{session?: string}} place @param {string} text */
+export const sessionLink = ({session}, text) => session && may('read', '/') ? make('a.go-on', {href: `#sessions/${session}`}, text) : text;
+
+/** Returns the names of the entries from `first` up to `most`, linked to their sessions. @param {object[]} places @param {number} most @param {number} first */
+export const holderLinks = (places, most, first = 0) => [holdersOf(places.slice(0, most)).map((name, i) => i >= first && [i > first && ', ', sessionLink(places[i], name)]),
+	places.length > most && ', …'];
+
+// Several entries may hold one lock, the oldest first. Locks with the most waiting clients are first, then the newest.
 export function locksOf(places) {
 	const locks = new Map();
-	for (const place of places) {
+	for (const place of [...places].sort((one, other) => one.ctime - other.ctime)) {
 		const lock = locks.get(place.path) ?? {path: place.path, held: [], waits: place.waiting};
 		lock.held.push(place);
 		locks.set(place.path, lock);
@@ -47,6 +87,14 @@ function handoverOf(holder, entries) {
 	const [asked] = later;
 	const last = later.findLast(({name}) => !younger.has(name) && !name.startsWith('member-') && !(READER.test(name) && READER.test(asked.name)));
 	return last && asked.name.startsWith('slots-') ? null : (last ?? asked).time; // in a semaphore, `last` may have held beside it
+}
+
+/** Returns a holder with its token or its znode's path, one of which handoverOf() needs. The list of locks has neither
+ * for a ZooKeeper client. @param {string} path @param {object} holder @returns {Promise<object>} */
+async function entryOf(path, holder) {
+	if (holder.token || holder.path !== path) return holder;
+	const {held} = await read(resource('locks', path)).catch(() => ({held: []}));
+	return held.find(({session, ctime}) => session === holder.session && ctime === holder.ctime) ?? holder;
 }
 
 // Returns a lock's earlier holds from the history: {turns: [{begin, length}], newest first; usual: their median
@@ -67,18 +115,19 @@ export async function turnsOf({path, held, waits}) {
 	}
 	const known = held.length === 1 && held[0].ctime >= entries[0]?.time && (!crowded || waits > 0) && !entries.some((entry) => READER.test(entry.path));
 	const lengths = turns.map(({length}) => length).sort((a, b) => a - b);
-	const handover = denied?.length ? null : handoverOf(held[0], entries);
+	const handover = denied?.length ? null : handoverOf(await entryOf(path, held[0]), entries);
 	return known ? {turns, handover, usual: lengths.length >= 3 && lengths[lengths.length >> 1]} : {turns: [], handover};
 }
 
 // Returns the result of turnsOf(), or {} until it is read; `onRead` is called then. A history costs the node a scan, so
 // it is read once for each holder, and only if clients wait.
-const pasts = new Map(); // holder's token -> {past, readers: the callbacks that wait for it}
+const pasts = new Map(); // lock and holder -> {past, readers: the callbacks that wait for it}
 export function pastOf(lock, onRead) {
-	const {token} = lock.held[0];
-	if (lock.waits && !pasts.has(token)) {
+	const {token, session, ctime} = lock.held[0];
+	const key = `${token || session} ${ctime} ${lock.path}`;
+	if (lock.waits && !pasts.has(key)) {
 		const fresh = {past: {}, readers: new Set()};
-		pasts.set(token, fresh);
+		pasts.set(key, fresh);
 		turnsOf(lock).then((past) => {
 			fresh.past = past;
 			for (const reader of fresh.readers) reader();
@@ -86,7 +135,7 @@ export function pastOf(lock, onRead) {
 		});
 		if (pasts.size > PASTS_KEPT) pasts.delete(pasts.keys().next().value);
 	}
-	const {past = {}, readers} = pasts.get(token) ?? {};
+	const {past = {}, readers} = pasts.get(key) ?? {};
 	if (!past.turns) readers?.add(onRead);
 	return past;
 }
@@ -97,5 +146,5 @@ export function lockLine(lock, onRead) {
 	const {path, held, waits} = lock;
 	const {handover} = pastOf(lock, onRead);
 	return make('li', make('p', make('a.mono', {href: `#locks${encodePath(path)}`}, pathText(path)), make('span', handover ? since(handover) : askedText(held[0]))),
-		make('p', make('b.own', holdersOf(held).join(', ')), make('span', waits ? `${waits} wait` : `token ${held[0].token}`)));
+		make('p', make('b.own', holderLinks(held, 5)), make('span', waits ? `${waits} wait` : held[0].token > 0 && `token ${held[0].token}`)));
 }

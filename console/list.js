@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A screen with a list that reloads every few seconds, and the selected item's details on the right.
-import {count, curl, encodePath, every, find, hint, input, leftOut, make, pathTitle, redraw, table, withHeads} from './base.js';
+import {clock, count, curl, encodePath, every, find, hint, identity, input, leftOut, make, may, now, pathTitle, redraw, table, withHeads} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
+
+/** Returns whether a list of paths is complete: neither grants nor access lists hide anything. @param {{denied?: string[]}} items */
+export const isWhole = ({denied}) => may('read', '/') && !denied?.length;
 
 // `kind` describes the list: its name and title, the filter's label and words(item), column heads and cells(item),
 // load(), idOf(item), a summary sentence(items), details(id, reload), which reloads too if `alive`, and the target(id)
@@ -17,6 +20,8 @@ export async function openList(place, shell, kind) {
 		table(`.${kind.name}`, kind.heads, body), rest);
 	const aside = make('aside.one');
 	let items = [];
+	let loaded = 0; // when `items` were read
+	let failure = ''; // why the last load failed
 	let chosen = place;
 
 	const addressOf = (id) => `#${kind.name}${id && `/${encodePath(id)}`}`;
@@ -33,17 +38,18 @@ export async function openList(place, shell, kind) {
 	function draw() {
 		const all = shown();
 		redraw(body, all.slice(0, SHOWN).map(row));
-		note.textContent = kind.sentence(items) + leftOut(items['denied']);
+		note.textContent = failure ? `The list could not be read${loaded ? `, and is from ${clock(loaded)}` : ''}: ${failure}` :
+			loaded ? kind.sentence(items) + leftOut(items['denied']) : '';
 		rest.textContent = all.length > SHOWN ? `${count(all.length - SHOWN)} more: type a part of its name` : '';
 	}
 
 	async function load() {
 		try {
-			items = await kind.load();
-			draw();
+			[items, loaded, failure] = [await kind.load(), now(), ''];
 		} catch (problem) {
-			note.textContent = problem.message;
+			failure = problem.message;
 		}
+		draw();
 	}
 
 	async function drawDetails(id) {
@@ -73,6 +79,7 @@ export async function openList(place, shell, kind) {
 	// Do not reload during a login: each request would wait for it, thousands after a night. Not tested: it would take
 	// hours.
 	const timer = every(AGAIN_MS, () => document.hidden || find('dialog, .login') || again());
+	await identity(); // the sentences and buttons depend on the user's grants
 	await load();
 	await go(place);
 	return {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sessions screen: the sessions that clients have opened, newest first, and the znodes that the selected one owns.
-import {button, change, count, facts, lately, linkTo, make, pathText, plural, read, readAll, since, span} from './base.js';
-import {keptBy} from './holders.js';
+import {button, change, count, facts, lately, linkTo, make, may, pathText, plural, read, readAll, since, span} from './base.js';
+import {keptBy, mayEndSessions} from './holders.js';
 import {openList} from './list.js';
 
 const targetOf = (id) => `v1/sessions${id && `/${id}`}`;
@@ -20,6 +20,13 @@ async function load() {
 	return Object.assign(opened, {ofEntries: all.length - opened.length});
 }
 
+/** The node lists the sessions of other users only with read on /. @param {{length: number, ofEntries: number}} sessions */
+function sentence({length, ofEntries}) {
+	const open = may('read', '/') ? `Open: ${count(length)}, the newest first.` :
+		`Only your own sessions are listed${length ? `: ${count(length)}, the newest first` : ''}. To see the others, you need read on /.`;
+	return `${open}${ofEntries ? ` Not listed: ${count(ofEntries)} of locks and groups.` : ''}`;
+}
+
 export function open(place, shell) {
 	const end = ({id, name}, reload) => shell.attempt(async () => {
 		const {ephemeral_count: owned} = await read(`${targetOf(id)}?limit=1`);
@@ -34,15 +41,14 @@ export function open(place, shell) {
 		return [make('section', make('h2', make('b', session.name ?? session.id)), facts([['Session', id], ['From', session.address ?? 'not known'],
 			['Open for', `${since(session.ctime)}, since ${lately(session.ctime)}`], keptBy(session, 'ends')])),
 			make('section', make('h2', owns ? `Owns ${owns}` : 'Owns nothing'),
-				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, pathText(path))))), session.next && make('p.soft', 'and more')),
-			!shell.readOnly() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its client is notified, and may open another one.'),
+				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, pathText(path))))), session.paths.length < session.ephemeral_count && make('p.soft', `Not listed: ${count(session.ephemeral_count - session.paths.length)}.`)),
+			!shell.readOnly() && await mayEndSessions() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its client is notified, and may open another one.'),
 				make('p', button(owns ? `End it, with ${owns}…` : 'End it…', '', () => end(session, reload), '.act.end')))];
 	}
 
 	return openList(place, shell, {
-		name: 'sessions', title: 'Sessions', alive: true, filter: 'Filter by name or address', target: targetOf, load, cells, details,
+		name: 'sessions', title: 'Sessions', alive: true, filter: 'Filter by name or address', target: targetOf, load, cells, details, sentence,
 		heads: ['Name', 'Address', ['Open for'], ['Timeout'], 'Connected to', 'Owns'],
 		idOf: (session) => session.id, words: ({id, name, address}) => [id, name, address],
-		sentence: ({length, ofEntries}) => `Open: ${count(length)}, the newest first.${ofEntries ? ` Not listed: ${count(ofEntries)} of locks and groups.` : ''}`,
 	});
 }
