@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The locks screen: holders, waiters, and freeing a stuck lock.
-import {button, change, count, encodePath, facts, leftOut, linkTo, make, may, parentOf, pathText, plural, read, readAll, since, span, timeOf} from './base.js';
+import {button, count, encodePath, facts, leftOut, linkTo, make, may, parentOf, pathText, plural, read, readAll, since, span, timeOf} from './base.js';
 import {askedText, holderLinks, holderOf, holdersOf, keptBy, learnNames, locksOf, mayEndSessions, sessionLink, turnsOf} from './holders.js';
 import {isWhole, openList} from './list.js';
+import {AskAgain, propose} from './write.js';
 
 const LINES = 50; // locks whose waiters are read
 const IN_ROW = 5; // holders or waiters named in the list
@@ -73,15 +74,20 @@ async function costOfEnding(id, session, name) {
 	make('ol', others.map((each) => make('li.mono', pathText(each)))), others.length < owned - 1 && make('p.soft', 'and more')];
 }
 
+/**
+ * A ZooKeeper client does not watch its own entry. If only that were deleted, the client would work on beside the next holder.
+ * @param {string} id @param {{token?: number, session?: string}} holder @param {string} name @returns {Promise<import('./write.js').Plan>}
+ */
+async function planFreeing(id, {token, session}, name) {
+	const holds = async () => (await read(targetOf(id))).held.some((each) => token ? each.token === token : each.session === session);
+	if (!await holds()) return {text: `${name} has released the lock in the meantime.`};
+	const target = token ? `${targetOf(id)}?token=${token}` : `v1/sessions/${session}`;
+	return {action: `Free /${id}`, text: token ? `${name} loses it.` : await costOfEnding(id, session, name),
+		send: async (send) => await holds() ? send('DELETE', target) : Promise.reject(new AskAgain())};
+}
+
 export function open(place, shell) {
-	// A ZooKeeper client does not watch its own entry. If only that were deleted, the client would work on beside the next holder.
-	const free = (id, {token, session}, name, reload) => shell.attempt(async () => {
-		if (!await shell.confirm(`Free /${id}`, token ? `${name} loses it.` : await costOfEnding(id, session, name))) return;
-		if (token) await change('DELETE', `${targetOf(id)}?token=${token}`);
-		else if ((await read(targetOf(id))).held.some((each) => each.session === session)) await change('DELETE', `v1/sessions/${session}`);
-		else shell.tell(`${name} has released the lock in the meantime. Its session was not ended.`);
-		reload();
-	});
+	const free = (id, holder, name, reload) => propose(`Free /${id}`, () => planFreeing(id, holder, name)).then(reload);
 
 	// The details name each holder's token or session. Otherwise redraw() could keep the button of an earlier holder.
 	async function stuck(id, held, waiting, reload) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sessions screen: the sessions that clients have opened, newest first, and the znodes that the selected one owns.
-import {button, change, count, facts, lately, linkTo, make, may, pathText, plural, read, readAll, since, span} from './base.js';
+import {button, count, facts, lately, linkTo, make, may, pathText, plural, read, readAll, since, span} from './base.js';
 import {keptBy, mayEndSessions} from './holders.js';
 import {openList} from './list.js';
+import {propose} from './write.js';
 
 const targetOf = (id) => `v1/sessions${id && `/${id}`}`;
 
@@ -28,12 +29,10 @@ function sentence({length, ofEntries}) {
 }
 
 export function open(place, shell) {
-	const end = ({id, name}, reload) => shell.attempt(async () => {
+	const end = ({id, name}, reload) => propose(`End session ${name ?? id}`, async () => {
 		const {ephemeral_count: owned} = await read(`${targetOf(id)}?limit=1`);
-		if (!await shell.confirm(`End session ${name ?? id}`, owned ? `Its znodes are deleted with it: ${plural(owned, 'znode')}.` : 'It owns nothing.')) return;
-		await change('DELETE', targetOf(id));
-		reload();
-	});
+		return {action: `End session ${name ?? id}`, text: owned ? `Its znodes are deleted with it: ${plural(owned, 'znode')}.` : 'It owns nothing.', send: (send) => send('DELETE', targetOf(id))};
+	}).then(reload);
 
 	async function details(id, reload) {
 		const session = await read(`${targetOf(id)}?limit=100`);

@@ -88,7 +88,7 @@ def test_a_session_is_not_ended_once_it_has_released_the_lock(alone, kazoo):
     tab.wait(within('dialog', 'owns no other znode'))
     lock.release()
     button(tab, 'Free /job')
-    tab.wait(shows('Its session was not ended.'))
+    tab.wait(shows('Nothing was changed') + ' && ' + shows('has released the lock'))
     expect(Client(node.port).request('GET', f'/v1/sessions/{holder.session}'), 200)
 
 
