@@ -2,7 +2,7 @@
 // The events screen: live changes below a path, filtered by kind.
 import {signs} from './around.js';
 import {button, clock, count, facts, identity, input, isWithin, linkTo, make, pathText, plural, rootsOf, span, timeOf} from './base.js';
-import {whatChanged} from './history.js';
+import {undoButton, whatChanged} from './history.js';
 import {openList} from './list.js';
 
 function cells(event) {
@@ -41,7 +41,8 @@ export async function open(place, shell) {
 		const changes = event.event === 'changed' && await whatChanged(event).catch(() => null);
 		return [make('section', make('h2', make('b.mono', pathText(event.path))),
 			facts([['At', clock(event.time)], ['Zxid', count(event.zxid)], event.user && ['By', event.user], event.stat && ['Version', `${count(event.stat.version)}, ${plural(event.stat.dataLength, 'byte')}`]]),
-			make('p', make('a.act', {href: linkTo(event.path) + (changes ? `?at=${event.zxid}` : '')}, changes ? 'Open this version' : 'Open the znode'))),
+			make('p', make('a.act', {href: linkTo(event.path) + (changes ? `?at=${event.zxid}` : '')}, changes ? 'Open this version' : 'Open the znode'), ' ',
+				undoButton({...event, version: event.stat?.version ?? event.version, ephemeral: event.stat?.ephemeralOwner}, shell, () => {}))),
 		changes?.length > 0 && make('section', make('h2', 'What changed'), changes)];
 	}
 

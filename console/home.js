@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The home page: the cluster's health, locks with waiters, and a day's changes with undo.
-import {healthOf, signs} from './around.js';
-import {after, authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, leftOut, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
-import {describe, undo} from './history.js';
-import {askedText, holdersOf, locksOf, pastOf} from './holders.js';
+import {healthOf} from './around.js';
+import {after, authorised, button, count, curl, encodePath, hint, identity, input, lately, leftOut, levelAt, linkTo, linkToTime, make, may, parentOf, pathText, plural, redraw, rootsOf, since, span, timeOf, utc, znode} from './base.js';
+import {ChangeList, mayPass, readSummary, summaryOf, toggleOf} from './history.js';
+import {askedText, holderLinks, locksOf, pastOf} from './holders.js';
 
-const DAY_MS = 86400000;
-const LISTED = 200; // changes per root
-const BUSY = 10; // this many changes are grouped into one line
+const BUSY = 10; // a znode with this many unlisted changes gets one line
+const TYPING_MS = 300; // the filter waits this long for the next key
 const LOCKS_SHOWN = 5;
 const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-const summaryOf = (root, time) => `${resource('history', root)}?summary&since=24h${time ? `&time=${time}` : ''}&limit=${LISTED}`;
 const localText = (time) => new Date(time - 60000 * new Date(time).getTimezoneOffset()).toISOString().slice(0, 19);
 
 // Returns the end of the second that `text` names; 0: now; NaN: invalid.
@@ -20,36 +18,26 @@ function timeIn(text) {
 	return !text ? 0 : time > 0 && time < 1e14 ? time - time % 1000 + 999 : NaN;
 }
 
-const commonPath = (top, path) => isWithin(path, top) ? top : commonPath(parentOf(top), path);
-
-// Groups changes as {path, what, changes, total}: those of a busy znode, of a parent's many children, or many creations
-// or deletions in one transaction. Omits an empty parent that was created with its child.
+// Groups the changes of a busy znode, and those of a parent's many children, as {path, what, changes}. Every other
+// change is a group without `what`.
+/** @param {import('./history.js').Change[]} changes */
 function fold(changes) {
 	const parents = new Set(changes.filter((change) => change.others).map(({path}) => parentOf(path)));
 	const busy = new Set(changes.filter((change) => change.earlier >= BUSY).map(({path}) => path));
-	const made = new Set(changes.filter(({event}) => event === 'created').map(({path, zxid}) => zxid + parentOf(path)));
 	const groups = new Map();
-
-	function groupOf({path, zxid, event}) {
-		const batch = changes.filter((other) => other.zxid === zxid && other.event === event);
-		if (event !== 'changed' && batch.length >= BUSY) return [batch.map((each) => each.path).reduce(commonPath), `in one transaction (${event}, zxid ${zxid})`];
-		if (path !== '/' && parents.has(parentOf(path))) return [parentOf(path), 'of its children'];
-		return [path, busy.has(path) && 'of this znode'];
-	}
-
 	changes.forEach((change, i) => {
-		const [path, what] = groupOf(change);
-		if (!what && made.has(change.zxid + path) && !change.after?.data) return;
+		const [path, what] = change.batch ? [] : change.path !== '/' && parents.has(parentOf(change.path)) ? [parentOf(change.path), 'of its children'] : [change.path, busy.has(change.path) && 'of this znode'];
 		const key = what ? what + path : i;
-		const group = groups.get(key) ?? groups.set(key, {key, path, what, changes: [], total: 0}).get(key);
-		group.changes.push(change);
-		group.total += 1 + (change.earlier ?? 0) + (change.others ?? 0);
+		(groups.get(key) ?? groups.set(key, {key, path, what, changes: []}).get(key)).changes.push(change);
 	});
 	return [...groups.values()];
 }
 
 export function openHome(shell) {
-	const filter = input('Filter by path or user', {oninput: drawChanges});
+	const filter = input('Filter by path or user', {oninput: () => {
+		clearTimeout(typing);
+		typing = after(TYPING_MS, begin);
+	}});
 	const moment = make('input', {type: 'datetime-local', step: 1, onchange: () => {
 		const chosen = Date.parse(moment.value);
 		if (chosen > 0 || !moment.value) location.hash = chosen ? linkToTime(chosen) : '#/';
@@ -60,18 +48,18 @@ export function openHome(shell) {
 	let me = null;
 	let state = null;
 	let time = 0;
-	let found = null; // the result of readChanges(), or its Error; null until then
+	let list = null; // for `time` and the filter
+	let typing = 0;
 	let timer = 0;
 	let took = 0;
-	let turn = 0;
 
-	const mayWrite = (path) => me && !shell.readOnly() && ['write', 'admin'].includes(levelAt(me.grants, path));
+	const mayWrite = (path) => !shell.readOnly() && may('write', path);
 	const create = () => { if (mayWrite('/')) location.hash = '#/?new'; };
 
 	function lockLine(lock) {
 		const {handover, usual} = pastOf(lock, drawNow);
 		const length = handover ? `for ${since(handover)}${usual ? `, usually ${span(usual)}` : ''}` : `(${askedText(lock.held[0])})`;
-		return make('li', make('a.mono.go-on', {href: `#locks${encodePath(lock.path)}`}, pathText(lock.path)), ' is held by ', make('b.own', holdersOf(lock.held).slice(0, 5).join(', ')),
+		return make('li', make('a.mono.go-on', {href: `#locks${encodePath(lock.path)}`}, pathText(lock.path)), ' is held by ', make('b.own', holderLinks(lock.held, 5)),
 			` ${length}. ${count(lock.waits)} ${lock.waits === 1 ? 'client waits' : 'clients wait'}.`);
 	}
 
@@ -84,67 +72,57 @@ export function openHome(shell) {
 		redraw(locks, make('h2', 'Locks with waiting clients', waited.length > LOCKS_SHOWN && make('a', {href: '#locks'}, `All ${count(waited.length)}`)), make('ul', waited.slice(0, LOCKS_SHOWN).map(lockLine)));
 	}
 
-	const line = (change, path, what, control) => make('p', timeOf(change.time), make('span.mono.what', make('a', {href: linkTo(path)}, pathText(path)), ' ', what), make('span.soft', change.user), control);
-
-	function changeLine(change) {
-		const [sign, kind] = signs[change.event];
-		const pieces = describe(change);
-		const label = `Undo the change of ${change.path} at ${lately(change.time)}, version ${change.version}`;
-		return line(change, change.path, make('span', pieces.length ? pieces : make(`span.${kind}`, `${sign} ${change.event}`), change.earlier && make('span.soft', ` (and ${count(change.earlier)} earlier)`)),
-			mayWrite(change.path) && make('button', {'aria-label': label, onclick: () => undo(change, shell, load)}, 'Undo'));
-	}
-
-	function groupLines({key, path, what, changes, total}) {
-		if (!what) return changeLine(changes[0]);
-		const open = opened.has(key) || filter.value !== '';
+	function groupLines({key, path, what, changes}) {
+		if (!what) return list.linesOf(changes[0]);
+		const open = opened.has(key);
+		const total = changes.reduce((sum, change) => sum + 1 + (change.earlier ?? 0) + (change.others ?? 0), 0);
 		const toggle = () => {
 			if (!opened.delete(key)) opened.add(key);
 			drawChanges();
 		};
 		// The button keeps its label, because redraw() finds the focused control by it.
-		return [line({time: changes[0].time}, path, make('span.soft', `${plural(total, 'change')} ${what}`),
-			make('button', {'aria-expanded': open, 'aria-label': `Show or hide the newest changes ${what}: ${path}`, onclick: toggle}, open ? 'Hide' : 'Show')), open && make('div', changes.map(changeLine))];
+		return [make('p', timeOf(changes[0].time), make('span.mono.what', make('a', {href: linkTo(path)}, pathText(path)), ' ', make('span.soft', `${plural(total, 'change')} ${what}`)), make('span'),
+			toggleOf(open ? 'Hide' : 'Show', `Show or hide the newest changes ${what}: ${path}`, open, toggle)), open && make('div', changes.map((change) => list.linesOf(change)))];
 	}
 
 	function drawChanges() {
 		redraw(heading, time ? make('span', `What changed in the day before ${lately(time)} `, make('small', `(${ZONE}; ${utc(time)})`)) : make('span', 'What changed in the last day ', make('small', `(times in ${ZONE})`)),
 			time !== 0 && make('a.go-on', {href: '#/'}, 'Back to now'));
-		if (!found?.changes) {
-			redraw(rows);
-			return redraw(rest, make('p.soft', found?.message ?? 'Reading the history…'));
-		}
-		const {changes, from, cut} = found;
-		const wanted = filter.value.toLowerCase();
-		const groups = fold(changes).map((group) => ({...group, changes: group.changes.filter(({path, user = ''}) => `${path} ${user}`.toLowerCase().includes(wanted))})).filter((group) => group.changes.length);
-		const earlier = cut || (!from && (time || Date.now()) - DAY_MS);
-		redraw(rows, groups.map(groupLines));
-		redraw(rest, make('p.soft', !groups.length && (changes.length ? 'No listed change matches. ' : 'No changes. '), `Locks and ephemeral znodes are not listed.${leftOut(found.denied)} `,
-			from && `Changes before ${lately(from)} may be missing: the history begins there${me.user && me.grants['/'] !== 'admin' ? ', or your grants were set then' : ''}. `, earlier && make('a.go-on', {href: linkToTime(earlier)}, 'Earlier changes')),
-		!time && changes.length < 3 && mayWrite('/') && make('p', 'Try this in a terminal, and watch it appear here:', make('pre.plain', authorised(curl(znode('/hello'), '-X PUT -d world')))));
+		const {changes, denied} = list.runs[0], {from} = list.runs.at(-1);
+		redraw(rows, list.setting.contains ? list.lines('No change of this day matches.') : list.lines('No changes.', (run) => fold(run).map(groupLines)));
+		if (!denied) return redraw(rest); // no reply yet
+		redraw(rest, make('p.soft', `Locks and ephemeral znodes are not listed.${leftOut(denied)} `,
+			from > 0 && `Changes before ${lately(from)} may be missing: the history begins there${me.user && me.grants['/'] !== 'admin' ? ', or your grants were set then' : ''}.`),
+		!time && !list.setting.contains && changes.length < 3 && mayWrite('/') && make('p', 'Try this in a terminal, and watch it appear here:', make('pre.plain', authorised(curl(znode('/hello'), '-X PUT -d world')))));
 	}
 
 	async function readChanges() {
+		const query = {since: '24h', time, contains: list.setting.contains};
 		if (Number.isNaN(time)) throw new Error('The time in the address is not valid. Write it like 2026-03-01T14:30:00Z.');
 		me = await identity();
 		const roots = rootsOf(me);
 		if (!roots.length) throw new Error(`${me.user} has no grant to read any path.`);
-		shell.setRequest(curl(summaryOf(roots[0], time)), 'What changed?');
+		shell.setRequest(curl(summaryOf(roots[0], query)), 'What changed?');
 		drawNow();
 		const began = Date.now();
-		const pages = await Promise.all(roots.map((root) => read(summaryOf(root, time))));
+		const page = await readSummary(roots, query);
 		took = Date.now() - began;
-		const latest = (timeOfPage) => Math.max(...pages.map((page) => timeOfPage(page) || 0)) || null;
-		return {changes: pages.flatMap((page) => page.changes).sort((one, other) => other.zxid - one.zxid), denied: pages.flatMap((page) => page.denied ?? []),
-			from: latest((page) => !page.complete && page.from_time), cut: latest((page) => page.left_out && page.changes.at(-1)?.time)};
+		return page;
 	}
 
 	async function load() {
-		const own = ++turn;
-		const result = await readChanges().catch((problem) => problem);
-		if (own !== turn) return;
-		found = result;
+		await list.load(readChanges);
 		drawChanges();
-		if (result.status === 0 || result.status === 429 || result.status >= 500) loadSoon();
+		if (mayPass(list.runs[0].problem ?? {})) loadSoon();
+	}
+
+	// Each time and filter has its own list, so that a late reply for another one changes nothing.
+	function begin() {
+		clearTimeout(typing);
+		if (!article.isConnected) return;
+		list = new ChangeList({shell, draw: drawChanges, done: load, contains: filter.value.trim()});
+		drawChanges();
+		return load();
 	}
 
 	// A summary costs the node a scan of its history, so wait longer after a slow one.
@@ -161,11 +139,9 @@ export function openHome(shell) {
 		onState: (news) => { state = news; drawNow(); },
 		show(text) {
 			time = timeIn(text);
-			found = null;
 			if (document.activeElement !== moment) moment.value = time ? localText(time) : '';
 			drawNow();
-			drawChanges();
-			return load();
+			return begin();
 		},
 	};
 }

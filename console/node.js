@@ -129,7 +129,7 @@ export function openNode(shell) {
 		reply = answer;
 		node = reply.data ?? null;
 		if (!past && !at) draw();
-		const found = await lookBack({path, at, node, before, known}, shell, () => at ? location.assign(linkTo(path)) : follow()).catch(() => ({}));
+		const found = await lookBack({path, at, node, before, known}, shell, () => at ? location.assign(linkTo(path)) : follow(), () => past && !editing && draw()).catch(() => ({}));
 		if (asked !== place() || editing) return;
 		past = found;
 		draw();

@@ -68,7 +68,7 @@ def walk(tab, node):
             ('events', '/report/'),
             ('cluster', 'Answers in'),
             (f'compare{LIMITS}?with={LIMITS.replace("production", "staging")}', 'Take all'),
-            (LIMITS, 'Restore')):
+            (LIMITS, 'Undo')):
         tab.run(f'location.hash = "#{place}"')
         tab.wait(' && '.join(map(shows, texts)))
         yield place

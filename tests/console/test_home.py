@@ -71,8 +71,8 @@ def test_an_import_gets_one_line(alone):
     paths = [f'/config/{service}/{stage}' for service in 'abcd' for stage in 'xyz']
     expect(Client(node.port).multi(*[{'op': 'create', 'path': path, 'data': 'v', 'parents': True} for path in paths]), 200)
     tab = node.look('/')
-    tab.wait(f'{CHANGES}.length === 1 && ' + shows('17 changes in one transaction'))
-    button(tab, 'Show')
+    tab.wait(f'{CHANGES}.length === 1 && ' + shows('+ 17 created'))
+    button(tab, '(show each)')
     tab.wait(f'{CHANGES}.length === 18')
 
 
@@ -83,36 +83,6 @@ def undo(tab, version):
     tab.wait(has('dialog'))
 
 
-def test_undo_keeps_later_changes_of_other_lines_and_says_when_it_cannot(alone):
-    node = alone()
-    api = Client(node.port)
-    for value in (limits(), limits(attempts=5), limits(attempts=5, daily=900)):
-        api.put('/limits', value)
-    tab = node.look('/')
-    undo(tab, 1)
-    assert tab.run(shows('Later changes of other lines stay'))
-    button(tab, 'Undo the change')
-    tab.wait(shows('attempts 5 4'))
-    assert api.data('/limits').decode() == limits(daily=900)
-    api.put('/limits', limits(daily=901))
-    undo(tab, 2)
-    assert tab.run(shows('Those later changes are undone too'))
-    tab.wait(shows('(and 2 earlier)'))
-
-
-def test_undo_does_not_overwrite_a_change_made_during_its_question(alone):
-    node = alone()
-    api = Client(node.port)
-    for value in ('one', 'two'):
-        api.put('/limits', value)
-    tab = node.look('/')
-    undo(tab, 1)
-    api.put('/limits', 'three')
-    button(tab, 'Undo the change')
-    tab.wait(shows('That did not work'))
-    assert api.data('/limits') == b'three'
-
-
 def test_a_deletion_is_undone(alone):
     node = alone()
     api = Client(node.port)
@@ -121,7 +91,7 @@ def test_a_deletion_is_undone(alone):
     tab = node.look('/')
     tab.wait(shows('deleted'))
     button(tab, 'Undo')
-    button(tab, 'Restore')
+    click(tab, has('dialog .end'))
     wait_until(lambda: api.stat('/limits') is not None)
     assert api.data('/limits') == b'precious'
 
@@ -176,7 +146,7 @@ def test_a_user_with_grants_below_the_root_has_a_tree_changes_and_a_feed(alone):
     tab.wait(has('.feed b[title=changed] + a[title="/team/a/notes"]'))
     assert 'secret' not in tab.text() and not tab.run(f'Boolean({labelled("New znode")})')
     assert tab.run('[...document.querySelectorAll(".changes p")].slice(0, 2).map((line) => Boolean(line.querySelector("button")))') == [True, False]
-    click(tab, has('.changes a'))
+    click(tab, has('.changes .what a'))
     tab.wait(f'{rows} === "/config,web,limits,/team/a,notes" && ' + shows('Version 1'))
 
 

@@ -38,9 +38,9 @@ def test_znodes_are_restored_and_deleted_with_keys_alone(api, top, look):
     tab.type(top)
     tab.press('Enter')
     tab.wait(shows('two'))
-    reach(tab, 'Restore')
+    reach(tab, 'Undo')
     tab.wait(has('dialog'))
-    reach(tab, 'Restore')
+    reach(tab, 'Undo')
     tab.wait(shows('Version 3'))
     assert api.data(top) == b'one'
     expect(api.request('DELETE', '/v1/history' + top), 204)

@@ -18,7 +18,7 @@ def test_an_outage_can_be_read_at_the_end_of_a_long_page(alone):
     node = alone()
     expect(Client(node.port).put('/long', 'line\n' * 100), 201)
     tab = node.look('/long', **PHONE)
-    tab.wait(has('.history td'))
+    tab.wait(has('.history .what'))
     tab.run(f'{has(".history")}.scrollIntoView()')
     node.kill()
     try:

@@ -101,7 +101,7 @@ def test_button_names_for_a_screen_reader_are_unique_and_omit_shortcuts(api, top
     for value in ('one', 'two', 'three'):
         expect(api.put(top, value), 200)
     tab = look(top)
-    tab.wait(labelled('Restore'))
+    tab.wait(labelled('Undo'))
     names = [node['name']['value'].strip() for node in tab.call('Accessibility.getFullAXTree')['nodes'] if node.get('role', {}).get('value') == 'button']
     assert {'Edit', 'New child', 'Pause'} <= set(names) and len(set(names)) == len(names)
 

@@ -7,7 +7,7 @@ import pytest
 
 from harness.client import expect
 from harness.node import binary, environment
-from .hands import button, has, labelled, shows
+from .hands import button, click, has, labelled, shows
 
 
 @pytest.fixture
@@ -59,17 +59,17 @@ def test_restore_asks_again_if_it_would_undo_more_than_was_confirmed(api, kept, 
     button(tab, 'Go back')
 
 
-def test_the_focus_stays_on_the_same_restore_button(api, kept, look):
-    """A new version shifts the rows, so the button at the same position would restore a different version."""
+def test_the_focus_stays_on_the_same_undo_button(api, kept, look):
+    """A new version shifts the lines, so the button at the same position would undo a different change."""
     for value in ('one', 'two', 'three'):
         expect(api.put(kept, value), 200)
     tab = look(kept)
-    tab.wait(labelled('Restore'))
-    tab.run(f'{labelled("Restore")}.focus()')
-    row = tab.run('document.activeElement.closest("tr").textContent')
+    tab.wait(labelled('Undo'))
+    tab.run(f'{labelled("Undo")}.focus()')
+    row = tab.run('document.activeElement.closest("p").textContent')
     expect(api.put(kept, 'four'), 200)
     tab.wait(shows('Version 4'))
-    assert tab.run('document.activeElement.closest("tr")?.textContent') == row
+    assert tab.run('document.activeElement.closest("p")?.textContent') == row
 
 
 def test_an_event_shows_what_has_changed(api, kept, look):
@@ -100,33 +100,31 @@ def test_a_change_is_shown_with_the_value_just_before_it(api, top, look):
                    f'lookBack({what}, {{readOnly: () => true}})).then(({{marks}}) => [...marks.values()])') == ['two']
 
 
-def test_a_version_is_restored_where_no_history_is_recorded(api, top, look):
+def test_a_change_is_undone_where_no_history_is_recorded(api, top, look):
     for value in ('one', 'two'):
         expect(api.put(top, value), 200)
     tab = look(top)
-    button(tab, 'Restore')
-    tab.wait(shows('1 changed'))
-    tab.run('document.querySelector("dialog .end").click()')
+    button(tab, 'Undo')
+    click(tab, has('dialog .end'))
     tab.wait(shows('Version 3'))
     assert api.data(top) == b'one'
 
 
-def test_a_sequential_znode_is_restored_but_a_lock_entry_is_not(api, top, look):
+def test_a_sequential_znode_has_undo_but_a_lock_entry_has_none(api, top, look):
     path = f'{top}/block-0000000007'
     for value in ('one', 'two'):
         api.put(path, value)
     tab = look(path)
-    button(tab, 'Restore')
-    tab.wait(shows('1 changed'))
-    tab.run('document.querySelector("dialog .end").click()')
+    button(tab, 'Undo')
+    click(tab, has('dialog .end'))
     tab.wait(shows('Version 2'))
     assert api.data(path) == b'one'
 
     token = expect(api.request('POST', f'/v1/locks{top}?ttl=10m', b'me', {'Accept': 'application/json'}), 200).json['token']
     expect(api.request('DELETE', f'/v1/locks{top}?token={token}'), 204)
-    entries = '[...document.querySelectorAll(".history tr")].filter((row) => row.textContent.includes("__lock__"))'
+    entries = '[...document.querySelectorAll(".history p")].filter((row) => row.textContent.includes("__lock__"))'
     tab = look(top)
-    tab.wait(f'{entries}.length === 2 && {labelled("Restore")}')
+    tab.wait(f'{entries}.length === 2 && {labelled("Undo")}')
     assert not tab.run(f'{entries}.some((row) => row.querySelector("button"))')
 
 
@@ -135,10 +133,9 @@ def test_a_deleted_subtree_comes_back(api, kept, look):
     api.delete(f'{kept}/a', recursive=True)
     tab = look(f'{kept}/a')
     tab.wait(shows('There is no such znode') + ' && ' + shows('deleted'))
-    tab.wait(labelled('Restore'))
-    button(tab, 'Restore')
+    button(tab, 'Undo')
     tab.wait(shows('2 znodes created again'))
-    tab.run('document.querySelector("dialog .end").click()')
+    click(tab, has('dialog .end'))
     tab.wait(shows('with one child'))
     assert api.data(f'{kept}/a/b') == b'deep'
 
@@ -151,7 +148,7 @@ def test_the_keep_old_values_button_starts_recording(api, top, look):
     tab.wait(f'!({labelled("Keep old values")})')
     try:
         api.put(top, 'two')
-        tab.wait(shows('one two') + ' && ' + labelled('Restore'))
+        tab.wait(shows('one two') + ' && ' + labelled('Undo'))
         assert api.request('GET', '/v1/history' + top).json['kept']
     finally:
         expect(api.request('DELETE', '/v1/history' + top), 204)
@@ -161,20 +158,21 @@ def test_a_value_that_changes_during_the_confirmation_is_not_overwritten(api, to
     for value in ('one', 'two'):
         expect(api.put(top, value), 200)
     tab = look(top)
-    button(tab, 'Restore')
+    button(tab, 'Compare versions')
+    button(tab, 'Restore…')
     tab.wait(shows('This undoes all later changes'))
     expect(api.put(top, 'by a colleague'), 200)
     tab.run('document.querySelector("dialog .end").click()')
-    tab.wait(shows('the data has just changed'))
+    tab.wait(shows('Look again'))
     assert api.data(top) == b'by a colleague'
 
 
 def test_the_history_of_a_folder_follows_its_children(api, top, look):
     expect(api.put(f'{top}/a'), 201)
     tab = look(top)
-    tab.wait(shows(f'created {top}/a') + ' && ' + has('.feed a'))
+    tab.wait(shows(f'{top}/a + created') + ' && ' + has('.feed a'))
     expect(api.put(f'{top}/a', 'x'), 200)
-    tab.wait(f'{has(".history tr")}.textContent.endsWith("changed {top}/anow")')
+    tab.wait(f'{has(".history .what")}.textContent === "{top}/a ~ changed"')
 
 
 def test_changes_from_before_a_recording_stay_listed(api, top, look):
@@ -183,7 +181,7 @@ def test_changes_from_before_a_recording_stay_listed(api, top, look):
     expect(api.request('PUT', '/v1/history' + top), 201)
     try:
         expect(api.put(top, '{"a": 1, "b": 3}'), 200)
-        rows = '[...document.querySelectorAll(".history .mono")].map((cell) => cell.textContent)'
+        rows = '[...document.querySelectorAll(".history .what > span")].map((cell) => cell.textContent)'
         look(top).wait(f'{rows}.length === 4 && {rows}.slice(0, 2).join() === "b 2 3,b  2"')
     finally:
         expect(api.request('DELETE', '/v1/history' + top), 204)
