@@ -286,7 +286,6 @@ export async function lookBack({path, at, node, before, known = new Map()}, shel
 		const page = await readNewest(path);
 		({kept} = page);
 		own = page.changes.filter((each) => each.path === path);
-		for (const each of own) each.ephemeral ||= Boolean(node?.stat.ephemeralOwner) && each.zxid >= node.stat.czxid;
 		await addPieces(own, {path, node, before, known}, await current);
 		return page;
 	}

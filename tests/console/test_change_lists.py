@@ -202,10 +202,11 @@ def test_undo_is_offered_only_where_the_user_may_write(alone):
     assert [label.split()[4] for label in tab.run(f'[...{UNDOS}].map((each) => each.ariaLabel)')] == ['/team/mine']
 
 
-def test_an_ephemeral_znode_has_no_undo(node, client):
+@pytest.mark.parametrize('page', ['/leader', '/?znode'])
+def test_an_ephemeral_znode_has_no_undo(node, client, page):
     session = expect(client.request('POST', '/v1/sessions', b'{"timeout_ms": 600000}'), 201).json
     expect(client.post('/leader', headers={'Curlew-Session': session['credential']}, ephemeral=True), 201)
-    tab = node.look('/leader')
+    tab = node.look(page)
     tab.wait(line('created'))
     assert tab.run(f'{UNDOS}.length') == 0
 

@@ -113,6 +113,8 @@ static void write_change(struct window *window, const struct history_change *cha
 
     buffer_u64(&window->offsets, window->items->length);
     history_open_item(&json, change);
+    if (history_is_ephemeral(window->view, change))
+        json_member_boolean(&json, "ephemeral", true);
     json_close(&json, '}');
 }
 
