@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/access/access.h"
 #include "api/access/cookie.h"
 #include "api/wire/acl_json.h"
 #include "api/wire/decimal.h"
@@ -230,7 +231,8 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     reply->retry_after_s = entry->status == 429 || entry->status == 503 ? RETRY_AFTER_S : 0;
     reply->hang_up = request->for_event_source && entry->retryable;
     // Delete the cookie, or a stale one would lock the browser out of an open node.
-    if (problem->error == ERROR_UNAUTHENTICATED && request->cookie.length > 0)
+    if (problem->error == ERROR_UNAUTHENTICATED && request->cookie.length > 0 &&
+        !access_is_other_user(request))
         cookie_write(request, "", 0);
     struct json_writer json = {.into = &reply->body};
     struct problem written = *problem;

@@ -4,8 +4,9 @@
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawSilence, drawStall, drawTide} from './around.js';
-import {ask, authorised, button, copy, count, every, facts, find, identity, input, login, make, noticePresses, onLogin, openDialog, pathTitle, read, released} from './base.js';
-import {clearDrafts, receiveDrafts} from './draft.js';
+import {authorised, button, copy, count, every, facts, find, identity, input, isAnonymous, make, noticePresses, openDialog, pathTitle, redraw, released} from './base.js';
+import {receiveDrafts} from './draft.js';
+import {beginLogin, endLogin, logOut, offerLogin} from './login.js';
 import {openSearch} from './search.js';
 
 const OTHERS_MS = 1000; // delay before preloading
@@ -30,7 +31,7 @@ const isOff = (setting) => localStorage[setting] === 'off';
 const fixed = find('meta[name=console]')?.content === 'read-only';
 
 const shell = {
-	screen: find('#screen'),
+	get screen() { return find('#screen'); },
 	locks: () => state?.locks ?? [],
 	readOnly: () => fixed || localStorage.changes === 'off',
 	watch: () => port?.postMessage({paths: screen?.paths?.() ?? {}, feed: screen?.feed ?? null, visible: !document.hidden}),
@@ -69,22 +70,23 @@ function workerAddress() {
 }
 
 let port = null;
-// The worker is named after the build, so tabs opened before an upgrade keep their own.
-async function startWorker() {
-	const reply = await fetch(import.meta.url, {method: 'HEAD'}).catch(() => null);
-	port = self.SharedWorker ? new SharedWorker(workerAddress(), reply?.headers.get('ETag') ?? '').port : new Worker(workerAddress());
+const build = fetch(import.meta.url, {method: 'HEAD'}).then((reply) => reply.headers.get('ETag'), () => null);
+// The worker is named after the build and the login, so tabs share it only if they have the same of both.
+/** @param {{user: string, name: string}} login */
+async function startWorker(login) {
+	const name = JSON.stringify({build: await build, ...login});
+	await released();
+	port = self.SharedWorker ? new SharedWorker(workerAddress(), {name}).port : new Worker(workerAddress(), {name});
 	port.onmessage = async ({data}) => {
+		if (data.ended) return endLogin();
 		await released();
-		// The user has logged out: reload to clear the page, unless it has unsaved text.
-		if (data.left && self.dispatchEvent(new Event('beforeunload', {cancelable: true}))) return location.reload();
-		if (data.again) showUser(true).then(() => screen?.again?.());
+		if (data.again) identity(true).then(() => screen?.again?.());
 		if (data.event) screen?.onEvent?.(data.event);
 		recent = data.recent ?? recent;
 		refused = data.refused ?? refused;
 		if (data.recent) screen?.onFeed?.(recent, refused);
 		state = data.state ?? state;
 		if (data.state) drawState();
-		if (data.state?.stranger && !find('.login')) read('v1/cluster').catch(() => {}); // the 401 opens the login form
 	};
 	shell.watch();
 }
@@ -161,9 +163,9 @@ async function go() {
 
 // Each browser history entry has its number as its state. So a cancelled navigation is undone with history.go(), and no
 // entry is lost.
-let shown = history.state ?? 0; // the entry that the screen shows
-let entry = shown; // the one in the address bar
-let address = location.href; // the screen's URL
+let shown = 0; // the entry that the screen shows
+let entry = 0; // the one in the address bar
+let address = ''; // the screen's URL
 let asking = false;
 
 async function onAddress() {
@@ -178,9 +180,6 @@ async function onAddress() {
 	await go();
 	drawKeys();
 }
-
-// Not hashchange: it reports the second of two quick steps twice, and two entries can have the same URL.
-self.addEventListener('popstate', onAddress);
 
 // ---- Keys ----
 
@@ -256,40 +255,35 @@ function showKeys() {
 		make('p.choice', setting('Keys and typing work outside fields', 'letters'), !fixed && setting('Offer changes', 'changes')));
 }
 
-// Other tabs may keep the worker alive, and its streams still use the old token.
-async function logOut() {
-	await ask('DELETE', 'v1/login');
-	clearDrafts();
-	port?.postMessage('left');
-	location.reload();
-}
-
 async function showGrants() {
-	const {user, grants, jwt} = await identity(true);
-	const way = user === 'anonymous' ? button('Log in', '', () => { dialog.close(); login(); }, '.act') : button('Log out', '', () => shell.attempt(logOut), '.act');
-	const dialog = openDialog(user, jwt && make('p', `Logged in with the JWT of ${jwt}.`), make('p.soft', 'You may, at and below each path:'), facts(Object.entries(grants)), make('p.choice', way));
+	const me = await identity();
+	const grants = make('div', facts(Object.entries(me.grants)));
+	const way = isAnonymous(me) ? button('Log in', '', () => { dialog.close(); offerLogin(); }, '.act') : button('Log out', '', logOut, '.act');
+	const dialog = openDialog(me.user, me.jwt && make('p', `Logged in with the JWT of ${me.jwt}.`), make('p.soft', 'You may, at and below each path:'), grants, make('p.choice', way));
+	redraw(grants, facts(Object.entries((await identity(true)).grants)));
 }
 
 // ---- The frame ----
 
-async function showUser(again = false) {
-	find('#me').textContent = (await identity(again)).user;
-	drawFrame();
+async function start() {
+	find('#place').textContent = location.host;
+	startWorker(await beginLogin(() => port?.postMessage('ended')));
+	find('#copy-request').onclick = () => copy(find('#request').textContent, 'the command');
+	find('#colours').value = localStorage.colours ?? 'auto';
+	find('#colours').onchange = ({target}) => { localStorage.colours = target.value; };
+	find('#me').textContent = (await identity()).user;
+	find('#me').onclick = showGrants;
+	listenToKeys(openSearch({'All keys': showKeys}, shell.locks));
+	await receiveDrafts();
+	await released();
+	shown = entry = history.state ?? 0;
+	address = location.href;
+	history.replaceState(entry, '');
+	// Not hashchange: it reports the second of two quick steps twice, and two entries can have the same URL.
+	self.addEventListener('popstate', onAddress);
+	go();
+	// Load the other modules in advance, so that they work when the node is down.
+	setTimeout(() => [...screens, 'delete', 'edit', 'undo'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
 }
 
-find('#place').textContent = location.host;
-find('#copy-request').onclick = () => copy(find('#request').textContent, 'the command');
-find('#colours').value = localStorage.colours ?? 'auto';
-find('#colours').onchange = ({target}) => { localStorage.colours = target.value; };
-find('#me').onclick = () => shell.attempt(showGrants);
-startWorker();
-history.replaceState(entry, '');
-listenToKeys(openSearch({'All keys': showKeys}, shell.locks));
-onLogin(() => showUser(true).then(() => screen?.again?.()));
-receiveDrafts().then(() => {
-	address = location.href;
-	go();
-});
-showUser();
-// Load the other modules in advance, so that they work when the node is down.
-setTimeout(() => [...screens, 'delete', 'edit', 'undo'].forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
+start();

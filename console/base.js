@@ -102,6 +102,14 @@ export function copy(text, what) {
 	document.removeEventListener('copy', put);
 }
 
+// Uses the tab's storage, which may be full or forbidden.
+/** @template T @param {(all: Storage) => T} act @returns {T | undefined} */
+export function stored(act) {
+	try {
+		return act(sessionStorage);
+	} catch {}
+}
+
 // ---- Presses ----
 
 // A line that is replaced or moved between press and release loses the click, or gives it to another line. So all that
@@ -124,7 +132,11 @@ function onPointer({type}) {
 }
 export const noticePresses = () => Object.keys(WAIT_AFTER).forEach((type) => self.addEventListener(type, onPointer, true));
 
-export const released = async () => press;
+// After the end of the login it never returns, so nothing draws old data again.
+export async function released() {
+	await press;
+	if (stopped.signal.aborted) await new Promise(() => {});
+}
 // setTimeout and setInterval for code that draws.
 export const after = (ms, act) => setTimeout(() => released().then(act), ms);
 export const every = (ms, act) => setInterval(() => released().then(act), ms);
@@ -170,8 +182,9 @@ const BEFORE_THE_KEY = [429, 503, 507];
 
 // Returns a node's whole reply as {headers, data}, or throws a Problem. A foreign or cut reply counts as no reply, so
 // that a proxy's 404 is no missing znode. docs/writing-a-client.md has the rules.
-async function send(target, options, onHead = () => {}) {
-	const reply = await fetch(urlOf(target), {...options, redirect: 'manual'}).catch(silence).finally(onHead);
+/** @param {string} method @param {string} target @param {{headers?: object, body?: string, signal?: AbortSignal}} options */
+export async function send(method, target, options = {}) {
+	const reply = await fetchHead(method, target, options);
 	const {status, headers} = reply;
 	const isJson = headers.get('Content-Type')?.includes('json') && status !== 204;
 	if (!headers.has('X-Zxid') || (!reply.ok && !isJson)) {
@@ -179,7 +192,7 @@ async function send(target, options, onHead = () => {}) {
 		throw NOT_PASSED_ON.includes(status) ? new Problem(status, {detail, outcome: 'not_applied'}) : new Problem(0, {detail});
 	}
 	const route = headers.get('Curlew-Route'), asked = /^\/?(v1\/[^/?]*)/.exec(target)?.[1];
-	if (asked && ![null, options.method, `${options.method} /${asked}`].includes(route))
+	if (asked && ![null, method, `${method} /${asked}`].includes(route))
 		throw new Problem(0, {detail: `The reply is for another request, ${route}. Check the proxy.`});
 	const difference = Date.now() - Date.parse(headers.get('Date'));
 	ahead = Math.abs(difference) > 2000 ? difference : 0;
@@ -188,41 +201,6 @@ async function send(target, options, onHead = () => {}) {
 	const inDoubt = BEFORE_THE_KEY.includes(status) && (headers.has('Server') || headers.has('Via'));
 	throw new Problem(status, inDoubt ? {...data, outcome: 'unknown'} : data);
 }
-
-// Shows one login form for all requests that got 401. They continue after the login.
-let asked = null, logins = 0;
-// Whether no reply has shown the user since the last login. A node with TLS marks its cookie as Secure, and a browser
-// drops such a cookie if a proxy serves the page without TLS.
-let unproven = false;
-// Whether the last user had a JWT. The 401 that names the reason may have gone to the worker, and has cleared the cookie.
-let hadJwt = false;
-
-function whyLogin() {
-	if (unproven) return 'The browser has not kept the login. Allow cookies, or open this page with https://.';
-	return hadJwt ? 'Your JWT has expired or is no longer accepted. Enter a new one. With single sign-on, reload the page.' : 'This node requires a token.';
-}
-
-export const login = () => asked ??= new Promise((done) => {
-	const token = input('Token', {type: 'password', placeholder: 'clw_…; on the machine of the node `curlewd token` prints one'});
-	const note = make('span', whyLogin());
-	find('#tide').after(make('form.login', {async onsubmit(event) {
-		event.preventDefault();
-		const reply = await send('v1/login', {method: 'POST', headers: {Authorization: `Bearer ${token.value.trim()}`}}).catch((problem) => problem);
-		if (reply instanceof Problem) return note.replaceChildren(reply.message);
-		this.remove();
-		asked = null;
-		logins++;
-		unproven = true;
-		done();
-		loggedIn();
-	}}, make('b', 'Log in'), note, token, button('Continue')));
-	// Keep the focus in an editor, or the user's text goes into the token field and Enter sends it. Not tested; to
-	// check by hand, delete the cookie while you type.
-	if (!document.activeElement?.matches('textarea:read-write')) token.focus();
-});
-
-// A request that was sent before the last login says nothing about it.
-const loginUnlessSince = async (before) => before === logins && login();
 
 // A healthy node begins its reply within WAIT_S. An upload gets more time.
 const WAIT_S = 5;
@@ -234,41 +212,77 @@ function silence() {
 	throw new Problem(0, {});
 }
 
-// Returns {data, etag, zxid}, or throws a Problem. Status 0 means no reply.
+// Returns any reply as soon as it begins, or throws a Problem.
+/** @param {string} method @param {string} target @param {{headers?: object, body?: string, signal?: AbortSignal}} options */
+export function fetchHead(method, target, {headers, body, signal}) {
+	const late = new AbortController();
+	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
+	// @ts-ignore: TypeScript 4.8 does not know AbortSignal.any.
+	const either = AbortSignal.any([late.signal, signal ?? late.signal]);
+	return fetch(urlOf(target), {method, headers: {...headers, Prefer: `wait=${WAIT_S}, route`}, body, signal: either, redirect: 'manual'})
+		.catch(silence).finally(() => clearTimeout(timer));
+}
+
+// Sends a request as the page's user. Returns {data, etag, zxid}, or throws a Problem. Status 0 means no reply. After
+// the end of the login it sends nothing, and never returns.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options */
 export async function ask(method, target, {headers, body} = {}) {
-	const late = new AbortController(), before = logins;
-	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
-	const options = {method, headers: {...headers, Prefer: `wait=${WAIT_S}, route`}, body, signal: late.signal};
-	const reply = await send(target, options, () => clearTimeout(timer)).finally(released).catch((problem) => problem.status === 401 ? null : Promise.reject(problem));
-	if (!reply) return loginUnlessSince(before).then(() => ask(method, target, {headers, body}));
+	guard?.check();
+	const reply = await send(method, target, {headers: {...headers, ...asUser}, body, signal: stopped.signal}).catch(explainRefusal).finally(released);
 	return {data: reply.data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
+}
+
+// The node's own text is about headers.
+/** @param {Problem & {status: number, slug: string}} problem @returns {Promise<never>} */
+async function explainRefusal(problem) {
+	if (problem.status === 401) await guard?.refused(asUser);
+	if (problem.slug === 'unauthenticated') problem.message = 'You must log in for this.';
+	throw problem;
 }
 
 export const read = async (target) => (await ask('GET', target)).data;
 
 // ---- The user ----
 
-let user = null; // the last reply of whoami
-let known = null; // its promise
-let loggedIn = () => {};
-export const onLogin = (act) => { loggedIn = act; };
+// A local read, because it needs no leader.
+export const WHOAMI = 'v1/whoami?consistency=local';
 
-// Returns {user, grants, access, jwt}, cached unless `again` is set. Retries until the node answers.
-export function identity(again = false) {
-	const take = (reply) => {
-		unproven = false;
-		hadJwt = 'jwt' in reply;
-		return user = reply;
-	};
-	const look = (before = logins) => read('v1/whoami').then(
-		(reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? loginUnlessSince(before).then(() => look()) : take(reply),
-		() => new Promise((done) => setTimeout(done, 2000)).then(() => look()));
-	if (again && user) user = known = null;
-	return known ??= look();
+let user = null; // the last reply of whoami
+let asUser = {}; // the header that names the user
+let guard = null;
+const stopped = new AbortController();
+
+/**
+ * Makes `me` the user of all requests, and returns its name.
+ * @param {Record<string, any>} me
+ * @param {{check: () => void, refused: (headers: object) => Promise<any>}} calls come before each request, and after a 401
+ */
+export function bindPage(me, calls) {
+	[user, guard] = [me, calls];
+	asUser = {'Curlew-User': me.user ?? 'anonymous'};
+	return asUser['Curlew-User'];
 }
 
-export const authorised = (line) => user?.user && user.user !== 'anonymous' ? line.replace(/^curl/, 'curl -H "Authorization: Bearer $$CURLEW_TOKEN"') : line;
+// Ends all requests and timers for good.
+export const stopPage = () => stopped.abort();
+
+// Returns {user, grants, access, jwt}. With `again` it reads the grants again, if the node answers.
+export async function identity(again = false) {
+	if (again) user = await read(WHOAMI).catch(() => user);
+	return user;
+}
+
+// On an open node, a client without a token has no user.
+/** @param {Record<string, any>} me */
+export const isAnonymous = (me) => (me?.user ?? 'anonymous') === 'anonymous';
+// Returns whether the user may manage the cluster, and see all sessions.
+export const operates = () => user?.user === null || may('admin', '/');
+
+// Completes a curl line with the variables that `curlew` uses too. The authority takes two words, because zsh does not
+// split one.
+const WITH_TOKEN = ' -H "Authorization: Bearer $(cat "$CURLEW_TOKEN_FILE")"';
+const WITH_AUTHORITY = ' ${CURLEW_AUTHORITY:+--cacert} ${CURLEW_AUTHORITY:+"$CURLEW_AUTHORITY"}';
+export const authorised = (line) => line && line + (isAnonymous(user) ? '' : WITH_TOKEN) + (root.protocol === 'https:' ? WITH_AUTHORITY : '');
 
 // The longest grant that covers a path decides.
 export const levelAt = (grants, path) => grants[Object.keys(grants).filter((top) => isWithin(path, top)).sort().at(-1)] ?? 'none';

@@ -25,6 +25,7 @@ CONSOLE_FILES = \
 	console/js-yaml.js \
 	console/list.js \
 	console/locks.js \
+	console/login.js \
 	console/merge.js \
 	console/node.js \
 	console/parts.js \

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Polls and watches for all tabs together, because a browser opens only six connections per host. One stream is for the
 // paths on screen, one for the feed. Tabs send what they show, and receive the changes. While no tab is visible,
-// nothing is requested. It does not use /curlew.js, because it needs single levels of a huge tree and sampled events.
+// it only checks that the login lasts. It does not use /curlew.js, because it needs single levels of a huge tree and
+// sampled events. A worker belongs to one login, and ends with it.
 
 const root = new URL('..', self.location.href);
+const {user} = JSON.parse(self.name);
 const POLL_MS = 2000;
+const HIDDEN_EVERY = 5; // polls; the login of hidden tabs is checked this often
 const SILENT_POLLS = 6; // without an event; a stream has a bookmark at least every 5 s
 const METRICS_EVERY = 5; // polls
 const KEPT_MS = 600000; // of curves
@@ -103,11 +106,8 @@ async function beginFeed(paths, query) {
 	const replies = await Promise.all(paths.map((path) => get(`v1/history${path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/')}?limit=${FEED_BEGINS}`)));
 	const pages = replies.map((reply) => reply?.data);
 	if (reading !== own) return;
-	if (replies.some((reply) => reply?.status === 401)) { // the page asks for a token; the next poll retries
-		feedQuery = '';
-		return;
-	}
-	refused = pages.find((page) => page?.status < 500)?.detail ?? '';
+	const refusal = pages.find((page) => page?.status < 500);
+	refused = refusal?.status === 401 ? 'You must log in for this.' : refusal?.detail ?? '';
 	feedBegan = Math.min(...replies.map((reply, i) => pages[i]?.changes ? reply.zxid : state.cluster.zxid));
 	const changes = pages.flatMap((page) => page?.changes ?? []).filter(({zxid}) => zxid <= feedBegan);
 	recent = [...new Map(changes.map(({zxid, time, user, event, path, version}) => [zxid + event + path, {zxid, time, until: time, user, event, path, version}])).values()]
@@ -166,8 +166,9 @@ function checkStreams() {
 
 // ---- The cluster's status ----
 
-const state = {stranger: false, stalled: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
+const state = {stalled: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
 let polls = 0;
+let skipped = 0; // polls while no tab is visible
 let before = null; // the previous histograms
 
 const hear = () => { state.heard = Date.now(); };
@@ -175,27 +176,37 @@ const hear = () => { state.heard = Date.now(); };
 let polling = null;
 const pollOnce = () => polling ??= poll().finally(() => { polling = null; });
 
-async function poll() {
-	if (visible().length === 0) return state.asked = polls = 0; // the next poll also reads the locks
-	state.asked ||= Date.now();
+// All users may read the status, so a refusal means that the login has ended.
+async function readStatus() {
 	const reply = await get('v1/cluster');
+	if (reply?.status === 401) end();
+	return reply;
+}
+
+function rest() {
+	state.asked = polls = 0; // the next poll also reads the locks
+	if (++skipped % HIDDEN_EVERY === 0) readStatus();
+}
+
+async function poll() {
+	if (visible().length === 0) return rest();
+	state.asked ||= Date.now();
+	const reply = await readStatus();
 	state.failed = reply ? 0 : state.failed + 1;
-	state.stranger = reply?.status === 401;
-	if (state.stranger) state.asked = Date.now(); // the page asks for a token
 	if (reply?.ok) note(reply.data);
 	if (reply?.ok && reply.data.leader !== null) checkStreams();
-	if (follow() && !state.stranger) tell({again: true}); // the user may have lost access to a path
+	if (follow()) tell({again: true}); // the user may have lost access to a path
 	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
 	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
 	tell({state});
 }
 
 // Returns a node's whole reply as {ok, status, zxid, data}. A foreign or cut reply gives null, like no reply. A proxy's
-// 401 counts, because the page then asks for a token.
+// 401 counts, because single sign-on ends with it.
 async function get(target) {
 	try {
 		// @ts-ignore: TypeScript 4.8 does not know AbortSignal.timeout.
-		const reply = await fetch(new URL(target, root), {redirect: 'manual', signal: AbortSignal.timeout(2 * POLL_MS)});
+		const reply = await fetch(new URL(target, root), {headers: {'Curlew-User': user}, redirect: 'manual', signal: AbortSignal.timeout(2 * POLL_MS)});
 		const {ok, status, headers} = reply;
 		if (!headers.has('X-Zxid')) return status === 401 ? {ok, status} : null;
 		const isJson = headers.get('Content-Type')?.includes('json');
@@ -278,20 +289,18 @@ function onWish(port, wish) {
 	settling = setTimeout(follow, 100);
 }
 
-// After a logout, forgets the user's data and makes all tabs read again.
-function forget() {
+// Ends the login in all tabs, also in hidden ones.
+function end() {
 	for (const stream of [pathStream, feedStream]) stream.listen('');
-	feedQuery = '';
-	reading = null;
-	recent = [];
-	Object.assign(state, {cluster: null, points: [], marks: [], times: [], sessions: '', locks: []});
-	for (const port of tabs.keys()) port.postMessage({left: true, again: true, recent, state});
+	for (const port of tabs.keys()) port.postMessage({ended: true});
+	tabs.clear();
+	self.close();
 }
 
 // Debounces follow(), so that browsing the tree does not open a stream per step.
 let settling = 0;
 
-const join = (port) => { port.onmessage = ({data}) => data === 'left' ? forget() : onWish(port, data); };
+const join = (port) => { port.onmessage = ({data}) => data === 'ended' ? end() : onWish(port, data); };
 
 self.onconnect = ({ports: [port]}) => join(port);
 if (!('SharedWorkerGlobalScope' in self)) join(self); // without SharedWorker, each tab has its own

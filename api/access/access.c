@@ -58,6 +58,20 @@ bool access_is_admin(const struct request *request)
     return access_level(request, "/", 1) == LEVEL_ADMIN;
 }
 
+// A client of an open node has no name.
+static const char *user_name(const struct principal *principal)
+{
+    return principal->name[0] != '\0' ? principal->name : USER_ANONYMOUS;
+}
+
+bool access_is_other_user(const struct request *request)
+{
+    const char *expected = request->headers.value[HEADER_CURLEW_USER];
+    const struct principal *principal = expected != NULL ? access_principal(request) : NULL;
+
+    return principal != NULL && strcmp(expected, user_name(principal)) != 0;
+}
+
 // ---- Refusals -----------------------------------------------------------------------------------
 
 // Returns how to send a token. Browsers send Origin, or Sec-Fetch-Site, or both.
@@ -278,6 +292,11 @@ static enum error decide(const struct request *request, struct problem *problem)
         error = refuse_forwarded(request, problem);
     if (error != ERROR_OK)
         return error;
+    if (access_is_other_user(request))
+        return problem_set(problem, ERROR_UNAUTHENTICATED,
+                           "this request comes from the user %s, but Curlew-User names another "
+                           "one; log in as that user",
+                           user_name(principal_of(request)));
     switch (request->route->needs) {
     case NEEDS_NOTHING:
     case NEEDS_ANYBODY:
@@ -384,7 +403,8 @@ bool access_is_in_doubt(const struct request *request, enum error error)
     const struct backend *backend = &request->service->backend;
 
     return problem_is_refusal(error) && may_gain_rights(request) && !request->rights_asked &&
-           atomic_load(&request->service->open) && !backend->read_at_once(backend->context);
+           !access_is_other_user(request) && atomic_load(&request->service->open) &&
+           !backend->read_at_once(backend->context);
 }
 
 // Refuses a body that is too large to keep for a client that may have no rights. `problem` is the

@@ -49,3 +49,6 @@ enum error access_refuse(const struct request *request, const char *path, size_t
 void access_explain(struct request *request, struct problem *problem);
 // Returns whether the user has admin on /.
 bool access_is_admin(const struct request *request);
+// Returns whether the credential is valid, but belongs to another user than Curlew-User names. A
+// page sends that header, because another tab can replace its cookie at any time.
+bool access_is_other_user(const struct request *request);

@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fixtures for the tests of the console: three nodes, a remote-controlled browser, and its tabs."""
+import contextlib
 import itertools
+import json
 
 import pytest
 
 from harness import proxies
 from harness.browsers import chromium
 from harness.client import Client, expect
+from harness.cluster import Cluster
 from harness.node import Daemon
 
 HOST = 'console.example'  # over plain HTTP this is not a secure context, as in most installations
@@ -93,3 +96,25 @@ def alone(tmp_path, browser):
     for node in started:
         node.stop()
     assert not complaints
+
+
+@pytest.fixture
+def closed_cluster(tmp_path, browser):
+    """Three nodes on 127.0.0.1 that require tokens, for this test only. It may leave them killed. `look` opens the console
+    of one of them in a window, without the cookies of other tests. `user` creates a user, and returns its token."""
+    context = browser.call('Target.createBrowserContext')['browserContextId']
+    opened = []
+    with contextlib.closing(Cluster.closed(tmp_path)) as cluster:
+        cluster.start()
+
+        def open_tab(number, place):
+            opened.append(browser.open(f'http://127.0.0.1:{cluster[number].port}/console/#{place}', window=True, context=context))
+            return opened[-1]
+
+        def user(name, grants):
+            return expect(cluster.root.request('PUT', f'/v1/users/{name}', json.dumps({'grants': grants}).encode()), 201).json['token']
+
+        cluster.root, cluster.look, cluster.user = cluster.client(1), open_tab, user
+        yield cluster
+        browser.call('Target.disposeBrowserContext', browserContextId=context)
+    assert not [complaint for tab in opened for complaint in tab.complaints]

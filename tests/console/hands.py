@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Helpers that act on a page as a person would: find something, click it, type, and move between controls."""
+import contextlib
 import json
+
+from harness.browsers import chromium
+from harness.wait import wait_until
 
 CONTROLS = 200  # how often `reach` presses Tab before it fails
 
@@ -113,7 +117,47 @@ def copied(tab, act):
 
 def log_in(tab, token):
     tab.wait(has('.login input'))
-    tab.run(f'{has(".login input")}.select()')
+    tab.run(f'{has(".login input")}.focus(), {has(".login input")}.select()')
     tab.type(token)
     tab.press('Enter')
-    tab.wait(f'!{has(".login")}')
+    tab.wait(f'!{has(".login")} && {has("#me")}.textContent')
+
+
+def log_out(tab):
+    tab.wait(f'{has("#me")}.textContent')
+    tab.run(f'{has("#me")}.click()')
+    button(tab, 'Log out')
+
+
+def replace_cookie(tab, token, then=''):
+    """Logs in as another tab would, without the knowledge of this page. The statement `then` follows immediately."""
+    login = json.dumps({'method': 'POST', 'headers': {'Authorization': f'Bearer {token}'}})
+    tab.run(f'void fetch("../v1/login", {login}).then(() => {{ {then} }})')
+
+
+def is_empty(*secrets):
+    """An expression: the page has no screen, dialog or light, and none of these texts, not even in a hidden element."""
+    absent = ''.join(f' && !(document.title + document.body.textContent).includes({json.dumps(secret)})' for secret in secrets)
+    return f'!{has(".tree, aside, textarea, dialog, .found li, .well")}{absent}'
+
+
+def only_form(*secrets):
+    return f'{has(".login")} && !{has("nav")}.checkVisibility() && {is_empty(*secrets)}'
+
+
+@contextlib.contextmanager
+def opened_by(tab, expression):
+    """Runs `expression` as a user gesture, and yields the tab that it opens."""
+    browser = tab.browser
+    known = {each['targetId'] for each in browser.call('Target.getTargets')['targetInfos']}
+    tab.call('Runtime.evaluate', expression=expression, userGesture=True)
+    # A new tab cannot be used until it has loaded its page.
+    found = wait_until(lambda: [each for each in browser.call('Target.getTargets')['targetInfos']
+                                if '/console/' in each['url'] and each['type'] == 'page' and each['targetId'] not in known], 10, 'a new tab')
+    target = found[0]['targetId']
+    session = browser.call('Target.attachToTarget', targetId=target, flatten=True)['sessionId']
+    new = chromium.Tab(browser, target, session)
+    try:
+        yield new
+    finally:
+        new.close()

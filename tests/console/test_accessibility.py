@@ -5,8 +5,9 @@ import json
 import pytest
 
 from harness.client import Client, expect
+from harness.closed import Closed
 from harness.lock_entries import LockEntry
-from .hands import button, has, shows
+from .hands import button, has, log_in, shows
 
 LIMITS = '/config/payments/eu-central-1/production/checkout-limits-by-currency.json'
 
@@ -112,7 +113,9 @@ def test_events_show_whole_paths(node):
 
 
 def test_an_empty_tree_has_no_active_row(alone):
-    tab = alone('--access', 'closed').look('/')
-    tab.wait(has('.login') + ' && ' + has('[role=tree]'))
+    node = Closed(alone('--access', 'closed'))
+    tab = node.server.look('/')
+    log_in(tab, node.user('ann', {}).token)
+    tab.wait(has('[role=tree]') + ' && ' + shows('has no grant'))
     tab.run(f'{has("[role=tree]")}.dispatchEvent(new Event("scroll"))')  # draws it
     assert tab.run(f'{has("[role=tree]")}.getAttribute("aria-activedescendant")') is None

@@ -233,15 +233,6 @@ def test_a_full_storage_is_reported(edit):
     tab.wait(shows('cannot keep a draft'))
 
 
-def test_no_draft_is_kept_after_a_logout(edit):
-    tab = edit('one')
-    write(tab, 'two')
-    tab.wait(DRAFTS)
-    tab.run('import("./draft.js").then(({clearDrafts}) => clearDrafts())')
-    reload(tab)
-    tab.wait(shows('Version 1') + f' && !{DRAFTS}')
-
-
 def test_a_node_that_hangs_is_reported_while_saving(api, nodes, top, edit):
     tab = edit('one')
     write(tab, 'two')
@@ -290,10 +281,11 @@ def test_a_draft_waits_for_the_token_and_shows_the_stored_value(tmp_path, top, e
     tab.run(f'''import("./draft.js").then((module) => {{
         const draft = {{...module.editor.draft(), etag: {json.dumps(etag)}}};
         module.editor.draft = () => draft;
+        module.claimDrafts('', {{user: 'ann'}});
         self.goOnAt = module.goOnAt;
     }})''')
     with opened_by(tab, f'goOnAt("http://127.0.0.1:{node.server.port}/console/#{top}")') as new:
-        new.wait(has('.login input') + f' && {FIELD}')
+        new.wait(has('.login input'))
         new.run(has('.login input') + '.focus()')
         new.type(user.authorization.split()[1])
         new.press('Enter')

@@ -51,25 +51,11 @@ def test_a_change_in_doubt_is_sent_again(api, top, look):
     assert api.data(top) == b'new'
 
 
-def test_a_refusal_from_before_the_login_does_not_ask_again(top, look):
+def test_a_single_refusal_is_not_repeated_and_does_not_end_the_login(api, top, look):
+    """A proxy may refuse one path. A reload for that would come again and again."""
     tab = look(top)
     tab.wait(shows('Version 0'))
-    assert with_replies(tab, [(401, JSON, '{}')], f'''
-        const refusing = self.fetch, loggedIn = base.login();
-        self.fetch = async (url, more) => String(url).endsWith('v1/login') ? new Response('', {{headers: {{'X-Zxid': '1'}}}}) :
-            loggedIn.then(() => refusing(url, more));
-        const write = base.ask('PUT', 'v1/znodes{top}?parents', {{body: 'new'}});
-        document.querySelector('.login').requestSubmit();
-        await write;
-        return document.querySelectorAll('.login').length + ' forms';''') == '0 forms'
-
-
-def test_a_login_whose_cookie_is_dropped_says_so(top, look):
-    tab = look(top)
-    tab.wait(shows('Version 0'))
-    with_replies(tab, [], f'''
-        self.fetch = async (url) => new Response('{{}}', {{status: String(url).endsWith('v1/login') ? 200 : 401, headers: {json.dumps(JSON)}}});
-        base.login();
-        document.querySelector('.login').requestSubmit();
-        return true;''')
-    tab.wait(shows('The browser has not kept the login'))
+    refusal = json.dumps({'type': '/problems/unauthenticated', 'detail': 'use curl -u'})
+    assert with_replies(tab, [(401, JSON, refusal)], f"return base.change('PUT', 'v1/znodes{top}?parents', {{body: 'new'}}).catch(String);") \
+        == 'Error: You must log in for this.'
+    assert api.stat(top)['version'] == 0 and tab.run(shows('Version 0'))

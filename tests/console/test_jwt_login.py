@@ -5,7 +5,7 @@ import pytest
 from harness.client import Client, expect
 from harness.closed import root_token
 from harness.jwt_guide import BRIEF_S, SHAPES, Issuers, create_users, service
-from .hands import button, has, log_in, shows, write
+from .hands import button, has, log_in, only_form, replace_cookie, shows, write
 
 
 @pytest.fixture
@@ -52,8 +52,8 @@ def test_an_expired_jwt_brings_the_form_back_and_keeps_the_draft(node, issuers):
     button(tab, 'Edit')
     write(tab, 'green')
     brief = issuers.sign(service(), BRIEF_S)
-    assert tab.run(f'fetch("../v1/login", {{method: "POST", headers: {{Authorization: "Bearer {brief}"}}}}).then((reply) => reply.status)') == 204
-    tab.wait(shows('Your JWT has expired'), BRIEF_S + 10)
+    replace_cookie(tab, brief)
+    tab.wait(shows('Your JWT has expired') + ' && ' + only_form('blue', 'green'), BRIEF_S + 10)
     log_in(tab, issuers.shaped('service'))
     button(tab, 'Save')
     tab.wait(shows('Version 1'))

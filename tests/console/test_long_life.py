@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Pages that stay open for long: many pages, hidden pages, and restarts of nodes."""
+import json
 import time
 
 from harness.client import Client, expect
@@ -39,7 +40,8 @@ def test_a_page_watches_from_the_zxid_of_its_read(api, top, look):
     assert tab.run('self.wishes.every((wish) => Object.values(wish.paths ?? {}).every((zxid) => zxid > 0))')
 
 
-def test_a_hidden_tab_sends_nothing(api, nodes, top, look, browser):
+def test_a_hidden_tab_stops_polling(api, nodes, top, look, browser):
+    """It only checks its login, every 10 s."""
     def asked():
         """Returns how many requests node 1 has served, according to its metrics."""
         text = expect(node.request('GET', '/metrics'), 200).body.decode()
@@ -116,7 +118,7 @@ def test_a_worker_belongs_to_the_build_of_its_page(api, nodes, look, browser):
     tab.wait(shows('nodes agree'))
     build = Client(nodes[0].port, host=nodes[0].host).request('GET', '/console/app.js', headers={'Accept-Encoding': 'gzip'}).etag
     workers = [target for target in browser.call('Target.getTargets')['targetInfos'] if target['type'] == 'shared_worker']
-    assert {worker['title'] for worker in workers} == {build}  # a set, because an exiting worker may still be listed
+    assert {json.loads(worker['title'])['build'] for worker in workers} == {build}  # a set, because an exiting worker may still be listed
 
 
 def test_a_lost_majority_is_not_shown_as_an_unreachable_node(nodes, top, look):

@@ -40,8 +40,9 @@ def curl_lines(tab):
 
 def status_of(line, directory, token):
     """Runs a line in a shell until the reply begins, because a stream does not end."""
+    (directory / 'token').write_text(token + '\n')
     with subprocess.Popen(['sh', '-c', f'exec {line} -sS -D /dev/stderr --max-time {patience(20)}'], cwd=directory, text=True,
-                          env={'PATH': os.environ['PATH'], 'TOKEN': token}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as curl:
+                          env={'PATH': os.environ['PATH'], 'CURLEW_TOKEN_FILE': 'token'}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as curl:
         first = curl.stderr.readline()
         curl.kill()
     assert first.startswith('HTTP/1.1 '), (line, first)

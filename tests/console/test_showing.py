@@ -74,15 +74,17 @@ def test_a_copied_value_has_no_annotations(api, top, look, end):
     assert copied(tab, lambda: tab.press('y')) == top and tab.run(shows('Copied the path'))
 
 
-def test_the_curl_line_of_a_closed_node_works(alone):
+def test_the_curl_line_of_a_closed_node_works(alone, tmp_path):
     node = Closed(alone('--access', 'closed'))
     user = node.user('ann', {'/a': 'read'})
     expect(node.root.put('/a', 'precious'), 201)
     tab = node.server.look('/a')
     log_in(tab, user.token)
-    tab.wait(shows('precious') + ' && ' + shows('Bearer $CURLEW_TOKEN'))
+    tab.wait(shows('precious') + ' && ' + shows('$CURLEW_TOKEN_FILE'))
+    (tmp_path / 'token').write_text(user.token + '\n')
     for act in (lambda: tab.press('c'), lambda: click(tab, has('#copy-request'))):
-        done = subprocess.run(['/bin/sh', '-c', copied(tab, act)], env={'CURLEW_TOKEN': user.token, 'PATH': '/usr/bin'}, capture_output=True, check=True)
+        done = subprocess.run(['/bin/sh', '-c', copied(tab, act)], env={'CURLEW_TOKEN_FILE': tmp_path / 'token', 'PATH': '/usr/bin'},
+                              capture_output=True, check=True)
         assert json.loads(done.stdout)['data'] == 'precious'
 
 

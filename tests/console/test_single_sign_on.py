@@ -25,12 +25,11 @@ from harness.needs import PATH, needs
 from harness.node import Daemon, environment
 from harness.pace import leisure, patience
 from harness.wait import wait_until
-from .hands import button, has, shows, write
+from .hands import button, has, is_empty, shows, write
 
 pytestmark = [pytest.mark.long, needs('go', 'chromium')]
 PROXY, VERSION, GO = 'github.com/oauth2-proxy/oauth2-proxy/v7', 'v7.15.6', 26
 LIFE_S = math.ceil(leisure(6))
-NOTE_FORMS = 'self.forms = 0; new MutationObserver(() => { forms += Boolean(document.querySelector(".login")); }).observe(document.body, {childList: true})'
 
 
 @pytest.fixture(scope='module')
@@ -95,7 +94,7 @@ def tab(site, browser):
 
 
 def test_the_console_works_across_several_jwts_without_a_login_form(site, tab):
-    tab.run(NOTE_FORMS)
+    tab.run('self.same = true')
     end, version = time.monotonic() + 3 * LIFE_S, 0
     while time.monotonic() < end:
         version += 1
@@ -109,10 +108,10 @@ def test_the_console_works_across_several_jwts_without_a_login_form(site, tab):
     assert site.root.data('/app/colour') == b'green'
     button(tab, 'ops')
     tab.wait(shows('Logged in with the JWT of ann.'))
-    assert tab.run('forms') == 0
+    assert tab.run('self.same')  # the end of a login would have reloaded the page
 
     tab.run('fetch("/oauth2/sign_out", {redirect: "manual"}).then(() => true)')
-    tab.wait(shows('With single sign-on, reload the page.'))
+    tab.wait(shows('Sign in') + ' && ' + is_empty('green'))
 
 
 def test_a_write_from_another_origin_is_refused(site, tab, browser, tmp_path):

@@ -548,6 +548,20 @@ def test_a_browser_keeps_the_token_in_a_cookie(closed, browser):
     assert 'Max-Age=0' in forgotten
 
 
+def test_a_request_for_another_user_is_refused_and_keeps_the_cookie(closed, browser):
+    page, cookie = browser
+    own = {**cookie, 'Origin': f'http://127.0.0.1:{closed.server.port}'}
+    name = expect(page.request('GET', '/v1/whoami', headers=cookie), 200).json['user']
+    expect(page.get('/t/a', {**own, 'Curlew-User': name}), 200)
+    for other in 'root', 'anonymous', '':
+        for reply in page.get('/t/a', {**own, 'Curlew-User': other}), page.put('/t/foreign', 'x', {**own, 'Curlew-User': other}):
+            assert 'Set-Cookie' not in expect(reply, 401, 'unauthenticated').headers
+    expect(page.get('/t/foreign', own), 404)
+    expect(page.request('GET', '/v1/whoami', headers={'Curlew-User': name}), 401)
+    expect(page.request('GET', '/v1/whoami', headers={'Curlew-User': 'anonymous'}), 200)
+    assert 'Max-Age=0' in expect(page.get('/t/a', {'Cookie': cookie['Cookie'].replace('clw_', 'clw_0'), 'Curlew-User': 'root'}), 401).headers['Set-Cookie']
+
+
 def test_the_login_cookie_may_be_in_any_cookie_line(closed, browser):
     """HTTP/2 sends each cookie in a field of its own, and a proxy may pass them on as they are."""
     lines = ''.join(f'Cookie: {one}\r\n' for one in browser[1]['Cookie'].split('; '))

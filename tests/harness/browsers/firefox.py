@@ -45,6 +45,8 @@ PREFERENCES = {
 }
 # With this variable, Firefox accepts another server for remote settings, and aborts before any connection to the Internet.
 VARIABLES = {'MOZ_DISABLE_NONLOCAL_CONNECTIONS': '1', 'MOZ_CRASHREPORTER_DISABLE': '1'}
+EVALUATE = 'try { window.eval("") } catch { return eval(arguments[0]) } return window.eval(arguments[0])'
+KEYS = {'Enter': '\ue007', 'Escape': '\ue00c', 'Tab': '\ue004'}
 
 
 @contextlib.contextmanager
@@ -139,13 +141,27 @@ class Tab:
 
     def run(self, expression):
         """Evaluates an expression and returns its value, awaiting it if it is a promise. It runs as a script of the
-        page, so the page's content policy must allow eval()."""
-        return self.call('WebDriver:ExecuteScript', script='return window.eval(arguments[0])', args=[expression])['value']
+        page. If the page's content policy forbids eval(), it runs in Marionette's sandbox, which sees the same window."""
+        return self.call('WebDriver:ExecuteScript', script=EVALUATE, args=[expression])['value']
 
     def wait(self, expression, seconds=DEADLINE_S):
         """Waits until the expression is true. An exception counts as false, because the page may still be loading."""
-        attempt = f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()'
-        wait_until(lambda: self.run(attempt), seconds, expression, self.text, 0.05)
+        wait_until(lambda: self._is_true(expression), seconds, expression, self.text, 0.05)
+
+    def _is_true(self, expression):
+        try:
+            return self.run(f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()')
+        except AssertionError as error:
+            if 'Document was unloaded' not in str(error):
+                raise
+            return False
+
+    def press(self, key):
+        strokes = [{'type': kind, 'value': KEYS.get(key, key)} for kind in ('keyDown', 'keyUp')]
+        self.call('WebDriver:PerformActions', actions=[{'type': 'key', 'id': 'keyboard', 'actions': strokes}])
+
+    def type(self, text):
+        assert self.run(f'document.execCommand("insertText", false, {json.dumps(text)})')
 
     def text(self):
         return self.run('document.body.innerText')
