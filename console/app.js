@@ -3,14 +3,14 @@
 //
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
-import {drawSilence, drawStall, drawTide} from './around.js';
-import {authorised, button, copy, count, every, facts, find, identity, input, isAnonymous, make, noticePresses, openDialog, pathTitle, redraw, released} from './base.js';
+import {drawNoLeader, drawSilence, drawStall, drawTide} from './around.js';
+import {authorised, button, copy, count, every, facts, find, identity, input, isAnonymous, make, noticePresses, openDialog, operates, pathTitle, redraw, released} from './base.js';
 import {receiveDrafts} from './draft.js';
 import {beginLogin, endLogin, logOut, offerLogin} from './login.js';
 import {openSearch} from './search.js';
 
 const OTHERS_MS = 1000; // delay before preloading
-const SILENT_MS = 10000; // without a leader; then a node that answers counts as silent
+const CURRENT_MS = 10000; // an older status says nothing about the present
 const screens = ['cluster', 'compare', 'events', 'groups', 'locks', 'sessions', 'share']; // one module each; the default is 'tree'
 // The content policy forbids generated icons, so the tab's title shows the cluster's colour.
 const DOTS = {red: '🔴', orange: '🟠', yellow: '🟡', green: '🟢', blue: '🔵', purple: '🟣', grey: '⚪'};
@@ -91,22 +91,47 @@ async function startWorker(login) {
 	shell.watch();
 }
 
+// Screens get only what holds now. `cluster` is null if the node does not say, and `locks` is then empty.
 function drawState() {
 	if (!state || document.hidden) return;
-	const silent = state.failed > 1 || Date.now() - Math.max(state.heard, state.asked || Date.now()) > SILENT_MS;
-	const stalled = state.stalled && Boolean(screen?.feed); // the other screens need no stream
-	const {classList} = document.documentElement;
-	if (!silent && !stalled && classList.contains('silent')) screen?.again?.();
-	classList.toggle('silent', silent || stalled);
-	if (silent) return drawSilence(find('#tide'), state);
-	if (!state.cluster) return;
-	({cluster} = state);
+	const current = state.failed < 2 && Date.now() - state.heard < CURRENT_MS;
+	const known = current ? state : {...state, cluster: null, sessions: null, locks: null};
+	cluster = state.cluster ?? cluster;
 	drawFrame();
-	if (stalled) drawStall(find('#tide'));
-	else drawTide(find('#tide'), state);
-	find('#session-count').textContent = state.sessions && count(Number(state.sessions));
-	find('#lock-count').textContent = new Set(state.locks.map((place) => place.path)).size || '';
-	screen?.onState?.(state);
+	drawCounts(known);
+	const pale = drawBar(find('#tide'), current);
+	const {classList} = document.documentElement;
+	if (!pale && classList.contains('silent')) screen?.again?.();
+	classList.toggle('silent', pale);
+	screen?.onState?.({...known, locks: known.locks ?? []});
+}
+
+/** Draws the status line, and returns whether the screen may be old. @param {Element} tide @param {boolean} current */
+function drawBar(tide, current) {
+	const unanswered = state.failed > 0 || (state.asked > 0 && Date.now() - state.asked > CURRENT_MS);
+	if (!current && !unanswered) {
+		tide.replaceChildren(); // the first poll of a page that was just opened or shown
+		return document.documentElement.classList.contains('silent');
+	}
+	if (!current) {
+		drawSilence(tide, state);
+		return true;
+	}
+	if (state.cluster.leader === null) {
+		drawNoLeader(tide, state);
+		return !screen?.needsNoLeader;
+	}
+	const stalled = state.stalled && Boolean(screen?.feed); // the other screens need no stream
+	(stalled ? drawStall : drawTide)(tide, state);
+	return stalled;
+}
+
+// The metrics count the sessions of all users, but only operators find them all on the page.
+/** @param {{sessions: string, locks: {path: string}[], moreLocks: boolean}} known */
+function drawCounts({sessions, locks, moreLocks}) {
+	const paths = new Set(locks?.map((place) => place.path)).size;
+	find('#session-count').textContent = sessions !== null && operates() ? count(Number(sessions)) : '';
+	find('#lock-count').textContent = paths ? count(paths) + (moreLocks ? '+' : '') : '';
 }
 
 document.addEventListener('visibilitychange', () => {

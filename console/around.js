@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts around a screen: the status line with ten minutes of changes, and the tree's right column.
-import {button, clock, count, drawing, gigabytes, linkTo, linkToTime, make, now, pathText, redraw, span, timeOf} from './base.js';
+import {button, clock, count, drawing, gigabytes, linkTo, linkToTime, make, now, pathText, redraw, timeOf} from './base.js';
 import {goOnAt} from './draft.js';
 import {lockLine, locksOf} from './holders.js';
 
@@ -42,6 +42,9 @@ export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 // ---- The status line -----------
 
 const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
+
+/** Returns whether the node hears from a member. @param {Record<string, any>} member @param {{node: number}} cluster */
+export const isHeard = (member, {node}) => member.id === node || member.ready || member.rtt_ms !== null;
 
 export const readyVoters = (members) => members.filter((member) => member.role !== 'spare' && member.ready);
 
@@ -90,16 +93,26 @@ export function drawTide(tide, state) {
 		write !== undefined && make('span', '99 % within ', make('b', timeText(write)))));
 }
 
-// Replaces the status line when the node is silent or has no leader, and links to the other nodes.
-export function drawSilence(tide, state) {
-	const {cluster, heard, asked, failed} = state;
-	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && member.client?.startsWith('http'));
+// Replaces the status line in an outage. It links to the other nodes, except those that the last status reports as
+// silent. It names moments, not durations: the page may have been opened long after the outage began.
+/** @param {Element} tide @param {Record<string, any>} state @param {string} head @param {string} sentence */
+function drawOutage(tide, {cluster, points}, head, sentence) {
+	begun = points[0]?.time ?? begun;
+	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && isHeard(member, cluster) && member.client?.startsWith('http'));
 	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a.go-on', {href: `${member.client}/console/${location.hash}`,
 		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
-	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has had no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
-	redraw(tide, make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
-		make('p.mid', waited, links.length > 0 && make('span', 'Continue at ', links)));
+	redraw(tide, make('p', make('span.ill', make('b', head))), make('p.mid', make('span', sentence), links.length > 0 && make('span', 'Continue at ', links)));
 }
+
+export function drawSilence(tide, state) {
+	const {cluster, heard, problem} = state;
+	drawOutage(tide, state, heard ? `Last heard ${clock(heard)}` : 'Not heard yet',
+		`${cluster ? `n${cluster.node}` : 'The node'} ${problem ? `gives no status: ${problem.replace(/\.$/, '')}` : 'does not answer'}. It is asked again every 2 s.`);
+}
+
+/** @param {Element} tide @param {Record<string, any>} state */
+export const drawNoLeader = (tide, state) => drawOutage(tide, state, 'No leader',
+	`n${state.cluster.node} answers, but has no leader.${state.led ? ` This page last saw one at ${clock(state.led)}.` : ''}`);
 
 // Replaces the status line when the node answers, but a stream is silent.
 export const drawStall = (tide) => redraw(tide, make('p', make('span.ill', make('b', 'Not live'))),
@@ -159,7 +172,7 @@ export function openAround() {
 			make('section', make('h2', 'Nodes ', make('a', {href: '#cluster'}, 'Details')), nodes)),
 		pause, onFeed,
 		onState({cluster, locks}) {
-			nodes.replaceChildren(...cluster.members.map((member) => nodeLine(member, cluster)));
+			nodes.replaceChildren(...cluster?.members.map((member) => nodeLine(member, cluster)) ?? [make('tr', make('td', 'Not known.'))]);
 			all = locksOf(locks);
 			drawLocks();
 		},

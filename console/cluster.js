@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster screen: its health, a row for each node, and curves of up to ten minutes.
-import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, readyVoters, scaleOf, spanOf, timeText} from './around.js';
-import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table, withHeads} from './base.js';
+import {at, figuresOf, healthOf, isHeard, lastOf, line, ratesOf, rateText, readyVoters, scaleOf, spanOf, timeText} from './around.js';
+import {button, change, clock, count, curl, drawing, gigabytes, make, operates, plural, redraw, table, withHeads} from './base.js';
 
 const HEIGHT = 40; // of a curve's viewBox
 
@@ -14,7 +14,7 @@ function row(member, cluster) {
 	const name = member.client?.startsWith('http') && member.id !== cluster.node ? make('a', {href: `${member.client}/console/#cluster`}, `n${member.id}`) : `n${member.id}`;
 	return make('tr', make('td', make('b', name)), make('td', roles[member.role]),
 		make(`td.long${ill}`, member.ready ? 'in step' : member.reason),
-		make(`td.num${member.ready ? '' : '.own'}`, member.lag_zxids ? plural(member.lag_zxids, 'change') : '0'),
+		make(`td.num${member.ready ? '' : '.own'}`, !isHeard(member, cluster) || cluster.leader === null ? '–' : member.lag_zxids ? plural(member.lag_zxids, 'change') : '0'),
 		make('td.num', rtt === null ? '–' : timeText(rtt)),
 		make(member.disk_full ? 'td.own' : 'td', free === null ? '–' : `${gigabytes(free)} ${member.disk_full ? 'left: nearly full' : 'free'}`),
 		make('td', member.version ?? '–'));
@@ -60,14 +60,19 @@ export async function open(place, shell) {
 		const others = here.filter((member) => member.id !== leader);
 		redraw(aside,
 			make('section', make('h2', 'Can tolerate the failure of'), make(tolerates || voters === 1 ? 'p.lead' : 'p.lead.gone', tolerates ? plural(tolerates, 'voter') : 'No voter'),
-				make('p.soft', `${here.length} of ${plural(voters, 'voter')} here, ${Math.floor(voters / 2) + 1} needed.`)),
-			!shell.readOnly() && others.length > 0 && make('section', make('h2', 'Change'),
+				make('p.soft', `${here.length} of ${plural(voters, 'voter')} ready, ${Math.floor(voters / 2) + 1} needed.`)),
+			!shell.readOnly() && operates() && leader !== null && others.length > 0 && make('section', make('h2', 'Change'),
 				make('p.choice', others.map((member) => button(`Let n${member.id} lead`, '', () => lead(member), '.act'))),
 				make('p.soft', 'No request fails during the handover.')));
 	}
 
+	function drawUnknown() {
+		redraw(article, make('div.title', make('h1.word', 'The state of the cluster is not known.')), make('p.soft', 'This page shows it as soon as the node reports it.'));
+		redraw(aside);
+	}
+
 	function onState(state) {
-		if (!state.cluster) return;
+		if (!state.cluster) return drawUnknown();
 		redraw(article, make('div.title', make('h1.word', healthOf(state.cluster))), make('p.soft', `Cluster ${state.cluster.cluster_id}, as n${state.cluster.node} sees it.`),
 			state.cluster.upgrade && make('p.soft', `Upgrade: ${state.cluster.upgrade.detail}.`),
 			...state.cluster.warnings.map((text) => make('p.own', `Warning: ${text}.`)),
@@ -75,5 +80,5 @@ export async function open(place, shell) {
 		drawAside(state.cluster);
 	}
 
-	return {onState, go: () => {}};
+	return {onState, go: () => {}, needsNoLeader: true};
 }

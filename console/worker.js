@@ -7,6 +7,7 @@
 const root = new URL('..', self.location.href);
 const {user} = JSON.parse(self.name);
 const POLL_MS = 2000;
+const WAIT_S = 3; // for a leader; the node then says why it cannot answer
 const HIDDEN_EVERY = 5; // polls; the login of hidden tabs is checked this often
 const SILENT_POLLS = 6; // without an event; a stream has a bookmark at least every 5 s
 const METRICS_EVERY = 5; // polls
@@ -78,7 +79,6 @@ function follow() {
 }
 
 function onChange(event) {
-	hear();
 	newest = Math.max(newest, event.zxid);
 	if (event.event === 'reset' || event.event === 'problem') tell({again: true});
 	else if (event.event !== 'bookmark') tell({event});
@@ -125,7 +125,6 @@ function followFeed() {
 }
 
 function onFeed(event) {
-	hear();
 	const time = event.time ?? Date.now();
 	const [last, ...older] = recent;
 	if (event.event === 'skipped' && last?.event === 'skipped') recent = [{...last, count: (last.count ?? 0) + (event.count ?? 0), until: time}, ...older];
@@ -166,12 +165,12 @@ function checkStreams() {
 
 // ---- The cluster's status ----
 
-const state = {stalled: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
+// `cluster` is the last status. It came at the time `heard`, and last named a leader at `led`. `failed` counts the polls
+// since then, and `problem` is the node's reason for the last failure. `sessions` and `locks` are null if unknown.
+const state = {stalled: false, cluster: null, heard: 0, led: 0, asked: 0, failed: 0, problem: '', points: [], marks: [], times: [], sessions: null, locks: null, moreLocks: false};
 let polls = 0;
 let skipped = 0; // polls while no tab is visible
 let before = null; // the previous histograms
-
-const hear = () => { state.heard = Date.now(); };
 
 let polling = null;
 const pollOnce = () => polling ??= poll().finally(() => { polling = null; });
@@ -183,8 +182,14 @@ async function readStatus() {
 	return reply;
 }
 
+function forgetCounts() {
+	state.sessions = state.locks = null;
+	polls = 0; // the next poll reads both
+}
+
 function rest() {
-	state.asked = polls = 0; // the next poll also reads the locks
+	state.asked = 0;
+	forgetCounts();
 	if (++skipped % HIDDEN_EVERY === 0) readStatus();
 }
 
@@ -192,12 +197,17 @@ async function poll() {
 	if (visible().length === 0) return rest();
 	state.asked ||= Date.now();
 	const reply = await readStatus();
-	state.failed = reply ? 0 : state.failed + 1;
+	const serves = reply?.ok && reply.data.leader !== null;
+	state.failed = reply?.ok ? 0 : state.failed + 1;
+	state.problem = reply?.ok ? '' : reply?.data?.detail ?? '';
 	if (reply?.ok) note(reply.data);
-	if (reply?.ok && reply.data.leader !== null) checkStreams();
+	if (serves) checkStreams();
+	else forgetCounts();
 	if (follow()) tell({again: true}); // the user may have lost access to a path
-	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
-	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
+	tell({state}); // the other reads may hang
+	if (!serves) return;
+	const all = polls++ % METRICS_EVERY === 0;
+	await Promise.all([all && measure(), (all || !(state.locks?.length > FEW_LOCKS)) && readLocks()]);
 	tell({state});
 }
 
@@ -206,7 +216,7 @@ async function poll() {
 async function get(target) {
 	try {
 		// @ts-ignore: TypeScript 4.8 does not know AbortSignal.timeout.
-		const reply = await fetch(new URL(target, root), {headers: {'Curlew-User': user}, redirect: 'manual', signal: AbortSignal.timeout(2 * POLL_MS)});
+		const reply = await fetch(new URL(target, root), {headers: {'Curlew-User': user, Prefer: `wait=${WAIT_S}`}, redirect: 'manual', signal: AbortSignal.timeout(2 * POLL_MS)});
 		const {ok, status, headers} = reply;
 		if (!headers.has('X-Zxid')) return status === 401 ? {ok, status} : null;
 		const isJson = headers.get('Content-Type')?.includes('json');
@@ -219,7 +229,8 @@ async function get(target) {
 
 function note(cluster) {
 	const time = Date.now();
-	if (cluster.leader !== null) hear();
+	state.heard = time;
+	if (cluster.leader !== null) state.led = time;
 	state.marks.push(...differences(state.cluster, cluster).map((text) => ({time, text})));
 	state.cluster = cluster;
 	state.points.push({time, zxid: cluster.zxid});
@@ -242,10 +253,11 @@ function differences(old, cluster) {
 // Latencies come from the difference between two samples.
 async function measure() {
 	const reply = await get('metrics');
+	state.sessions = null;
 	if (!reply?.ok) return;
 	const text = reply.data;
 	const look = ['curlew_request_duration_seconds_bucket{op="write",result="done",', 'curlew_wal_fsync_duration_seconds_bucket{'].map((name) => bucketsOf(text, name));
-	state.sessions = text.match(/^curlew_sessions (\d+)/m)?.[1] ?? '';
+	state.sessions = text.match(/^curlew_sessions (\d+)/m)?.[1] ?? null;
 	const [write, flush] = look.map((buckets, i) => slowest(before?.[i] ?? buckets, buckets));
 	state.times.push({time: Date.now(), write, flush});
 	before = look;
@@ -254,13 +266,15 @@ async function measure() {
 // Reads all pages up to LOCKS_MAX, because a lock with waiters can be on any page.
 async function readLocks() {
 	const locks = [];
-	for (let cursor = ''; cursor !== undefined && locks.length < LOCKS_MAX;) {
+	let cursor = '';
+	while (cursor !== undefined && locks.length < LOCKS_MAX) {
 		const page = (await get(`v1/locks?limit=${LOCKS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`))?.data;
-		if (!page?.locks) return;
+		if (!page?.locks) return state.locks = null;
 		locks.push(...page.locks);
 		cursor = page.next;
 	}
 	state.locks = locks;
+	state.moreLocks = cursor !== undefined;
 }
 
 // Returns [bound in seconds, cumulative count] pairs.

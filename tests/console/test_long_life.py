@@ -127,7 +127,7 @@ def test_a_lost_majority_is_not_shown_as_an_unreachable_node(nodes, top, look):
     for node in nodes[1:]:
         node.kill()
     try:
-        tab.wait(shows('n1 answers, but has had no leader'), 30)
+        tab.wait(shows('n1 answers, but has no leader'), 30)
     finally:
         for node in nodes[1:]:
             node.start()
