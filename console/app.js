@@ -4,7 +4,7 @@
 // The modules are served as written: bundling would save only half a round trip. Those that index.html names stay few,
 // even if one has several jobs, because four more cost a round trip. The others load later, and have one job each.
 import {drawNoLeader, drawSilence, drawStall, drawTide} from './around.js';
-import {authorised, button, copy, count, every, facts, find, identity, input, isAnonymous, make, noticePresses, openDialog, operates, pathTitle, redraw, released} from './base.js';
+import {authorised, button, copy, count, every, facts, find, identity, isAnonymous, make, noticePresses, openDialog, operates, pathTitle, redraw, released} from './base.js';
 import {receiveDrafts} from './draft.js';
 import {beginLogin, endLogin, logOut, offerLogin} from './login.js';
 import {openSearch} from './search.js';
@@ -40,13 +40,8 @@ const shell = {
 		title = text[0] === '/' ? pathTitle(text.slice(1).split('/').slice(-3).join('/') || '/') : text;
 		drawFrame();
 	},
-	// In a red cluster, the user must type the cluster's name to confirm a `grave` step.
-	confirm: (what, text, grave = false) => new Promise((answer) => {
-		const yes = button(what, '', () => dialog.close('yes'), '.act.end');
-		const name = grave && cluster?.colour === 'red' && cluster.name;
-		const typed = name && input(`Type ${name} to confirm`, {class: 'typed', autofocus: true, oninput: () => { yes.disabled = typed.value.trim() !== name; }});
-		yes.disabled = Boolean(name);
-		const dialog = openDialog(what, make('div', text), typed, make('p.choice', yes, button('Go back', '', () => dialog.close(), '.act')));
+	confirm: (what, text) => new Promise((answer) => {
+		const dialog = openDialog(what, make('p', text), make('p.choice', button(what, '', () => dialog.close('yes'), '.act.end'), button('Go back', '', () => dialog.close(), '.act')));
 		dialog.addEventListener('close', () => answer(dialog.returnValue === 'yes'));
 	}),
 	tell: (text) => openDialog('That did not work', make('p', text)),

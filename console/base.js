@@ -304,11 +304,11 @@ const PATIENCE_MS = 60000;
 export async function change(method, target, {headers, body, signal} = {}, waits = () => {}) {
 	const begun = Date.now();
 	const keyed = {...headers, 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-')};
-	const stopped = new Promise((done) => signal?.addEventListener('abort', done));
+	const aborted = new Promise((done) => signal?.addEventListener('abort', done));
 	const stop = (outcome) => Promise.reject(new Problem(0, {type: 'stopped', detail: 'You have stopped waiting, so it is not sent again.', outcome}));
 	for (let unsure = false; ;) {
 		try {
-			return await (signal?.aborted ? stop('not_applied') : Promise.race([ask(method, target, {headers: keyed, body}), stopped.then(() => stop('unknown'))]));
+			return await (signal?.aborted ? stop('not_applied') : Promise.race([ask(method, target, {headers: keyed, body}), aborted.then(() => stop('unknown'))]));
 		} catch (problem) {
 			// Only a stored outcome says what became of an earlier attempt.
 			if (unsure && ![404, 409, 412].includes(problem.status)) problem.outcome = 'unknown';
@@ -317,7 +317,7 @@ export async function change(method, target, {headers, body, signal} = {}, waits
 			if (!again || Date.now() - begun > PATIENCE_MS) throw problem;
 			waits(problem);
 		}
-		await Promise.race([new Promise((done) => setTimeout(done, 500)), stopped]);
+		await Promise.race([new Promise((done) => setTimeout(done, 500)), aborted]);
 	}
 }
 

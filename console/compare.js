@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares a subtree ("here") with another path, cluster or file ("there"), and copies lines from there.
-import {button, confirmBriefly, curl, encodePath, find, identity, input, linkTo, make, may, parentOf, pathText, plural, read, znode} from './base.js';
+import {button, confirmBriefly, curl, encodePath, find, input, linkTo, make, may, parentOf, pathText, plural, read, znode} from './base.js';
 import {fail, readFile, readPath} from './compare-sides.js';
 import {drawZnode, lossOf, pairsOf, summaryOf} from './compare-znodes.js';
 import {drawAsk} from './share.js';
@@ -31,7 +31,7 @@ function newView(shell, note) {
 
 // Returns the summary.
 async function drawComparison(view, shell, path, readThere, swap) {
-	const [here, there] = await Promise.all([readPath(path), readThere(), identity()]);
+	const [here, there] = await Promise.all([readPath(path), readThere()]);
 	const pairs = view.pairs = pairsOf(here, there);
 	const listed = pairs.filter((pair) => pair.kind !== 'equal');
 	const mayWrite = (pair) => !shell.readOnly() && may('write', pair.path);

@@ -87,7 +87,7 @@ export function openEdit(article, shell, what, done) {
 	}
 
 	function drawWaiting() {
-		if (over.signal.aborted || find('.login') || note.firstElementChild) return;
+		if (over.signal.aborted || note.firstElementChild) return;
 		if (!field.isConnected) drawEditor();
 		note.replaceChildren('No answer yet. It is sent again, and saved only once.', button('Copy your text', '', () => copy(text(), 'your text')));
 	}

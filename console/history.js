@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists of changes, each with its Undo: for the home page, and as the History of a znode.
 import {signs} from './around.js';
-import {button, change, count, identity, lately, linkTo, make, may, parentOf, pathText, read, resource, timeOf, znode} from './base.js';
+import {button, change, count, lately, linkTo, make, may, operates, parentOf, pathText, read, resource, timeOf, znode} from './base.js';
 import {differences, drawDifference, linesOf} from './text.js';
 
 const SHOWN = 20; // changes with which a znode's History begins
@@ -290,10 +290,10 @@ export async function lookBack({path, at, node, before, known = new Map()}, shel
 		return page;
 	}
 
-	const [me, now] = await Promise.all([identity(), current, list.load(source)]);
+	const [now] = await Promise.all([current, list.load(source)]);
 	const mayWrite = !shell.readOnly() && may('write', path);
 	const more = () => make('span', own[1] && lasts(own[1]) && make('a', {href: versionOf(path, own[1])}, 'Compare versions'),
-		!kept && mayWrite && (me.access === 'open' || may('admin', '/')) && path !== '/' && button('Keep old values', '', () => shell.attempt(() => change('PUT', resource('history', path)).then(done))));
+		!kept && mayWrite && operates() && path !== '/' && button('Keep old values', '', () => shell.attempt(() => change('PUT', resource('history', path)).then(done))));
 
 	return {
 		...own[0], mayWrite, marks: new Map(at || own[0]?.zxid !== node?.stat.mzxid ? [] : own[0]?.pieces.map((piece) => [piece.at, short(piece.was)])),

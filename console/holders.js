@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The holders of locks: their names, and how long they have held a lock.
-import {encodePath, identity, make, may, pathText, read, resource, since, span} from './base.js';
+import {encodePath, make, may, pathText, read, resource, since, span} from './base.js';
 
 const PAST_ENTRIES = 200; // changes read for a lock's history
 const PASTS_KEPT = 100; // holders whose lock's history is remembered
@@ -10,12 +10,6 @@ const READER = /__rlock__|__READ__/; // in the name of a lock entry
 
 // `ends` says what happens at the timeout.
 export const keptBy = ({bound, node, timeout_ms: timeout}, ends) => ['Kept by', bound ? `its connection to n${node}; ${ends} ${span(timeout)} after that is lost` : `its renewals; ${ends} ${span(timeout)} after the last one`];
-
-/** Returns whether the user may end the sessions of other clients. On an open node, a client without a user may. @returns {Promise<boolean>} */
-export async function mayEndSessions() {
-	const {user} = await identity();
-	return may('admin', '/') || user === null;
-}
 
 // Sessions are read one at a time, so that the browser's few connections stay free for the rest of the page.
 const clients = new Map(); // session id -> its name or address; undefined until it is read

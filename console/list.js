@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A screen with a list that reloads every few seconds, and the selected item's details on the right.
-import {clock, count, curl, encodePath, every, find, hint, identity, input, leftOut, make, may, now, pathTitle, redraw, table, withHeads} from './base.js';
+import {clock, count, curl, encodePath, every, find, hint, input, leftOut, make, may, now, pathTitle, redraw, table, withHeads} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
@@ -76,10 +76,7 @@ export async function openList(place, shell, kind) {
 	}
 
 	shell.screen.replaceChildren(kind.form ?? '', article, aside);
-	// Do not reload during a login: each request would wait for it, thousands after a night. Not tested: it would take
-	// hours.
-	const timer = every(AGAIN_MS, () => document.hidden || find('dialog, .login') || again());
-	await identity(); // the sentences and buttons depend on the user's grants
+	const timer = every(AGAIN_MS, () => document.hidden || find('dialog') || again());
 	await load();
 	await go(place);
 	return {

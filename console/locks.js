@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The locks screen: holders, waiters, and freeing a stuck lock.
-import {button, count, encodePath, facts, leftOut, linkTo, make, may, parentOf, pathText, plural, read, readAll, since, span, timeOf} from './base.js';
-import {askedText, holderLinks, holderOf, holdersOf, keptBy, learnNames, locksOf, mayEndSessions, sessionLink, turnsOf} from './holders.js';
+import {button, count, encodePath, facts, leftOut, linkTo, make, may, operates, parentOf, pathText, plural, read, readAll, since, span, timeOf} from './base.js';
+import {askedText, holderLinks, holderOf, holdersOf, keptBy, learnNames, locksOf, sessionLink, turnsOf} from './holders.js';
 import {isWhole, openList} from './list.js';
 import {AskAgain, propose} from './write.js';
 
@@ -90,9 +90,8 @@ export function open(place, shell) {
 	const free = (id, holder, name, reload) => propose(`Free /${id}`, () => planFreeing(id, holder, name)).then(reload);
 
 	// The details name each holder's token or session. Otherwise redraw() could keep the button of an earlier holder.
-	async function stuck(id, held, waiting, reload) {
-		const mayEnd = await mayEndSessions();
-		const mayFree = ({token, session, path}) => token ? may('write', path) : Boolean(session) && mayEnd;
+	function stuck(id, held, waiting, reload) {
+		const mayFree = ({token, session, path}) => token ? may('write', path) : Boolean(session) && operates();
 		const names = holdersOf([...held, ...waiting]), next = names[held.length];
 		const freeButton = (i, text) => button(text, '', () => free(id, held[i], names[i], reload), '.act.end');
 		if (held.length > 1) return held.some(mayFree) && make('section', make('h2', 'Is it stuck?'), make('p', 'A holder that you free loses the lock, but its program may keep running.'),
@@ -115,7 +114,7 @@ export function open(place, shell) {
 			first.token && ['Token', first.token], first.session && ['Session', sessionLink(first, first.session)], await keeperOf(first)]), denied && make('p', leftOut(denied))),
 		drawQueue(waiting),
 		// With several holders or hidden entries, freeing one may not admit the next waiter.
-		!shell.readOnly() && await stuck(id, held, others.length || denied ? [] : waiting.slice(0, 1), reload), drawTurns(past.turns.slice(0, TURNS))];
+		!shell.readOnly() && stuck(id, held, others.length || denied ? [] : waiting.slice(0, 1), reload), drawTurns(past.turns.slice(0, TURNS))];
 	}
 
 	return openList(place, shell, {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows one znode, current or as of a zxid, with its actions. It updates when the znode changes.
-import {ask, authorised, below, button, copy, count, curl, encodePath, identity, isWithin, linkTo, make, may, nameOf, ownerOf, parentOf, pathText, plural, redraw, say, znode} from './base.js';
+import {ask, authorised, below, button, copy, count, curl, encodePath, isWithin, linkTo, make, may, nameOf, ownerOf, parentOf, pathText, plural, redraw, say, znode} from './base.js';
 import {draftOf} from './draft.js';
 import {lookBack} from './history.js';
 import {isJson} from './text.js';
@@ -24,7 +24,7 @@ export function openNode(shell) {
 	let stale = false; // the last read got no reply
 	let timer = 0;
 
-	const mayWrite = () => !at && !shell.readOnly() && may('write', path) && past?.mayWrite !== false;
+	const mayWrite = () => !at && !shell.readOnly() && may('write', path);
 	const place = () => znode(path) + (at && `?at=${at}`);
 
 	const breadcrumbs = () => {
@@ -117,7 +117,6 @@ export function openNode(shell) {
 	// Draws the value as soon as it arrives, and again with its history.
 	async function look(asked) {
 		const answer = await ask('GET', asked).catch((problem) => problem);
-		if (answer.data || answer.status === 404) await identity(); // the grants decide which buttons there are
 		const refused = answer.status >= 400 && answer.status < 500 && answer.status !== 429;
 		const silent = !answer.data && !refused;
 		if (asked === place() && editing && !silent) [reply, node] = [answer, answer.data]; // so that the page follows a znode that opened with a draft
@@ -171,7 +170,7 @@ export function openNode(shell) {
 		at = moment;
 		editing = null;
 		const draft = !at && draftOf(path);
-		if (draft || query.has('new')) await (draft ? openEditor(draft) : identity().then(create));
+		if (draft || query.has('new')) await (draft ? openEditor(draft) : create());
 		await follow();
 	}
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sessions screen: the sessions that clients have opened, newest first, and the znodes that the selected one owns.
-import {button, count, facts, lately, linkTo, make, may, pathText, plural, read, readAll, since, span} from './base.js';
-import {keptBy, mayEndSessions} from './holders.js';
+import {button, count, facts, lately, linkTo, make, may, operates, pathText, plural, read, readAll, since, span} from './base.js';
+import {keptBy} from './holders.js';
 import {openList} from './list.js';
 import {propose} from './write.js';
 
@@ -41,7 +41,7 @@ export function open(place, shell) {
 			['Open for', `${since(session.ctime)}, since ${lately(session.ctime)}`], keptBy(session, 'ends')])),
 			make('section', make('h2', owns ? `Owns ${owns}` : 'Owns nothing'),
 				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, pathText(path))))), session.paths.length < session.ephemeral_count && make('p.soft', `Not listed: ${count(session.ephemeral_count - session.paths.length)}.`)),
-			!shell.readOnly() && await mayEndSessions() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its client is notified, and may open another one.'),
+			!shell.readOnly() && operates() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its client is notified, and may open another one.'),
 				make('p', button(owns ? `End it, with ${owns}…` : 'End it…', '', () => end(session, reload), '.act.end')))];
 	}
 

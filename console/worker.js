@@ -14,7 +14,7 @@ const METRICS_EVERY = 5; // polls
 const KEPT_MS = 600000; // of curves
 const URL_MAX = 7000; // for a stream; the node accepts 8 KiB
 const LOCKS_MAX = 5000;
-const FEW_LOCKS = 200; // up to this many are read on every poll
+const FEW_LOCKS = 200; // up to this many are read on every poll, if they come in one page
 const FEED_A_SECOND = 20;
 const FEED_KEPT = 200;
 const FEED_BEGINS = 15; // earlier changes that the feed starts with
@@ -169,6 +169,7 @@ function checkStreams() {
 // since then, and `problem` is the node's reason for the last failure. `sessions` and `locks` are null if unknown.
 const state = {stalled: false, cluster: null, heard: 0, led: 0, asked: 0, failed: 0, problem: '', points: [], marks: [], times: [], sessions: null, locks: null, moreLocks: false};
 let polls = 0;
+let fewLocks = true; // reading them is cheap
 let skipped = 0; // polls while no tab is visible
 let before = null; // the previous histograms
 
@@ -207,7 +208,7 @@ async function poll() {
 	tell({state}); // the other reads may hang
 	if (!serves) return;
 	const all = polls++ % METRICS_EVERY === 0;
-	await Promise.all([all && measure(), (all || !(state.locks?.length > FEW_LOCKS)) && readLocks()]);
+	await Promise.all([all && measure(), (all || fewLocks) && readLocks()]);
 	tell({state});
 }
 
@@ -266,14 +267,15 @@ async function measure() {
 // Reads all pages up to LOCKS_MAX, because a lock with waiters can be on any page.
 async function readLocks() {
 	const locks = [];
-	let cursor = '';
-	while (cursor !== undefined && locks.length < LOCKS_MAX) {
+	let [cursor, pages] = ['', 0];
+	for (; cursor !== undefined && locks.length < LOCKS_MAX; pages++) {
 		const page = (await get(`v1/locks?limit=${LOCKS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`))?.data;
 		if (!page?.locks) return state.locks = null;
 		locks.push(...page.locks);
 		cursor = page.next;
 	}
 	state.locks = locks;
+	fewLocks = pages === 1 && locks.length <= FEW_LOCKS;
 	state.moreLocks = cursor !== undefined;
 }
 
