@@ -72,7 +72,7 @@ export function drawZnode(pair, room, stage, shell) {
 	const {path, kind, here, there} = pair;
 	const readable = kind !== 'not readable';
 	const isText = readable && !here?.binary && !there?.binary;
-	const diff = isText && here && there ? merge(here.data ?? '', there.data ?? '', here.data ?? '') : null;
+	const diff = isText && here && there && room.rows > 0 ? merge(here.data ?? '', there.data ?? '', here.data ?? '') : null;
 	const take = readable && there && stage && takerOf(pair, diff, stage, shell);
 	const edits = diff?.edits ?? (isText && (here ?? there).data ? [{now: here?.data, wanted: there?.data}] : []);
 	return make('section', make('h2', make('b.mono', pathText(path)), make('span.soft', remarkOn(pair, diff)),

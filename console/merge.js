@@ -72,13 +72,13 @@ function namerFor(lists) {
  * @param {Map<unknown, Entry>} first @param {Map<unknown, Entry>} second
  */
 function weave(first, second) {
-	let followers = [];
-	const after = new Map([[null, followers]]);
+	const followers = new Map();
+	let last = null;
 	for (const key of second.keys()) {
-		if (first.has(key)) after.set(key, followers = []);
-		else followers.push(key);
+		if (first.has(key)) last = key;
+		else (followers.get(last) ?? followers.set(last, []).get(last)).push(key);
 	}
-	return after.get(null).concat([...first.keys()].flatMap((key) => [key].concat(after.get(key) ?? [])));
+	return [null, ...first.keys()].flatMap((key) => followers.has(key) ? [key, ...followers.get(key)] : key).slice(1);
 }
 
 // ---- Edits ----
@@ -166,7 +166,7 @@ export function merge(base, wanted, now) {
 	const three = split(base, wanted, now);
 	const isLines = three[0].type === 'lines';
 	const end = lineEndOf(now);
-	const inLines = isLines || now.trim().includes('\n');
+	const inLines = three[0].type !== '[' || now.trim().includes('\n');
 	/** @type {Merging} */
 	const merging = {edits: [], fit: (text) => inLines ? text.replace(/\r?\n/g, end) : text.replace(/\r?\n\s*/g, '')};
 	const write = mergePart(merging, '', three);

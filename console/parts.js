@@ -20,8 +20,12 @@ import {isJson, markOf} from './text.js';
 /** @typedef {(content: string) => number} Numbering */
 
 const DEPTH_MAX = 200; // of JSON; a deeper value counts as lines
+const PARTS_MAX = 100000; // JSON with more counts as lines, and a text with more lines as one part
 const NAME = /^\s*(?:export\s+)?("[^"]*"|[\w./-]+)\s*(?:=(?!=*\s*$)|:(?:\s|$))|^(\[.*\])\s*$/; // not base64, which ends with =
-const BARE = {type: '', lead: '', gap: '', head: '', parts: [], foot: ''};
+const NONE = [];
+
+/** All parts have the same members, which makes them several times faster. @param {Partial<Part>} given @returns {Part} */
+const partWith = ({id, type = '', name, lead = '', text, head = '', parts = NONE, foot = '', line}) => ({id, type, name, lead, text, gap: '', head, parts, foot, line});
 
 /** Returns the first line end of a text. @param {string} text */
 export const lineEndOf = (text) => text.match(/\r?\n/)?.[0] ?? '\n';
@@ -32,29 +36,31 @@ export const lineEndOf = (text) => text.match(/\r?\n/)?.[0] ?? '\n';
 function splitJson(text, idOf) {
 	const token = /[\s,:]*("[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s,:{}[\]]+)/y;
 	const next = () => token.exec(text)[1];
+	let count = 0;
 
 	/** @param {string} first its first token @param {boolean} isMember @param {number} depth @returns {Part} */
 	function part(first, isMember, depth) {
-		if (depth > DEPTH_MAX) throw new RangeError();
+		if (depth > DEPTH_MAX || ++count > PARTS_MAX) throw new RangeError();
 		const begin = token.lastIndex - first.length;
 		const word = isMember ? next() : first;
 		const start = token.lastIndex - word.length;
-		const own = {...BARE, name: isMember ? JSON.parse(first) : undefined, lead: text.slice(begin, start)};
-		if (word !== '{' && word !== '[') return {...own, text: word, id: idOf(`${own.name}:${word}`)};
+		const [name, lead] = isMember ? [JSON.parse(first), text.slice(begin, start)] : [];
+		if (word !== '{' && word !== '[') return partWith({name, lead, text: word, id: idOf(`${name}:${word}`)});
 		const parts = [];
 		let end = token.lastIndex;
 		for (let inner = next(); inner !== '}' && inner !== ']'; inner = next()) {
 			const gap = text.slice(end, token.lastIndex - inner.length);
-			parts.push(Object.assign(part(inner, word === '{', depth + 1), {gap}));
+			parts.push(part(inner, word === '{', depth + 1));
+			parts.at(-1).gap = gap;
 			end = token.lastIndex;
 		}
-		const ordered = word === '{' ? [...parts].sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name)) : parts;
-		return {...own, type: word, head: word, parts, foot: text.slice(end, token.lastIndex), text: text.slice(start, token.lastIndex),
-			id: idOf(`${own.name}:${word}${ordered.map(({id}) => id)}`)};
+		const ids = word === '{' ? Int32Array.from(parts, ({id}) => id).sort() : parts.map(({id}) => id);
+		return partWith({name, lead, type: word, head: word, parts, foot: text.slice(end, token.lastIndex), text: text.slice(start, token.lastIndex), id: idOf(`${name}:${word}${ids}`)});
 	}
 
-	const value = {...part(next(), false, 0), name: ''};
-	return {...BARE, type: '[', id: value.id, text, head: text.match(/^\s*/)[0], parts: [value], foot: text.slice(token.lastIndex)};
+	const value = part(next(), false, 0);
+	value.name = '';
+	return partWith({type: '[', id: value.id, text, head: text.match(/^\s*/)[0], parts: [value], foot: text.slice(token.lastIndex)});
 }
 
 // ---- Lines ----
@@ -80,23 +86,24 @@ function depthsOf(lines) {
  */
 function splitLines(whole, idOf, withNames) {
 	const head = markOf(whole);
-	const lines = (whole.slice(head.length) + lineEndOf(whole)).split(/(?<=\n)/);
+	const lines = (whole.slice(head.length) + lineEndOf(whole)).match(/[^\n]*\n/g);
 	const depths = depthsOf(lines);
 	let at = 0;
 
-	/** @param {Part[]} parts @param {number} depth @returns {Part} */
-	function withDeeperLines(parts, depth) {
+	/** @param {Part[]} parts @param {number} depth @param {string} [name] @returns {Part} */
+	function withDeeperLines(parts, depth, name) {
 		while (depths[at] > depth) {
 			const text = lines[at++];
 			const [, key, section] = (withNames && text.match(NAME)) || [];
-			const own = {...BARE, name: '', text, line: at, id: idOf(`line ${text.replace(/\r?\n$/, '')}`)};
-			parts.push(Object.assign(withDeeperLines([own], depths[at - 1]), {name: key ?? section, line: own.line}));
+			const own = partWith({name: '', text, line: at, id: idOf(text.slice(0, text.endsWith('\r\n') ? -2 : -1))});
+			parts.push(withDeeperLines([own], depths[at - 1], key ?? section));
 		}
-		return {...BARE, type: 'lines', parts, text: parts.map(({text}) => text).join(''), id: idOf(`lines ${parts.map(({id}) => id)}`)};
+		const id = parts.length === 1 && !parts[0].type ? parts[0].id : idOf(`\n${parts.map((part) => part.id)}`);
+		return partWith({type: 'lines', name, parts, line: parts[0].line, text: parts.reduce((all, {text}) => all + text, ''), id});
 	}
 
 	const all = withDeeperLines([], -Infinity);
-	return {...all, head, text: head + all.text};
+	return Object.assign(all, {head, text: head + all.text});
 }
 
 /**
@@ -108,7 +115,8 @@ export function split(...texts) {
 	const idOf = (content) => ids.get(content) ?? ids.set(content, ids.size).size - 1;
 	try {
 		if (texts.every(isJson)) return texts.map((text) => splitJson(text, idOf));
-	} catch {} // too deep
+	} catch {} // too deep, or too many parts
+	if (texts.some((text) => text.split('\n', PARTS_MAX + 1).length > PARTS_MAX)) return texts.map((text) => partWith({text, id: idOf(text)}));
 	const withNames = texts.some((text) => text.trim().includes('\n')); // or a merge of single lines could give two
 	return texts.map((text) => splitLines(text, idOf, withNames));
 }

@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The editor: line numbers, confirmations, the diff before saving, and drafts that survive a reload or the failure
 of a node."""
-import contextlib
 import json
 import signal
 
 import pytest
 
-from harness.browsers import chromium
 from harness.client import expect
 from harness.closed import Closed
 from harness.node import Daemon
-from harness.wait import wait_until
-from .hands import button, has, hold, reach, shows, write
+from .hands import button, has, hold, opened_by, reach, shows, write
 
 FIELD = has('textarea.field')
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': ['oncall', 'a, b: c'], 'review_above': 11000}
@@ -40,24 +37,6 @@ def reload(tab):
     """Reloads the page without the browser's confirmation dialog, which would block it."""
     tab.run('self.old = true; dispatchEvent(new Event("beforeunload")); Event.prototype.preventDefault = () => {}; location.reload()')
     tab.wait('!self.old')
-
-
-@contextlib.contextmanager
-def opened_by(tab, expression):
-    """Runs `expression` as a user gesture, and yields the tab that it opens."""
-    browser = tab.browser
-    known = {each['targetId'] for each in browser.call('Target.getTargets')['targetInfos']}
-    tab.call('Runtime.evaluate', expression=expression, userGesture=True)
-    # A new tab cannot be used until it has loaded its page.
-    found = wait_until(lambda: [each for each in browser.call('Target.getTargets')['targetInfos']
-                                if '/console/' in each['url'] and each['type'] == 'page' and each['targetId'] not in known], 10, 'a new tab')
-    target = found[0]['targetId']
-    session = browser.call('Target.attachToTarget', targetId=target, flatten=True)['sessionId']
-    new = chromium.Tab(browser, target, session)
-    try:
-        yield new
-    finally:
-        new.close()
 
 
 def test_broken_json_is_saved_only_after_a_question(api, top, edit):

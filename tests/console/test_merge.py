@@ -158,6 +158,7 @@ EXAMPLES = [  # base, wanted, now, the clashes, the result without them
     ('a=1\r\nb=1\nc=1\r', 'a=2\r\nb=1\nc=1\r', 'a=1\nb=2\r\nc=1\r', [], 'a=2\nb=2\r\nc=1\r'),
     ('a=1', 'b=1', 'c=1', ['line 1'], 'c=1'),
     ('# key\nYQ==', '# key\nYg==', '# key\nYw==', ['line 2'], '# key\nYw=='),
+    ('a' + '\n' * 200000, 'b' + '\n' * 200000, 'a' + '\n' * 200001, [''], 'a' + '\n' * 200001),
     ('[' * 5000 + ']' * 5000, '[]', '[1]', ['line 1'], '[1]'),
 ]
 
