@@ -124,6 +124,7 @@ def test_last_undoes_a_whole_run_and_names_its_top_among_other_changes(start, st
     above, own = last(api, '/t'), last(api, '/t/svc')
     assert (above['at'], above['top'], above['paths']) == (first - 1, '/t/svc', ['/t/other', *paths])
     assert (own['at'], own['paths']) == (first - 1, paths) and 'top' not in own
+    assert expect(api.request('POST', '/v1/history/t?last&inexact'), 412).json['detail'].endswith('/t/svc')
     assert last(api, '/t/svc', 'dry=0')['created'] == 10
 
 

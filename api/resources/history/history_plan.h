@@ -174,6 +174,9 @@ enum error plan_read_cursor(const struct request *request, struct plan_cursor *c
 void plan_reply_page(const struct plan *plan, const struct plan_cursor *cursor);
 // Replies with the paths of the whole plan.
 void plan_reply_paths(const struct plan *plan);
+// Returns whether ?last means a run of deletions, and the plan also undoes changes that were made
+// elsewhere during it.
+bool plan_exceeds_run(const struct plan *plan);
 // Appends the members `newer` and `newer_count` to an object that has others, if any znode stays.
 void plan_write_newer(const struct plan *plan, struct buffer *into);
 // Replies with the counts of a part that was executed, and what plan_write_newer wrote for it.

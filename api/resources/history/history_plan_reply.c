@@ -286,8 +286,7 @@ static uint64_t first_time_ms(const struct plan *plan)
     return first;
 }
 
-// Names the top of a run if the plan also undoes changes that were made elsewhere during it.
-static void write_run_top(const struct plan *plan, struct json_writer *json)
+bool plan_exceeds_run(const struct plan *plan)
 {
     const struct buffer *top = &plan->trail.run_top;
 
@@ -295,11 +294,10 @@ static void write_run_top(const struct plan *plan, struct json_writer *json)
         const struct trail_step *step = &plan->trail.steps[i];
         if (action_writes(&plan->actions[i]) &&
             !path_is_within(trail_path(&plan->trail, step), step->path_length,
-                            (const char *)top->data, top->length)) {
-            json_member_text(json, "top", top->data, top->length);
-            return;
-        }
+                            (const char *)top->data, top->length))
+            return true;
     }
+    return false;
 }
 
 void plan_reply_paths(const struct plan *plan)
@@ -312,7 +310,8 @@ void plan_reply_paths(const struct plan *plan)
         json_member_number(&json, "since", first_time_ms(plan));
     write_list(plan, &json, true);
     write_list(plan, &json, false);
-    write_run_top(plan, &json);
+    if (plan_exceeds_run(plan))
+        json_member_text(&json, "top", plan->trail.run_top.data, plan->trail.run_top.length);
     write_changed_lists(plan, &json);
     view_list_changes(plan->view, plan->trail.at, write_opened, &(struct opening){plan, &json});
     plan_write_newer(plan, json.into);

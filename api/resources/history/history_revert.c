@@ -73,6 +73,20 @@ static enum error check_grants(const struct request *request, struct problem *pr
                        request_path(request));
 }
 
+// Only a client that has seen the plan may undo more than the last change.
+static enum error check_extent(const struct plan *plan, struct problem *problem)
+{
+    const struct query *query = &plan->request->query;
+    const struct buffer *top = &plan->trail.run_top;
+
+    if (query->value[QUERY_DRY] || query_has(query, QUERY_SEEN) || !plan_exceeds_run(plan))
+        return ERROR_OK;
+    return problem_set(problem, ERROR_PRECONDITION_FAILED,
+                       "other znodes changed while a subtree was being deleted, and this would "
+                       "undo those changes too; send the request to that subtree, %.*s",
+                       (int)(top->length < 300 ? top->length : 300), (const char *)top->data);
+}
+
 // Replies with the plan, or encodes its part after the head `command`.
 static void use_plan(struct request *request, struct view *view, struct command *command)
 {
@@ -83,6 +97,8 @@ static void use_plan(struct request *request, struct view *view, struct command 
     struct plan *plan;
 
     problem.error = plan_make(&plan, request, view, &undo->cursor, !undo->submitted, &problem);
+    if (problem.error == ERROR_OK)
+        problem.error = check_extent(plan, &problem);
     if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
     } else if (query->value[QUERY_OPS]) {
