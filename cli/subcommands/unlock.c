@@ -91,11 +91,19 @@ static bool all_have_tokens(struct json_object *entries)
 {
     for (size_t i = 0; i < json_length(entries); i++) {
         struct json_object *entry = json_object_array_get_idx(entries, i);
-        if (json_number(entry, "token") == 0)
+        if (json_number(entry, "token") != 0)
+            continue;
+        // Such a client does not notice if only its entry is deleted.
+        if (!json_is_null(entry, "session"))
             return complain(false,
-                            "a holder has no token, as with ZooKeeper clients; nothing was "
-                            "changed. End that client, or delete its znode with `curlew rm`: %s",
-                            json_text(entry, "path"));
+                            "a ZooKeeper client holds this lock; nothing was changed. End its "
+                            "session, which deletes all its ephemeral znodes: "
+                            "curlew api DELETE /v1/sessions/%s",
+                            json_text(entry, "session"));
+        return complain(false,
+                        "a holder has no token, as with ZooKeeper clients; nothing was changed. "
+                        "End that client, and delete its znode with `curlew rm`: %s",
+                        json_text(entry, "path"));
     }
     return true;
 }

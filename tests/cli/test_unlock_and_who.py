@@ -5,7 +5,9 @@ import re
 
 import pytest
 
+from harness.client import Client, expect
 from harness.command import Curlew
+from harness.sessions import Session
 from harness.wait import wait_until
 from .relay import Relay
 from .terminal import at_terminal
@@ -123,6 +125,14 @@ def test_unlock_names_the_znode_of_a_holder_without_a_token(curlew, top):
     ended = curlew.run('unlock', top)
     assert ended.returncode == 1 and f'`curlew rm`: {top}/x__lock__0000000000' in ended.stderr
     assert [row[0] for row in rows(curlew, top)] == ['kazoo']
+
+
+def test_unlock_says_how_to_end_the_session_of_such_a_holder(curlew, daemon, top):
+    expect(Session(Client(daemon.port), 600000).ephemeral(f'{top}/x__lock__', sequential=True, parents=True), 201)
+    ended = curlew.run('unlock', top)
+    assert ended.returncode == 1
+    curlew(*ended.stderr.partition(': curlew ')[2].split())
+    assert curlew.run('who', top).returncode == 1
 
 
 def test_who_lists_the_members_of_a_group(curlew, top):
