@@ -280,7 +280,7 @@ export const operates = () => user?.user === null || may('admin', '/');
 
 // Completes a curl line with the variables that `curlew` uses too. The authority takes two words, because zsh does not
 // split one.
-const WITH_TOKEN = ' -H "Authorization: Bearer $(cat "$CURLEW_TOKEN_FILE")"';
+const WITH_TOKEN = ` -H "Authorization: Bearer $(grep -m1 '^[^#]' "$CURLEW_TOKEN_FILE")"`; // never all of a cluster key
 const WITH_AUTHORITY = ' ${CURLEW_AUTHORITY:+--cacert} ${CURLEW_AUTHORITY:+"$CURLEW_AUTHORITY"}';
 export const authorised = (line) => line && line + (isAnonymous(user) ? '' : WITH_TOKEN) + (root.protocol === 'https:' ? WITH_AUTHORITY : '');
 

@@ -161,7 +161,7 @@ function curlLine(operation) {
 	if (method !== 'GET') words.push(method === 'HEAD' ? '-I' : `-X ${method}`);
 	if (types.includes('text/event-stream') && !types.includes('application/json')) words.push('-N');
 	if (types.join() === 'application/octet-stream') words.push('-OJ');
-	if (withToken.checked && operation['x-needs'] !== 'nothing') words.push('-H "Authorization: Bearer $(cat "$CURLEW_TOKEN_FILE")"');
+	if (withToken.checked && operation['x-needs'] !== 'nothing') words.push(`-H "Authorization: Bearer $(grep -m1 '^[^#]' "$CURLEW_TOKEN_FILE")"`);
 	// It takes two words, because zsh does not split one.
 	if (location.protocol === 'https:') words.push('${CURLEW_AUTHORITY:+--cacert} ${CURLEW_AUTHORITY:+"$CURLEW_AUTHORITY"}');
 	for (const header of shownIn(operation, 'header')) words.push('-H', quoted(`${header.name}: ${header.example}`));

@@ -81,7 +81,7 @@ def test_the_curl_line_of_a_closed_node_works(alone, tmp_path):
     tab = node.server.look('/a')
     log_in(tab, user.token)
     tab.wait(shows('precious') + ' && ' + shows('$CURLEW_TOKEN_FILE'))
-    (tmp_path / 'token').write_text(user.token + '\n')
+    (tmp_path / 'token').write_text(f'# for ann\n{user.token}\nnot to be sent\n')
     for act in (lambda: tab.press('c'), lambda: click(tab, has('#copy-request'))):
         done = subprocess.run(['/bin/sh', '-c', copied(tab, act)], env={'CURLEW_TOKEN_FILE': tmp_path / 'token', 'PATH': '/usr/bin'},
                               capture_output=True, check=True)
