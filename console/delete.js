@@ -46,11 +46,11 @@ export function remove(path) {
 		return {
 			action: `Delete ${nodes.length === 1 ? pathTitle(path) : all}`, grave: true,
 			text: [make('p', nodes.length === 1 ? 'Its value is deleted too.' : [pathText(path), ` is deleted with everything below it, ${all}: `, listOf(nodes.map((node) => node.path)), '.']),
-				inParts ? make('p.own', 'That is too much for one transaction. It is deleted in parts, with whatever is added until then. The history may be too small to undo it.')
+				inParts ? make('p.own', 'It is deleted in several transactions, with whatever is added until then. The history may be too small to undo it.')
 					: again && make('label.tick', whatever, 'Also delete what is added or changed until then')],
 			send: (send) => inParts || whatever.checked ? deleteInParts(path, send) : send('POST', 'v1/multi', {body: JSON.stringify({ops})}).catch((problem) => {
 				isLarge = isTooLarge(problem);
-				throw isLarge ? new AskAgain() : problem;
+				throw isLarge ? new AskAgain('that is too much for one transaction') : problem;
 			}),
 		};
 	});

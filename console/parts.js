@@ -24,7 +24,10 @@ const PARTS_MAX = 100000; // JSON with more counts as lines, and a text with mor
 const NAME = /^\s*(?:export\s+)?("[^"]*"|[\w./-]+)\s*(?:=(?!=*\s*$)|:(?:\s|$))|^(\[.*\])\s*$/; // not base64, which ends with =
 const NONE = [];
 
-/** All parts have the same members, which makes them several times faster. @param {Partial<Part>} given @returns {Part} */
+/**
+ * All parts have the same members, which makes them several times faster.
+ * @param {Partial<Part>} given @returns {Part}
+ */
 const partWith = ({id, type = '', name, lead = '', text, head = '', parts = NONE, foot = '', line}) => ({id, type, name, lead, text, gap: '', head, parts, foot, line});
 
 /** Returns the first line end of a text. @param {string} text */

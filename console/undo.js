@@ -24,7 +24,7 @@ const commandFor = ({path, at, until}, options = '') => make('code', `curlew und
 
 /** Says what a dry run leaves alone. @param {any} dry @param {Span} span */
 const whatStays = ({spared, newer, newer_count: all}, span) => [
-	all > 0 && make('p.own', `${plural(all, 'znode')} ${all === 1 ? 'has changed since, and stays' : 'have changed since, and stay'}: `, listOf(newer, all), '. Undo the later changes there.'),
+	all > 0 && make('p.own', `${plural(all, 'znode')} ${all === 1 ? 'stays' : 'stay'} because of later changes at or below ${all === 1 ? 'it' : 'them'}: `, listOf(newer, all), '. Undo the later changes there.'),
 	spared > 0 && make('p', `${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `, commandFor(span, '--leases '))];
 
 /** @param {any} dry @param {Span} span */
@@ -48,7 +48,7 @@ async function planSpan(action, span) {
 	const dry = await ask('POST', `${targetOf(span)}&dry`).then(({data}) => data, (problem) => problem.slug === 'too-many-nodes' ? null : Promise.reject(problem));
 	if (!dry) return {text: [`Nothing was changed, because ${plural((await dryRunOfAnySize(span)).paths.length, 'znode')} are too much for one transaction. To do it in parts, run `, commandFor(span)]};
 	const stays = whatStays(dry, span);
-	if (!dry.paths.length) return {text: stays.some(Boolean) ? ['Nothing can be undone here.', stays] : 'Nothing to undo: the data is as it was before, apart from leases and ephemeral znodes.'};
+	if (!dry.paths.length) return {text: stays.some(Boolean) ? ['Nothing can be undone here.', stays] : `Nothing to ${span.until ? 'undo' : 'restore'}: the data is as it was before, apart from leases and ephemeral znodes.`};
 	const results = dry.changed ? await resultsOf(dry.paths, span.at) : [];
 	return {action, text: [whatHappens(dry, span), stays], grave: dry.deleted > 0, results: () => results, send: (send) => send('POST', `${targetOf(span)}&seen=${dry.zxid}`)};
 }

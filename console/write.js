@@ -25,7 +25,7 @@ const WAITS_MS = 2000; // until a dialog says that it waits
 const NAMED = 10; // paths in a list
 const OUTDATED = ['bad-version', 'precondition-failed', 'no-node', 'node-exists', 'not-empty'];
 
-// A plan's `send` throws this to get a new question.
+// A plan's `send` throws this to get a new question. Its message, if any, says why.
 export class AskAgain extends Error {}
 
 /** @param {string[]} paths @param {number} all their number, if `paths` has only the first */
@@ -88,7 +88,7 @@ async function carryOut(plan, note, signal, close) {
 	note.textContent = 'Sending…';
 	const problem = await plan.send(send).then(() => null, (error) => error);
 	clearTimeout(timer);
-	if (!problem || problem instanceof AskAgain || (!begun && OUTDATED.includes(problem.slug))) return {again: Boolean(problem)};
+	if (!problem || problem instanceof AskAgain || (!begun && OUTDATED.includes(problem.slug))) return {again: problem && ((problem instanceof AskAgain && problem.message) || 'the data has changed in the meantime')};
 	return {failure: `${begun ? 'Only a part is known to be done' : problem.outcome === 'unknown' ? 'It may have been done' : 'Nothing was changed'}: ${problem.message}`};
 }
 
@@ -102,10 +102,10 @@ export async function propose(title, planned) {
 	const over = new AbortController();
 	const close = () => dialog.close();
 	const closed = new Promise((done) => dialog.addEventListener('close', () => done(over.abort())));
-	for (let again = false; ; again = true) {
+	for (let again = ''; ;) {
 		note.textContent = 'Reading…';
-		const [plan, cluster] = await Promise.all([planned(again), read('v1/cluster')]).catch((problem) => [/** @type {Plan} */ ({text: problem.message})]);
-		note.replaceChildren(again ? make('b.own', 'Nothing was changed, because that would not have done what was shown. Look again.') : '');
+		const [plan, cluster] = await Promise.all([planned(again !== ''), read('v1/cluster')]).catch((problem) => [/** @type {Plan} */ ({text: problem.message})]);
+		note.replaceChildren(again ? make('b.own', `Nothing was changed, because ${again}. Look again.`) : '');
 		if (!plan.action) {
 			body.append(make('div', plan.text));
 			return false;
@@ -115,9 +115,10 @@ export async function propose(title, planned) {
 		body.replaceChildren();
 		dialog.focus();
 		const outcome = await carryOut(plan, note, over.signal, close);
-		if (outcome.again && !over.signal.aborted) continue;
+		({again} = outcome);
+		if (again && !over.signal.aborted) continue;
 		close();
 		if (outcome.failure) openDialog('That did not work', make('p', outcome.failure));
-		return !outcome.failure && !outcome.again;
+		return !outcome.failure && !again;
 	}
 }
