@@ -14,7 +14,8 @@ import {differences} from './text.js';
  */
 /** @typedef {(taken: Set<Edit>) => string | undefined} Writer gives a part's text, or nothing if it is removed */
 /** @typedef {{edits: Edit[], fit: (text: string) => string}} Merging `fit` gives new text the line ends of the third one */
-/** @typedef {{part: Part, index: number, guessed?: number[]}} Entry `guessed` has the indexes in the base around it */
+/** @typedef {{part: Part, index: number, whole?: boolean, guessed?: number[]}} Entry */
+/** @typedef {(part: Part) => string | undefined} Namer */
 
 // ---- Which part is which ----
 
@@ -33,27 +34,52 @@ function* stretches(a, b, by) {
 	yield {olds: a.slice(i), news: b.slice(j), from: i, differs: false};
 }
 
+/** Returns the parts without a name whose content occurs once, by id. @param {Part[]} parts @param {Namer} nameOf */
+function uniqueIn(parts, nameOf) {
+	const found = new Map();
+	for (const part of parts) if (nameOf(part) === undefined) found.set(part.id, !found.has(part.id) && part);
+	return found;
+}
+
+/** Returns whether two parts have half of their inner parts in common. @param {Part} one @param {Part} other */
+function resembles(one, other) {
+	const ids = new Set(one.parts.map(({id}) => id));
+	return 2 * other.parts.filter(({id}) => ids.has(id)).length >= Math.max(1, one.parts.length, other.parts.length);
+}
+
 /**
- * Gives each part of `side` a key. That is its name, or else the part of `base` that it comes from:
- * an equal one, one that begins alike, or the one in its place. Where the numbers of parts differ,
- * that is a guess. `touched` has the indexes in `base` around all changes of parts without a name.
- * @param {Part[]} base @param {Part[]} side @param {(part: Part) => string | undefined} nameOf
+ * Pairs the parts of one stretch: by their places if all resemble each other, and else by how they begin.
+ * The rest is paired by place too, but merged only as a `whole`. That is a guess if the numbers differ.
+ * @param {Part[]} before @param {Part[]} after @returns {{olds: Part[], news: Part[], whole: boolean}[]}
+ */
+function pair(before, after) {
+	if (before.length === after.length && before.every((part, i) => resembles(part, after[i]))) return [{olds: before, news: after, whole: false}];
+	return [...stretches(before, after, (part) => (part.parts[0] ?? part).id)].map(({olds, news, differs}) => ({olds, news, whole: differs}));
+}
+
+/**
+ * Gives each part of `side` a key: its name, or else the part of `base` that it comes from. A content
+ * that both have once is the same part, even if it has moved. `guessed` and `touched` have indexes in
+ * `base`: those around a guess, and those around all parts that were replaced, added or removed.
+ * @param {Part[]} base @param {Part[]} side @param {Namer} nameOf
  */
 function match(base, side, nameOf) {
+	const [inBase, inSide] = [base, side].map((parts) => uniqueIn(parts, nameOf));
+	const keyOf = (/** @type {Part} */ part) => nameOf(part) !== undefined ? `=${part.name}` : inSide.get(part.id) && inBase.get(part.id);
 	const origins = new Map();
 	const touched = new Set();
-	for (const {olds, news, from, differs} of stretches(base, side, (part) => nameOf(part) ?? part.id)) {
-		const [before, after] = [olds, news].map((parts) => parts.filter((part) => nameOf(part) === undefined));
+	for (const {olds, news, from} of stretches(base, side, (part) => keyOf(part) || part.id)) {
 		const around = Array.from({length: olds.length + 1}, (_, i) => from + i);
+		const pairs = pair(olds.filter((part) => !keyOf(part)), news.filter((part) => !keyOf(part)));
+		if (pairs.some(({whole}) => whole)) around.forEach((index) => touched.add(index));
 		const first = origins.size;
-		if (differs && before.length + after.length) around.forEach((index) => touched.add(index));
-		for (const alike of stretches(before, after, (part) => (part.parts[0] ?? part).id)) {
-			const guessed = alike.olds.length === alike.news.length ? undefined : around;
-			alike.news.forEach((part, i) => origins.set(part, {key: alike.olds[i] ?? `+${from} ${origins.size - first} ${part.id}`, guessed}));
+		for (const {olds: before, news: after, whole} of pairs) {
+			const guessed = before.length === after.length ? undefined : around;
+			after.forEach((part, i) => origins.set(part, {key: before[i] ?? `+${from} ${origins.size - first} ${part.id}`, whole, guessed}));
 		}
 	}
 	/** @type {Map<unknown, Entry>} */
-	const entries = new Map(side.map((part, index) => [origins.get(part)?.key ?? `=${part.name}`, {part, index, guessed: origins.get(part)?.guessed}]));
+	const entries = new Map(side.map((part, index) => [keyOf(part) || origins.get(part).key, {part, index, ...origins.get(part)}]));
 	return {entries, touched};
 }
 
@@ -106,14 +132,14 @@ function mergePart(merging, place, three, {whole, clash} = {}) {
 }
 
 /**
- * Adds an edit if the change has moved lines. The order of members means nothing.
+ * Adds an edit if the change has moved lines or elements. The order of members means nothing.
  * @param {Merging} merging @param {string} place @param {Map<unknown, Entry>[]} three @returns {Edit | undefined}
  */
 function mergeOrder(merging, place, three) {
-	const shared = three.map((entries) => [...entries].filter(([key, {part}]) => part.line && three.every((each) => each.has(key))));
+	const shared = three.map((entries) => [...entries].filter(([key]) => three.every((each) => each.has(key))));
 	const [base, wanted, now] = shared.map((entries) => entries.map(([key]) => three[0].get(key).index).join());
 	if (wanted === base || wanted === now) return undefined;
-	const names = (entries) => entries.map(([, {part}]) => part.name ?? part.parts[0].text.trim()).filter(Boolean).join(', ');
+	const names = (entries) => entries.map(([, {part}]) => part.name ?? (part.line ? part.parts[0] : part).text.trim()).filter(Boolean).join(', ');
 	merging.edits.push({place: place ? `the order in ${place}` : 'the order', now: names(shared[2]), wanted: names(shared[1]), clash: now !== base});
 	return merging.edits.at(-1);
 }
@@ -140,15 +166,17 @@ function mergeInside(merging, place, three) {
 	const nameOf = namerFor(three.map(({parts}) => parts));
 	const matches = three.map(({parts}) => match(three[0].parts, parts, nameOf));
 	const lists = matches.map(({entries}) => entries);
-	const [, wanted, now] = lists;
+	const [base, wanted, now] = lists;
+	// A part that the change has removed may be one that it has added elsewhere, with other content.
+	const mayRepeat = [...base].some(([key, {part}]) => key === part && !wanted.has(key) && now.has(key) && now.get(key).part.id !== part.id);
 	const crowded = new Map(); // whether the third text has changed a stretch too, or something beside it
 	const isCrowded = (around) => crowded.get(around) ?? crowded.set(around, around.some((index) => matches[2].touched.has(index))).get(around);
 	const writers = new Map(weave(now, wanted).map((key) => {
-		const {guessed} = wanted.get(key) ?? {};
-		const how = {whole: Boolean(guessed ?? now.get(key)?.guessed), clash: guessed && isCrowded(guessed)};
+		const {whole, guessed} = wanted.get(key) ?? {};
+		const how = {whole: whole || now.get(key)?.whole, clash: guessed && (mayRepeat || isCrowded(guessed))};
 		return [key, mergePart(merging, placeOf(place, now.get(key) ?? wanted.get(key)), lists.map((entries) => entries.get(key)?.part), how)];
 	}));
-	const order = mergeOrder(merging, place, lists);
+	const order = three[0].type === '{' ? undefined : mergeOrder(merging, place, lists);
 	return (taken) => {
 		const keys = taken.has(order) ? weave(wanted, now) : [...writers.keys()];
 		const inner = keys.map((key) => ({old: now.get(key), part: wanted.get(key)?.part, text: writers.get(key)(taken)}));
