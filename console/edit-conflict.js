@@ -17,19 +17,20 @@ export function deletedView({create, goBack}) {
 	return {section: drawChoices('the znode was deleted', ' while you were writing.', choices, goBack), pieces: ''};
 }
 
-// The user began with the text `before`, and `other` saved `now` first. `merged` is the result of carryOver().
-export function clashView({before, now, stat, other, merged}, {takeBoth, takeMine, goBack}) {
+// The user began with the text `before` of `version`, and `now` is stored. `other` saved it, if that is known.
+// `merged` is the result of carryOver().
+export function clashView({before, version, now, stat, other, merged}, {takeBoth, takeMine, goBack}) {
 	const theirs = `version ${stat.version}`;
 	const result = make('div');
 	const draw = () => result.replaceChildren(drawResult(shownOf(now), shownOf(merged.value()), [theirs, 'you']));
 	const clashes = merged.ticks.length > 0;
 	const overlap = clashes ? 'You both have changed the same lines. Tick where yours should count.' : 'No line was changed by both of you.';
-	const more = [` That was ${theirs} at ${clock(stat.mtime)}, while you were writing. ${overlap}`, make('span', {onchange: draw}, merged.ticks)];
+	const more = [` The newest is ${theirs}, saved at ${clock(stat.mtime)}. ${overlap}`, make('span', {onchange: draw}, merged.ticks)];
 	const choices = [clashes ? choice('', 'Save as shown', '', 'Saves what you see below.', takeBoth) : choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', takeBoth),
-		choice('', 'Mine only', '', `Undoes all that ${theirs} changed.`, takeMine)];
+		choice('', 'Mine only', '', `Undoes all that was saved after version ${version}.`, takeMine)];
 	draw();
 	return {
-		section: drawChoices(other ? `${other} saved first.` : 'another version was saved first.', more, choices, goBack),
-		pieces: make('div', result, make('h2', `What ${theirs} changed`), drawResult(before, shownOf(now), ['', theirs])),
+		section: drawChoices(stat.version > version + 1 ? `${stat.version - version} versions were saved first.` : other ? `${other} saved first.` : 'another version was saved first.', more, choices, goBack),
+		pieces: make('div', result, make('h2', `What was saved after version ${version}`), drawResult(before, shownOf(now), [`version ${version}`, theirs])),
 	};
 }

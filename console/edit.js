@@ -189,7 +189,7 @@ export function openEdit(article, shell, what, done) {
 		const merged = carryOver({data: before}, {data: mine}, now);
 		const isSaved = () => holds(reply, merged.value().data) || merged.value() === now;
 		if (!merged.ticks.length && unsure && isSaved()) return finish(path());
-		drawRefusal(clashView({before, now, stat: reply.data.stat, other, merged}, {
+		drawRefusal(clashView({before, version, now, stat: reply.data.stat, other, merged}, {
 			takeBoth: () => isSaved() ? finish(path()) : checkAndStore(merged.value().data, reply.etag, merged.value().data, now.binary ? '' : now.data ?? ''),
 			takeMine: () => store(mine, reply.etag),
 			goBack: drawEditor,

@@ -26,7 +26,8 @@ function pieceOf(before, after, at) {
 
 function changesIn(before, after) {
 	if (`${before}${after}`.length > TOLD_MAX) return [];
-	const [old, now] = [before, after].map((text) => linesOf(text ?? '').map((line) => line.replace(/,$/, '')));
+	if (before && !after) return [{at: 0, name: 'emptied', was: '', is: ''}];
+	const [old, now] = [before, after].map((text) => linesOf(text ?? '').map((line) => line.replace(/,?\r?$/, '')));
 	return differences(old, now).flatMap(({from, to, at, lines}) => to - from === lines.length
 		? lines.map((line, i) => pieceOf([old[from + i]], [line], at + i)) : pieceOf(old.slice(from, to), lines, at)).filter(({was, is}) => was !== is);
 }

@@ -3,7 +3,7 @@
 import {button, count, encodePath, facts, leftOut, linkTo, make, may, operates, parentOf, pathText, plural, read, readAll, since, span, timeOf} from './base.js';
 import {askedText, holderLinks, holderOf, holdersOf, keptBy, learnNames, locksOf, sessionLink, turnsOf} from './holders.js';
 import {isWhole, openList} from './list.js';
-import {AskAgain, propose} from './write.js';
+import {propose} from './write.js';
 
 const LINES = 50; // locks whose waiters are read
 const IN_ROW = 5; // holders or waiters named in the list
@@ -83,7 +83,7 @@ async function planFreeing(id, {token, session}, name) {
 	if (!await holds()) return {text: `${name} has released the lock in the meantime.`};
 	const target = token ? `${targetOf(id)}?token=${token}` : `v1/sessions/${session}`;
 	return {action: `Free /${id}`, text: token ? `${name} loses it.` : await costOfEnding(id, session, name),
-		send: async (send) => await holds() ? send('DELETE', target) : Promise.reject(new AskAgain())};
+		holds, send: (send) => send('DELETE', target)};
 }
 
 export function open(place, shell) {

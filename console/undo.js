@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Undoes one change and keeps the later ones, or restores a subtree as it was.
-import {ask, linkTo, make, parentOf, pathText, plural, read, resource} from './base.js';
-import {planValues, readValue, shownOf} from './write-values.js';
-import {AskAgain, listOf, propose} from './write.js';
+import {ask, button, identity, isWithin, linkTo, make, parentOf, pathText, plural, read, readAll, resource, rootsOf} from './base.js';
+import {planValues, readValue, shownOf, valueOf} from './write-values.js';
+import {listOf, propose} from './write.js';
 
-/** @typedef {import('./write.js').Plan} Plan */
+/** @typedef {import('./write.js').Plan & {top?: string}} Plan `top` is the subtree that it covers */
 /** @typedef {{path: string, at: number, until?: number}} Span the changes at and below `path` after zxid `at` */
 /** @typedef {{path: string, zxid: number, event: string, batch?: {path: string, first: number, last: number}}} Item of a history */
 
 const UNDO = 'Undo the change';
-const VALUES_SHOWN = 10;
+const VALUES_SHOWN = 50;
 
 // ---- What the node undoes ----
 
@@ -22,23 +22,34 @@ const shellWord = (text) => /^[\w/.:@=,+-]+$/.test(text) ? text : `'${text.repla
 /** @param {Span} span */
 const commandFor = ({path, at, until}, options = '') => make('code', `curlew undo ${options}--to ${at} ${until ? `--until ${until} ` : ''}${shellWord(path)}`);
 
+/** @param {string} path @param {number} at */
+const linkToOld = (path, at) => make('a.go-on', {href: `${linkTo(path)}?at=${at}`, onclick: ({target}) => target.closest('dialog').close()}, pathText(path));
+
 /** Says what a dry run leaves alone. @param {any} dry @param {Span} span */
 const whatStays = ({spared, newer, newer_count: all}, span) => [
-	all > 0 && make('p.own', `${plural(all, 'znode')} ${all === 1 ? 'stays' : 'stay'} because of later changes at or below ${all === 1 ? 'it' : 'them'}: `, listOf(newer, all), '. Undo the later changes there.'),
+	all > 0 && make('p', make('b.own', `${plural(all, 'znode')} ${all === 1 ? 'stays' : 'stay'} because of later changes: `), listOf(newer, (path) => linkToOld(path, span.at)),
+		`${all > newer.length ? ', and others' : ''}. Each link shows the znode as it was. There you can undo this change in its History, or restore it.`),
 	spared > 0 && make('p', `${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `, commandFor(span, '--leases '))];
 
-/** @param {any} dry @param {Span} span */
-const whatHappens = ({created, changed, deleted, paths, lists, opened}, span) => [
-	!span.until && make('p', 'This undoes all later changes at and below ', pathText(span.path), '.'),
-	make('p', `${plural(created, 'znode')} created again, ${changed} changed, ${deleted} deleted: `, listOf(paths), '.'),
-	lists?.length > 0 && make('p', 'These znodes get their earlier access list back: ', listOf(lists), '.'),
-	opened && make('p', pathText(opened), ' has got more readers since then, so they will see what is restored below it.')];
-
-/** Returns the first few values that an undo replaces. @param {string[]} paths @param {number} at */
-async function resultsOf(paths, at) {
-	const pairs = await Promise.all(paths.slice(0, VALUES_SHOWN).map((path) => Promise.all([path, readValue(path), readValue(path, `?at=${at}`)]).catch(() => [])));
-	return pairs.filter(([, now, then]) => now && then).map(([path, now, then]) => ({path, before: shownOf(now), after: shownOf(then)}));
+/** Reads the operations that a dry run has planned, by their kind. @param {Span} span @param {number} seen */
+async function readOperations(span, seen) {
+	const kinds = {delete: [], set: [], create: []};
+	for (let cursor = ''; cursor !== undefined;) {
+		const {data} = await ask('POST', `${targetOf(span)}&dry&ops&seen=${seen}&limit=1000${cursor && `&cursor=${encodeURIComponent(cursor)}`}`);
+		for (const op of data.ops) kinds[op.op]?.push(op);
+		cursor = data.next;
+	}
+	return kinds;
 }
+
+/** @param {any} dry @param {Record<string, {path: string}[]>} kinds @param {Span} span */
+const whatHappens = ({lists, opened}, kinds, span) => [
+	!span.until && make('p', 'This undoes all later changes at and below ', pathText(span.path), '.'),
+	Object.entries({delete: 'deleted', set: 'changed', create: 'created again'}).map(([kind, word]) => kinds[kind].length > 0
+		&& make('p', make('b', `${plural(kinds[kind].length, 'znode')} ${word}: `), listOf(kinds[kind].map(({path}) => path)), '.')),
+	lists?.length > 0 && make('p', 'These znodes get their earlier access list back: ', listOf(lists), '.'),
+	opened && make('p', pathText(opened), ' has got more readers since then, so they will see what is restored below it.'),
+	kinds.set.length > VALUES_SHOWN && make('p.own', `Only the first ${VALUES_SHOWN} changed values are shown.`)];
 
 /**
  * An undo of several transactions is left to the command, which can finish it after an interruption.
@@ -49,8 +60,10 @@ async function planSpan(action, span) {
 	if (!dry) return {text: [`Nothing was changed, because ${plural((await dryRunOfAnySize(span)).paths.length, 'znode')} are too much for one transaction. To do it in parts, run `, commandFor(span)]};
 	const stays = whatStays(dry, span);
 	if (!dry.paths.length) return {text: stays.some(Boolean) ? ['Nothing can be undone here.', stays] : `Nothing to ${span.until ? 'undo' : 'restore'}: the data is as it was before, apart from leases and ephemeral znodes.`};
-	const results = dry.changed ? await resultsOf(dry.paths, span.at) : [];
-	return {action, text: [whatHappens(dry, span), stays], grave: dry.deleted > 0, results: () => results, send: (send) => send('POST', `${targetOf(span)}&seen=${dry.zxid}`)};
+	const kinds = await readOperations(span, dry.zxid);
+	const results = await Promise.all(kinds.set.slice(0, VALUES_SHOWN).map(async (op) => ({path: op.path, before: shownOf(await readValue(op.path)), after: shownOf(valueOf(op))})));
+	return {action, top: span.path, text: [stays, whatHappens(dry, kinds, span)], grave: dry.deleted > 0, results: () => results,
+		send: (send) => send('POST', `${targetOf(span)}&seen=${dry.zxid}`)};
 }
 
 // ---- One change ----
@@ -74,7 +87,7 @@ async function planValue(item) {
 	const plan = await planValues(UNDO, [{path, base, wanted}], '');
 	if (!plan) return {text: 'Nothing to undo: the value does not have this change.'};
 	// The condition of a write does not notice a change of the access list.
-	return {...plan, send: async (send) => await mayWriteBack(item) ? plan.send(send) : Promise.reject(new AskAgain())};
+	return {...plan, holds: () => mayWriteBack(item)};
 }
 
 /** @param {Item} item @returns {Span} */
@@ -87,14 +100,47 @@ async function planDeletion(item) {
 	const {changes} = await read(`${resource('history', top)}?summary${top === item.path ? `&at=${item.zxid}` : ''}&limit=1`);
 	const whole = changes.find(({batch}) => batch?.first <= item.zxid && item.zxid <= batch.last);
 	if (whole || top === item.path) return planSpan(UNDO, spanOf(whole ?? item));
-	return {text: [make('a.go-on', {href: linkTo(top)}, pathText(top)), ' was deleted later. Undo that first.']};
+	return {text: [linkToOld(top, item.zxid), ' was deleted later. Undo that first.']};
 }
 
-/** Resolves to whether it was undone. @param {Item} item */
-export const undo = (item) => propose(UNDO, async () => {
+/** @param {Item} item @returns {Promise<Plan>} */
+async function planItem(item) {
 	if (!item.batch && item.event === 'deleted') return planDeletion(item);
 	return (!item.batch && item.event === 'changed' && await planValue(item)) || planSpan(UNDO, spanOf(item));
-});
+}
+
+/**
+ * Returns the paths that an item's transaction has changed too, and that its plan leaves alone.
+ * @param {Item} item @param {Plan} plan
+ */
+async function restOfTransaction({path, zxid}, {top}) {
+	const lists = await Promise.all(rootsOf(await identity()).map((root) => readAll(`${resource('history', root)}?at=${zxid}&since=${zxid - 1}&limit=1000`, 'changes')
+		.catch((problem) => problem.status === 403 ? [] : Promise.reject(problem))));
+	return [...new Set(lists.flat().filter((each) => !each.ephemeral && !(top ? isWithin(each.path, top) : each.path === path)).map((each) => each.path))];
+}
+
+/** @param {string} top @param {string} path @returns {string} */
+const commonPath = (top, path) => isWithin(path, top) ? top : commonPath(parentOf(top), path);
+
+/**
+ * Half of a transaction can be a state that never existed, so the dialog offers the whole one.
+ * @param {Item} item @returns {Promise<boolean>} whether it was undone
+ */
+export async function undo(item) {
+	let batch = null;
+	const done = await propose(UNDO, async () => {
+		const plan = await planItem(item);
+		const others = plan.action && !item.batch ? await restOfTransaction(item, plan) : [];
+		const widen = ({target}) => {
+			batch = {path: others.reduce(commonPath, item.path), first: item.zxid, last: item.zxid};
+			target.closest('dialog').close();
+		};
+		const offer = others.length > 0 && make('p', make('b.own', 'The same transaction also changed: '),
+			listOf(others), '. ', button('Take back all of it…', '', widen, '.act'));
+		return {...plan, text: [offer, plan.text]};
+	});
+	return batch ? undo({...item, batch}) : done;
+}
 
 /** Restores a subtree to its state at a zxid, and resolves to whether it did. @param {string} path @param {number} at */
 export const restore = (path, at) => propose('Restore', () => planSpan('Restore', {path, at}));

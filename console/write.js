@@ -3,6 +3,7 @@
 // holds. Otherwise show the new result, and ask again.
 import {after, button, change, input, make, openDialog, pathText, read} from './base.js';
 import {newMistake} from './check.js';
+import {mayPass} from './history.js';
 import {drawResult} from './text.js';
 
 /**
@@ -18,19 +19,26 @@ import {drawResult} from './text.js';
  * @property {boolean} [grave] in a red cluster, the user must type the cluster's name
  * @property {() => Result[]} [results]
  * @property {() => boolean} [isEmpty] whether the ticks leave nothing to write
+ * @property {() => Promise<boolean>} [holds] checks what the conditions of `send` cannot
  * @property {(send: Send) => Promise<unknown>} [send] must fail if the data has changed since
  */
 
 const WAITS_MS = 2000; // until a dialog says that it waits
+const PATIENCE_MS = 60000; // for the check before a write, as for the write
 const NAMED = 10; // paths in a list
 const OUTDATED = ['bad-version', 'precondition-failed', 'no-node', 'node-exists', 'not-empty'];
 
 // A plan's `send` throws this to get a new question. Its message, if any, says why.
 export class AskAgain extends Error {}
 
-/** @param {string[]} paths @param {number} all their number, if `paths` has only the first */
-export const listOf = (paths, all = paths.length) => [paths.slice(0, NAMED).map((each, i) => [i > 0 && ', ', pathText(each)]),
-	all > Math.min(paths.length, NAMED) && ` and ${all - Math.min(paths.length, NAMED)} more`];
+/**
+ * Lists the first paths, and the others after a click.
+ * @param {string[]} paths @param {(path: string) => any} draw
+ */
+export function listOf(paths, draw = pathText) {
+	const drawFrom = (first, end) => paths.slice(first, end).map((each, i) => [first + i > 0 && ', ', draw(each)]);
+	return [drawFrom(0, NAMED), paths.length > NAMED && make('span', ' ', make('button.go-on', {onclick: ({target}) => target.parentNode.replaceWith(make('span', drawFrom(NAMED)))}, `and ${paths.length - NAMED} more`))];
+}
 
 /**
  * Returns the reasons to think again about a result.
@@ -72,10 +80,20 @@ const confirmed = (body, plan, name, close) => new Promise((done) => {
 		allow();
 	}
 
-	body.replaceChildren(make('div', {onchange: draw}, plan.text), results, typed || '', make('p.choice', yes, button('Go back', '', close, '.act')));
+	body.replaceChildren(make('div', {onchange: draw}, plan.text), results, make('p.choice', typed, yes, button('Go back', '', close, '.act')));
 	draw();
-	if (typed) typed.focus();
+	if (typed) typed.focus({preventScroll: true});
 });
+
+/** Runs a plan's own check, and waits for the node as a write does. @param {Plan} plan @param {AbortSignal} signal */
+async function check({holds = async () => true}, signal) {
+	for (const end = Date.now() + PATIENCE_MS; ; await new Promise((done) => setTimeout(done, 500))) {
+		const outcome = await holds().catch((problem) => problem);
+		if (outcome === true) return;
+		if (outcome === false) throw new AskAgain();
+		if (!mayPass(outcome) || signal.aborted || Date.now() > end) throw Object.assign(outcome, {outcome: 'not_applied'});
+	}
+}
 
 /**
  * Sends a plan, and returns what went wrong. If the node does not answer, the user can stop waiting.
@@ -86,7 +104,7 @@ async function carryOut(plan, note, signal, close) {
 	const send = (method, target, options) => change(method, target, {...options, signal}).then((reply) => (begun = true, reply));
 	const timer = after(WAITS_MS, () => note.replaceChildren('No answer yet. It is sent again, and done only once. ', button('Stop waiting', '', close, '.act')));
 	note.textContent = 'Sending…';
-	const problem = await plan.send(send).then(() => null, (error) => error);
+	const problem = await check(plan, signal).then(() => plan.send(send)).then(() => null, (error) => error);
 	clearTimeout(timer);
 	if (!problem || problem instanceof AskAgain || (!begun && OUTDATED.includes(problem.slug))) return {again: problem && ((problem instanceof AskAgain && problem.message) || 'the data has changed in the meantime')};
 	return {failure: `${begun ? 'Only a part is known to be done' : problem.outcome === 'unknown' ? 'It may have been done' : 'Nothing was changed'}: ${problem.message}`};

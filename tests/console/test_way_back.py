@@ -39,7 +39,7 @@ def test_a_version_is_compared_and_restored(api, kept, maria, look):
     tab.wait(shows('then') + ' && ' + has('.off') + ' && ' + has('.on'))
     assert tab.run('document.querySelector("#request").textContent').count('?at=') == 1
     button(tab, 'Restore…')
-    tab.wait(shows(f'1 changed, 0 deleted: {path}'))
+    tab.wait(shows(f'1 znode changed: {path}'))
     assert api.stat(path)['version'] == 1
     tab.run('document.querySelector("dialog .end").click()')
     tab.wait(shows('Version 2'))
@@ -51,7 +51,7 @@ def test_restore_asks_again_if_it_would_undo_more_than_was_confirmed(api, kept, 
     expect(api.put(f'{kept}/a', 'two'), 200)
     tab = look(f'{kept}?at={then}')
     button(tab, 'Restore…')
-    tab.wait(shows(f'1 changed, 0 deleted: {kept}/a.'))
+    tab.wait(shows(f'1 znode changed: {kept}/a.'))
     expect(api.put(f'{kept}/b', 'by somebody'), 201)
     tab.run('document.querySelector("dialog .end").click()')
     tab.wait(shows(f'1 changed, 1 deleted: {kept}/a, {kept}/b.'))

@@ -92,6 +92,77 @@ def test_an_undo_is_done_once_while_the_leader_is_lost(api, nodes, top, look):
         nodes[2].start()
 
 
+def test_an_undo_waits_for_a_node_that_restarts(api, nodes, top, look):
+    for value in 'good', 'bad':
+        api.put(top, value)
+    tab = look(top)
+    undo(tab, top, 2)
+    tab.wait(YES)
+    nodes[0].kill()
+    try:
+        click(tab, YES)
+        tab.wait(labelled('Stop waiting'))
+    finally:
+        nodes[0].start()
+    tab.wait(CLOSED)
+    assert api.data(top) == b'good'
+
+
+def set_all(api, top, values):
+    return expect(api.multi(*({'op': 'put', 'path': f'{top}/{name}', 'data': value} for name, value in values.items())), 200).zxid
+
+
+def test_undo_offers_the_rest_of_a_transaction(api, top, look):
+    set_all(api, top, {'primary': 'db1', 'replica': 'db2'})
+    set_all(api, top, {'primary': 'db2', 'replica': 'db1'})
+    tab = look(f'{top}/primary')
+    undo(tab, f'{top}/primary', 1)
+    tab.wait(shows(f'also changed: {top}/replica'))
+    button(tab, 'Take back all of it')
+    tab.wait(shows('2 znodes changed'))
+    confirm(tab)
+    assert [api.data(f'{top}/{name}') for name in ('primary', 'replica')] == [b'db1', b'db2']
+
+
+def test_a_znode_that_stays_is_linked_to_where_its_change_can_be_undone(api, top, look):
+    set_all(api, top, {'a': 'x=1\ny=1', 'b': '1'})
+    set_all(api, top, {'a': 'x=2\ny=1', 'b': '2'})
+    api.put(f'{top}/a', 'x=2\ny=2')
+    tab = look(f'{top}/b')
+    undo(tab, f'{top}/b', 1)
+    button(tab, 'Take back all of it')
+    tab.wait(shows('1 znode stays'))
+    click(tab, has('dialog a'))
+    tab.wait(CLOSED)
+    undo(tab, f'{top}/a', 1)
+    confirm(tab)
+    assert api.data(f'{top}/a') == b'x=1\ny=2'
+
+
+def test_a_long_restore_names_every_znode_and_opens_at_its_top(alone):
+    node = alone('--cluster-name', 'prod:red')
+    api = Client(node.port)
+    api.put('/t')
+    then = set_all(api, '/t', {f'old{number:02}': 'good' for number in range(12)})
+    set_all(api, '/t', {f'{name}{number:02}': f'bad {number}' for name in ('new', 'old') for number in range(12)})
+    tab = node.look(f'/t?at={then}')
+    button(tab, 'Restore…')
+    tab.wait(shows('12 znodes deleted: /t/new') + ' && ' + shows('12 znodes changed: /t/old') + ' && ' + shows('bad 11'))
+    assert tab.run(f'{has("dialog")}.scrollTop') == 0
+    button(tab, 'and 2 more')
+    assert all(f'/t/new{number:02}' in tab.run(f'{has("dialog")}.textContent') for number in range(12))
+
+
+def test_the_editor_counts_the_versions_that_were_saved_first(api, top, look):
+    tab = look(top)
+    button(tab, 'Edit')
+    write(tab, 'mine')
+    for value in 'one', 'two':
+        api.put(top, value)
+    tab.press('s', control=True)
+    tab.wait(shows('2 versions were saved first') + ' && ' + shows('Undoes all that was saved after version 0'))
+
+
 def test_take_both_changes_no_other_byte(api, top, look):
     before = '{\r\n\t"pool": {"min": 1, "max": 10},\r\n\t"rate": 1.50\r\n}\r\n'
     api.put(top, before)
