@@ -81,7 +81,7 @@ def test_open_pages_survive_a_rolling_restart(nodes, top, look):
     writing.show()
     writing.press('s', control=True)
     writing.wait(shows('saved first'))
-    assert writing.run('document.querySelector(".diff").textContent').count('written through it all') == 1
+    assert writing.run('document.querySelector(".tick").textContent').count('written through it all') == 1
 
 
 def test_a_change_is_shown_even_if_the_first_read_fails(api, top, look):

@@ -75,7 +75,7 @@ def test_a_restricted_user_sees_no_count_of_the_sessions_of_others(alone):
         expect(node.root.request('POST', f'/v1/locks{path}?ttl=10m', b'x'), 200)
     tab = node.server.look('sessions')
     log_in(tab, node.user('ann', {'/own': 'write'}).token)
-    tab.wait(shows('Open: 0') + f' && {has("#lock-count")}.textContent === "1"')  # both counts come in one message
+    tab.wait(shows('Only your own sessions') + f' && {has("#lock-count")}.textContent === "1"')  # both counts come in one message
     assert tab.run(f'{has("#session-count")}.textContent') == ''
 
 

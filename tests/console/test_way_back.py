@@ -54,7 +54,7 @@ def test_restore_asks_again_if_it_would_undo_more_than_was_confirmed(api, kept, 
     tab.wait(shows(f'1 znode changed: {kept}/a.'))
     expect(api.put(f'{kept}/b', 'by somebody'), 201)
     tab.run('document.querySelector("dialog .end").click()')
-    tab.wait(shows(f'1 changed, 1 deleted: {kept}/a, {kept}/b.'))
+    tab.wait(shows(f'1 znode deleted: {kept}/b.') + ' && ' + shows(f'1 znode changed: {kept}/a.'))
     assert api.data(f'{kept}/b') == b'by somebody'
     button(tab, 'Go back')
 
