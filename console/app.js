@@ -168,6 +168,7 @@ async function go() {
 	const own = ++turn;
 	const opened = await shell.attempt(async () => {
 		const {open} = await import(`./${wanted}.js`);
+		await released();
 		return own === turn && open(place, shell, query); // unless the user has left in the meantime
 	});
 	if (!opened && own === turn) name = null; // the next click tries again

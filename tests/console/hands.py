@@ -66,6 +66,19 @@ def hold(tab, method, part):
     })()''' % (json.dumps(method), json.dumps(part)))
 
 
+def pause_file(tab, name):
+    """Pauses the page's requests for a file, until Fetch.disable is called. Returns a list that gets their ids."""
+    paused, note = [], tab.note
+
+    def keep(method, parameters):
+        if method == 'Fetch.requestPaused':
+            paused.append(parameters['requestId'])
+        note(method, parameters)
+    tab.note = keep
+    tab.call('Fetch.enable', patterns=[{'urlPattern': f'*/{name}'}])
+    return paused
+
+
 def reach(tab, text):
     """Moves to a control with the Tab key alone, and presses Enter."""
     tab.wait(labelled(text))

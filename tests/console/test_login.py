@@ -4,7 +4,8 @@ import json
 
 from harness.client import expect
 from harness.closed import Closed
-from .hands import button, has, is_empty, labelled, log_in, log_out, only_form, opened_by, shows, write
+from harness.wait import wait_until
+from .hands import button, has, hold, is_empty, labelled, log_in, log_out, only_form, opened_by, pause_file, shows, write
 
 FIELD = has('textarea.field')
 DRAFTS = 'Object.keys(sessionStorage).some((key) => key.startsWith("draft"))'
@@ -138,6 +139,20 @@ def test_a_logout_at_a_dead_node_holds_after_its_tab_is_closed(closed_cluster):
     tab.wait(only_form())
     log_in(tab, cluster.token)
     tab.wait(shows('n1 is not ready'), 20)
+
+
+def test_a_screen_that_loads_after_the_logout_is_not_shown(alone):
+    node = Closed(alone('--access', 'closed'))
+    tab = node.server.look('cluster')
+    tab.wait(has('.login'))
+    paused = pause_file(tab, 'cluster.js')
+    log_in(tab, node.user('ann', {'/': 'read'}).token)
+    wait_until(lambda: tab.run('true') and paused, what='the request for the screen')
+    hold(tab, 'HEAD', 'console/')  # the page reloads only after this
+    log_out(tab)
+    tab.call('Fetch.disable')
+    tab.run('import("./cluster.js").then(() => new Promise((done) => setTimeout(done, 300)))')
+    assert tab.run(shows('You are logged out') + ' && ' + is_empty())
 
 
 def test_a_draft_moves_to_another_node_only_for_its_user(closed_cluster):

@@ -9,7 +9,7 @@ from harness.lock_entries import LockEntry
 from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
-from .hands import button, has, labelled, shows
+from .hands import button, has, labelled, pause_file, shows
 
 MARKUP = '<img src=x onerror=document.title="ran">'
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'retry': {'attempts': 4, 'backoff_ms': 200}, 'notify': 'oncall'}
@@ -81,7 +81,7 @@ def test_a_subtree_is_found_by_its_name_and_deleted_after_confirmation(api, top,
     tab.wait(has('#found [aria-selected=true]'))
     tab.press('Enter')
     button(tab, 'Delete…')
-    tab.wait(shows('everything below it: 2 znodes'))
+    tab.wait(shows('everything below it, 2 znodes'))
     assert api.stat(top) is not None
     button(tab, 'Delete 2 znodes')
     tab.wait('location.hash === "#/"')
@@ -112,7 +112,7 @@ def test_deleting_a_single_znode_does_not_delete_a_new_child(api, top, look):
     tab.wait(shows('Its value is deleted too'))
     expect(api.put(f'{top}/new'), 201)
     button(tab, f'Delete {top}')
-    tab.wait(shows('That did not work'))
+    tab.wait(shows('Nothing was changed') + ' && ' + shows('Delete 2 znodes'))
     assert api.stat(f'{top}/new') is not None
 
 
@@ -307,14 +307,7 @@ def test_the_feed_resumes_after_a_new_login(tmp_path, browser):
 def test_a_screen_that_loads_late_does_not_replace_the_current_one(look):
     tab = look('/')
     tab.wait(shows('Happening now'))
-    paused, note = [], tab.note
-
-    def keep(method, parameters):
-        if method == 'Fetch.requestPaused':
-            paused.append(parameters['requestId'])
-        note(method, parameters)
-    tab.note = keep
-    tab.call('Fetch.enable', patterns=[{'urlPattern': '*/events.js'}])
+    paused = pause_file(tab, 'events.js')
     tab.run('self.old = true; location.reload()')
     tab.wait('!self.old && ' + shows('Happening now'))
     tab.run('location.hash = "#events"')
