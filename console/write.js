@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The one way to write: show the exact result, check it, and write it only if what was shown still
 // holds. Otherwise show the new result, and ask again.
-import {after, button, change, input, make, openDialog, pathText, read} from './base.js';
+import {after, button, change, count, input, make, openDialog, pathText, read} from './base.js';
 import {newMistake} from './check.js';
 import {mayPass} from './history.js';
 import {drawResult} from './text.js';
@@ -37,7 +37,7 @@ export class AskAgain extends Error {}
  */
 export function listOf(paths, draw = pathText) {
 	const drawFrom = (first, end) => paths.slice(first, end).map((each, i) => [first + i > 0 && ', ', draw(each)]);
-	return [drawFrom(0, NAMED), paths.length > NAMED && make('span', ' ', make('button.go-on', {onclick: ({target}) => target.parentNode.replaceWith(make('span', drawFrom(NAMED)))}, `and ${paths.length - NAMED} more`))];
+	return [drawFrom(0, NAMED), paths.length > NAMED && make('span', ' ', make('button.go-on', {onclick: ({target}) => target.parentNode.replaceWith(make('span', drawFrom(NAMED)))}, `and ${count(paths.length - NAMED)} more`))];
 }
 
 /**

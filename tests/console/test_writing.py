@@ -258,6 +258,22 @@ def test_delete_asks_again_if_the_subtree_has_grown(api, top, look):
     assert api.stat(top) is None
 
 
+def test_a_subtree_that_no_multi_takes_is_checked_and_deleted(alone):
+    node = alone()
+    api = Client(node.port)
+    api.put('/big')
+    for first in 0, 600:
+        set_all(api, '/big', {first + number: '' for number in range(600)})
+    tab = node.look('/big')
+    button(tab, 'Delete…')
+    tab.wait(labelled('Delete 1,201 znodes') + ' && ' + shows('several transactions'))
+    api.put('/big/late')
+    click(tab, YES)
+    tab.wait(labelled('Delete 1,202 znodes'))
+    confirm(tab)
+    assert api.stat('/big') is None
+
+
 def test_large_values_are_deleted_in_parts_after_a_question(alone):
     node = alone('--max-transaction-nodes', 100)
     api = Client(node.port)
