@@ -87,7 +87,7 @@ def test_a_small_container_survives_writers_and_clients_that_do_not_read(contain
 
 @pytest.mark.optimised
 def test_a_small_container_serves_long_reads_after_many_changes(container, disk, start):
-    daemon = start(directory=disk / 'data', prefix=container(64 * MIB))
+    daemon = start('--wait-default', '60s', directory=disk / 'data', prefix=container(64 * MIB))
     api = Client(daemon.port, check=False, timeout_s=DEADLINE_S)
     expect(api.put('/big'), 201)
     zxids = [expect(api.multi(*[{'op': 'create', 'path': f'/big/{first + n}'} for n in range(1000)]), 200).zxid
