@@ -23,7 +23,7 @@ struct parameter {
     enum kind kind;
     int64_t least; // bounds of a NUMBER; in ms for DURATION and POSITION
     int64_t most;
-    const char *choices[6]; // CHOICE: the names, NULL-terminated
+    const char *choices[7]; // CHOICE: the names, NULL-terminated
     int64_t first_choice;   // value of choices[0]
 };
 
@@ -31,7 +31,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_RAW] = {.name = "raw", .kind = FLAG},
     [QUERY_VIEW] = {.name = "view",
                     .kind = CHOICE,
-                    .choices = {"data", "stat", "children", "tree", "object"},
+                    .choices = {"data", "stat", "children", "tree", "object", "unfinished"},
                     .first_choice = VIEW_DATA},
     [QUERY_DETAIL] = {.name = "detail",
                       .kind = CHOICE,

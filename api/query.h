@@ -67,7 +67,7 @@ enum query_name {
 #define QUERY_BIT(name) (UINT64_C(1) << QUERY_##name)
 
 // Values of the parameters that are a choice; 0 is the default.
-enum view_kind { VIEW_DATA, VIEW_STAT, VIEW_CHILDREN, VIEW_TREE, VIEW_OBJECT };
+enum view_kind { VIEW_DATA, VIEW_STAT, VIEW_CHILDREN, VIEW_TREE, VIEW_OBJECT, VIEW_UNFINISHED };
 enum group_view { GROUP_MEMBERS, GROUP_PROMETHEUS };
 enum detail_kind { DETAIL_NONE, DETAIL_STAT, DETAIL_DATA };
 enum encoding_kind { ENCODING_AUTO, ENCODING_BASE64 };

@@ -151,7 +151,9 @@ enum outcome {
     X(66, UPGRADE_UNFINISHED, 0, "UPGRADE-UNFINISHED", "upgrade-unfinished", 409, NOT_APPLIED,     \
       true, "The cluster has not switched to the format that this request needs")                  \
     X(67, WIDER_RIGHTS, 0, "WIDER-RIGHTS", "wider-rights", 409, NOT_APPLIED, false,                \
-      "The change would give the clients of a user more rights")
+      "The change would give the clients of a user more rights")                                   \
+    X(68, UNFINISHED_CHANGE, 0, "UNFINISHED-CHANGE", "unfinished-change", 422, NOT_APPLIED, true,  \
+      "A change of several transactions is under way or has stopped")
 
 enum error {
 #define ERROR_ENUM(number, name, ...) ERROR_##name = (number),

@@ -45,7 +45,6 @@ storage_libstorage_a_SOURCES = \
 	storage/state/adopt.c storage/state/adopt.h \
 	storage/state/changes.h \
 	storage/state/due.c storage/state/due.h \
-	storage/state/erase.c storage/state/erase.h \
 	storage/state/former_lists.c storage/state/former_lists.h \
 	storage/state/execute.c \
 	storage/state/gaps.c storage/state/gaps.h \
@@ -56,7 +55,10 @@ storage_libstorage_a_SOURCES = \
 	storage/state/member_rows.h \
 	storage/state/members.c storage/state/members.h \
 	storage/state/names.c storage/state/names.h \
-	storage/state/operations.c storage/state/operations.h \
+	storage/state/operations/deletion.c storage/state/operations/deletion.h \
+	storage/state/operations/erase.c storage/state/operations/erase.h \
+	storage/state/operations/operations.c storage/state/operations/operations.h \
+	storage/state/operations/step.c storage/state/operations/step.h \
 	storage/state/origins.c storage/state/origins.h \
 	storage/state/past.c storage/state/past.h \
 	storage/state/position.c storage/state/position.h \
@@ -68,6 +70,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/state.c storage/state/state.h \
 	storage/state/state_internal.h \
 	storage/state/tree.c storage/state/tree.h \
+	storage/state/unfinished.c storage/state/unfinished.h storage/state/unfinished_rows.h \
 	storage/state/znode.h \
 	storage/view/access.c storage/view/access.h \
 	storage/view/changes.c storage/view/changes.h \
@@ -80,6 +83,7 @@ storage_libstorage_a_SOURCES = \
 	storage/view/sessions.c storage/view/sessions.h \
 	storage/view/timeline.c storage/view/timeline.h \
 	storage/view/tree.c \
+	storage/view/unfinished.c storage/view/unfinished.h \
 	storage/view/view.c storage/view/view.h \
 	storage/view/view_internal.h
 # `curlew` links a few files of this archive, and builds without LMDB.

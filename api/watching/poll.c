@@ -16,9 +16,11 @@
 #include "storage/command/path.h"
 #include "storage/view/changes.h"
 #include "storage/view/lists.h"
+#include "storage/view/unfinished.h"
 
 enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
 enum { DEADLINE_SLACK_NS = 100 * 1000000 };
+enum { UNFINISHED_PAUSE_NS = 1000 * 1000000 };
 enum { PAUSE_PER_CHILD_NS = 1000000, PAUSED_CHILDREN_MAX = 1000 };
 
 struct poll {
@@ -35,8 +37,8 @@ struct poll {
     unsigned reasons;
     uint64_t deadline_ns; // of the poll; a wait may end earlier
     struct entry_values values;
-    uint64_t compare_ns; // the pause between two comparisons of the values ends then
-    bool postponed;      // the last check fell into that pause
+    uint64_t compare_ns; // the pause between two comparisons of the values, or of marks, ends then
+    bool postponed;      // the poll must check again at that time
 };
 
 // ---- Checking for a change ---------------------------------------------------------------------
@@ -121,13 +123,34 @@ static bool compare_list(void *context, const struct list_change *change)
     return !search->found;
 }
 
+// The end of an unfinished change makes an object readable again. The state knows only the last end
+// on any path. The hub knows of none, so a poll looks again after a pause while there is a mark.
+static enum error marks_differ(struct poll *poll, struct view *view, bool *differs)
+{
+    const struct request *request = poll->request;
+    struct unfinished mark;
+    uint64_t ended;
+
+    enum error error =
+        view_first_unfinished(view, request_path(request), request->path_length, &mark);
+    poll->postponed = error == ERROR_OK;
+    poll->compare_ns = clock_monotonic_ns() + UNFINISHED_PAUSE_NS;
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        error = view_last_finish(view, &ended);
+    *differs = error == ERROR_OK && ended > poll->since;
+    return error;
+}
+
 // New grants or access lists can hide or reveal a znode of the subtree. The hub does not know of
 // grants, so a poll that waits finds them at its end.
 static enum error tree_differs(struct poll *poll, struct view *view, bool *differs)
 {
     struct search search = {.request = poll->request, .view = view};
 
-    enum error error = view_list_changes(view, poll->looked, compare_list, &search);
+    enum error error = marks_differ(poll, view, differs);
+    if (error != ERROR_OK || *differs)
+        return error;
+    error = view_list_changes(view, poll->looked, compare_list, &search);
     *differs = search.found || view_lists_from(view) > poll->looked ||
                visible_grants_since(&poll->request->auth.principal, view) > poll->since;
     return error != ERROR_OK || *differs ? error : history_differs(poll, view, differs);

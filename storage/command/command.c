@@ -498,6 +498,8 @@ static bool on_path_plausible(const struct op *op)
         return false;
     if ((op->flags & OP_ADDS) != 0 && !addend_plausible(op))
         return false;
+    if (op->type == OP_MARK_UNFINISHED && op->data_length > CHANGE_NAME_MAX)
+        return false;
     bool takes_data = op_entry(op->type)->takes_data && (op->flags & OP_NULL_DATA) == 0;
     return acl_plausible(op->acl) && kind_plausible(op) && (op->flags & ~OP_FLAGS) == 0 &&
            (op->type != OP_REAP || op->match_count == 1) && (op->data_length == 0 || takes_data);

@@ -28,6 +28,7 @@ enum {
     COMMAND_FENCE_MAX = 9,       // lock tokens in one command: 8 from Curlew-Lock, plus one
     LOCK_ENTRY_VALUE_MAX = 4096, // bytes of a lock entry's value
     LOCK_ENTRY_SLOTS_MAX = 1000,
+    CHANGE_NAME_MAX = 250,    // bytes of the name of an unfinished change
     DATA_MAX = 2 << 20,       // bytes of one znode's data that the format allows
     MEMBER_ADDRESS_MAX = 272, // bytes of a member's address, with NUL
     TOKEN_HASH_BYTES = 32,    // SHA-256 of a token's text

@@ -98,7 +98,11 @@ enum { OP_ALONE = 0 }; // never part of a multi
     /* Counts more of the znodes that existed when the quota was set. */                           \
     X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false, false)                                    \
     /* Erases old values or whole changes from all histories, about `limit` rows: erase.h. */      \
-    X(31, HISTORY_ERASE, HISTORY, OPERATOR, 19, OP_ALONE, false, false)
+    X(31, HISTORY_ERASE, HISTORY, OPERATOR, 19, OP_ALONE, false, false)                            \
+    /* Marks a change of the subtree as unfinished: unfinished.h. The data is the change's name.   \
+       The condition is on the mark's mzxid. Without the znode, both have no effect. */            \
+    X(32, MARK_UNFINISHED, ZNODE, GRANT, 21, 21, true, false)                                      \
+    X(33, MARK_FINISHED, ZNODE, GRANT, 21, 21, false, false)
 // clang-format on
 
 enum op_type {

@@ -124,6 +124,15 @@ size_t path_parent_length(const char *path, size_t length)
     return slash == NULL || slash == path ? 1 : (size_t)(slash - path);
 }
 
+const char *path_last_name(const char *path, size_t length, size_t *name_length)
+{
+    const char *slash = memrchr(path, '/', length);
+    const char *name = slash + 1;
+
+    *name_length = length - (size_t)(name - path);
+    return name;
+}
+
 static bool equals(const char *path, size_t length, const char *text)
 {
     return length == strlen(text) && memcmp(path, text, length) == 0;

@@ -33,5 +33,7 @@ bool path_is_special(const char *path, size_t length);
 int path_order(const char *a, size_t a_length, const char *b, size_t b_length);
 // Returns whether the path is `top` or below it.
 bool path_is_within(const char *path, size_t length, const char *top, size_t top_length);
+// Returns the last component of a path that has a slash.
+const char *path_last_name(const char *path, size_t length, size_t *name_length);
 // Returns whether the path is at or below "/zookeeper", where clients cannot change anything.
 bool path_is_reserved(const char *path, size_t length);

@@ -27,7 +27,7 @@ enum table {
     TABLE_EPHEMERAL,   // session, node id (8 each, big-endian) -> ancestors, path (sessions.h)
     TABLE_HISTORY,     // zxid (8, big-endian), part (4, big-endian) -> bytes (changes.h)
     TABLE_MEMBER,      // members, their numbers, invitations (member_rows.h)
-    TABLE_ACCESS,      // users and tokens (access_rows.h), quota_rows.h, former_lists.h
+    TABLE_ACCESS,      // access_rows.h, quota_rows.h, former_lists.h, unfinished_rows.h
     TABLE_PAST,        // kept histories, and what each change replaced (past.h)
     TABLE_META,        // "position" -> position; former_lists.h; not in the digest
     TABLE_COUNT

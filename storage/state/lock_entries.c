@@ -9,7 +9,7 @@
 #include "storage/state/access.h"
 #include "storage/state/acl_rows.h"
 #include "storage/state/lock_queue.h"
-#include "storage/state/operations.h"
+#include "storage/state/operations/operations.h"
 
 enum { TAKEN_MAX = 64 }; // names to try, because clients can create the next ones by hand
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "storage/state/access_rows.h"
-#include "storage/state/operations.h"
+#include "storage/state/operations/operations.h"
 #include "storage/state/sessions.h"
 #include "storage/state/state_internal.h"
 

@@ -13,6 +13,7 @@
 #include "storage/state/member_rows.h"
 #include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
+#include "storage/state/unfinished_rows.h"
 #include "storage/state/position.h"
 #include "storage/state/sessions.h"
 #include "storage/state/state_internal.h"
@@ -456,6 +457,8 @@ static enum error check_row(struct state *state, enum table table, struct bytes 
     case TABLE_ACCESS:
         if (list_log_row_is(key))
             return list_log_row_plausible(key, value) ? ERROR_OK : ERROR_CORRUPT;
+        if (unfinished_row_is(key))
+            return unfinished_row_plausible(key, value) ? ERROR_OK : ERROR_CORRUPT;
         if (quota_row_is(key)) {
             plausible = quota_row_plausible(key, value);
             state->position.quota_count++;

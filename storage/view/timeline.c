@@ -177,7 +177,7 @@ bool timeline_repeats(const struct timeline *timeline, const struct history_chan
 
 // ---- Commands that are too large ---------------------------------------------------------------
 
-// Returns the common ancestor of the paths that a command changes, or NULL if it has only checks.
+// Returns the common ancestor of the paths that a command changes, or NULL if it changes none.
 static const char *top_of(struct command command, size_t *length)
 {
     const char *top = NULL;
@@ -185,7 +185,7 @@ static const char *top_of(struct command command, size_t *length)
 
     for (uint32_t i = 0; i < command.op_count; i++) {
         command_next_op(&command, &op);
-        if (op.type == OP_CHECK)
+        if (op.type == OP_CHECK || op.type == OP_MARK_UNFINISHED || op.type == OP_MARK_FINISHED)
             continue;
         if ((op.flags & OP_SEQUENTIAL) != 0)
             op.path_length = path_parent_length(op.path, op.path_length);

@@ -28,7 +28,7 @@ def test_wrong_arguments_change_nothing(curlew, words):
 
 
 def test_the_node_refuses_unknown_formats_and_members(curlew):
-    assert 'a format that this node knows: 18 to 20' in curlew.run('upgrade', '21').stderr
+    assert 'a format that this node knows: 18 to 21' in curlew.run('upgrade', '22').stderr
     assert 'node 4, which is not a member' in curlew.run('upgrade', '19', '--without', 'n1,4').stderr
     assert format_of(curlew) == 18
 

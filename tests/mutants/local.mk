@@ -36,7 +36,8 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_state_access_rows.c \
 	$(MUTATED)/storage_state_due.c \
 	$(MUTATED)/storage_state_execute.c \
-	$(MUTATED)/storage_state_operations.c \
+	$(MUTATED)/storage_state_operations_deletion.c \
+	$(MUTATED)/storage_state_operations_operations.c \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
 	$(MUTATED)/storage_state_tree.c
@@ -51,7 +52,7 @@ tests_mutants_sim_LDADD = $(tests_sim_sim_LDADD)
 # The empty recipe forces make to check the timestamps of the generated files again.
 $(MUTATED_SOURCES) $(MUTATED_PARTS): $(MUTATED)/stamp
 	@:
-$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/edge/*/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)
+$(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/api/*/*/*.c $(srcdir)/edge/*.c $(srcdir)/edge/*/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c $(srcdir)/storage/*/*/*.c)
 	$(AM_V_GEN)/usr/bin/python3 $(srcdir)/tests/mutants/mutants.py generate $(srcdir) $(MUTATED) && touch $@
 tests/sim/node/tests_mutants_sim-hub_events.$(OBJEXT): $(MUTATED)/edge_hub_hub.c
 tests/sim/node/tests_mutants_sim-history_short.$(OBJEXT): $(MUTATED)/storage_state_history.c

@@ -218,12 +218,14 @@ MUTANTS = [
      'before.quota_count = state->position.quota_count; before.node_count = state->position.node_count;'
      ' state->position = before;'),
     ('list_outlives_its_last_znode', 'storage/state/tree.c', E, 'acl_release(tree, spot->node.acl)', 'ERROR_OK'),
-    ('setting_an_access_list_needs_no_permission', 'storage/state/operations.c', E,
-     'may(step, &spot.node, op->path_length, PERMISSION_ADMIN)', 'ERROR_OK'),
-    ('partial_delete_ignores_access_lists', 'storage/state/operations.c', E,
+    ('setting_an_access_list_needs_no_permission', 'storage/state/operations/operations.c', E,
+     'step_may(step, &spot.node, op->path_length, PERMISSION_ADMIN)', 'ERROR_OK'),
+    ('partial_delete_ignores_access_lists', 'storage/state/operations/deletion.c', E,
      'error = may_empty(step, &spot->node)', 'error = ERROR_OK'),
+    ('partial_delete_marks_too_early', 'storage/state/operations/deletion.c', E, 'format >= FORMAT_21', 'format >= FORMAT_20'),
+    ('mark_outlives_its_znode', 'storage/state/tree.c', E, 'unfinished_end(tree->transaction, path, length, stamp->zxid)', 'ERROR_OK'),
     ('reaped_before_its_time', 'storage/state/due.c', E, 'node->due_us <= log_time_us', 'true'),
-    ('long_name_before_the_switch', 'storage/state/operations.c', S,
+    ('long_name_before_the_switch', 'storage/state/operations/operations.c', S,
      'return path_validate(result->path, result->path_length, step->tree->position->format, NULL);',
      'return path_validate(result->path, result->path_length, FORMAT_19, NULL);'),
     # Watches.
@@ -250,7 +252,7 @@ MUTANTS = [
     ('hub_reports_only_the_start_of_a_gap', 'edge/hub/hub.c', E, 'note(hub, wait, first, UINT64_MAX)', 'note(hub, wait, first, first)'),
     ('hub_forgets_parents', 'edge/hub/hub_keys.c', E, '', None),
     # Locks.
-    ('sum_truncates_the_old_value', 'storage/state/operations.c', E, 'sum_add(old.number, added, sum)', 'sum_add(old.number % 8, added, sum)'),
+    ('sum_truncates_the_old_value', 'storage/state/operations/operations.c', E, 'sum_add(old.number, added, sum)', 'sum_add(old.number % 8, added, sum)'),
     ('counter_has_a_line_end_too_early', 'storage/command/sum.c', E, 'format >= FORMAT_20', 'format >= FORMAT_19'),
     ('counter_never_has_a_line_end', 'storage/command/sum.c', E, 'format >= FORMAT_20', 'false'),
     ('kept_history_lacks_deletions', 'storage/state/past.c', E, 'kept == NULL && all == NULL',

@@ -32,13 +32,13 @@ def test_a_node_can_hold_the_switch_back(api):
     upgrade = expect(api.request('GET', FORMAT), 200).json
     assert upgrade == {'format': 18, 'state': 'held', 'next_format': 20, 'switch_in_ms': None, 'preview': False, 'detail': upgrade['detail']}
     cluster = expect(api.request('GET', '/v1/cluster'), 200).json
-    assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 20)
+    assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 21)
     assert expect(api.request('PUT', FORMAT, b'{"format":18}'), 200).json == upgrade
     assert expect(api.request('PUT', FORMAT + '?dry', b'{"format":20}'), 200).json == upgrade
 
 
 @pytest.mark.parametrize('body', [
-    b'', b'19', b'{}', b'{"format":17}', b'{"format":21}', b'{"format":4294967315}', b'{"format":"19"}', b'{"format":19.0}',
+    b'', b'19', b'{}', b'{"format":17}', b'{"format":22}', b'{"format":4294967315}', b'{"format":"19"}', b'{"format":19.0}',
     b'{"format":19,"force":true}', b'{"format":19,"without":3}', b'{"format":19,"without":["n3"]}', b'{"format":19,"without":[0]}',
     b'{"format":19,"without":[65537]}', b'{"format":19,"without":null}', json.dumps({'format': 19, 'without': [1] * 13}).encode()])
 def test_a_wrong_body_changes_nothing(api, body):

@@ -71,7 +71,8 @@
     X(GAPS_MAX)                                                                                    \
     X(GAP_PATH_MAX)                                                                                \
     X(LIST_LOG_BYTES_MAX)                                                                          \
-    X(PAST_MEASURED_MAX)
+    X(PAST_MEASURED_MAX)                                                                           \
+    X(CHANGE_NAME_MAX)
 
 // Returns the last operation that a format has.
 static int last_operation(uint32_t format)
@@ -88,6 +89,7 @@ int main(void)
     printf("OP_LAST %d\n", last_operation(FORMAT_18));
     printf("OP_LAST_19 %d\n", last_operation(FORMAT_19));
     printf("OP_LAST_20 %d\n", last_operation(FORMAT_20));
+    printf("OP_LAST_21 %d\n", last_operation(FORMAT_21));
     for (int type = 1; type <= OP_LAST; type++) {
         const struct op_entry *entry = op_entry((uint8_t)type);
         printf("OP_%d_SINCE %d\n", type, entry->since);

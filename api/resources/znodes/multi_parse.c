@@ -15,7 +15,7 @@
 
 enum {
     WHERE_MAX = 32,
-    KINDS = 8,
+    KINDS = 10,
     MEMBERS_MAX = 12,
     STAT_MEMBERS = 11,
     LISTED_MAX = 4, // access list entries allowed per operation, on average
@@ -46,6 +46,11 @@ static const struct kind kinds[KINDS] = {
                    {"op", "path", "data", "encoding", "parents", "version", "mzxid"}},
     [MULTI_DELETE] = {"delete", OP_DELETE, false, {"op", "path", "version", "mzxid"}},
     [MULTI_SET_ACL] = {"set_acl", OP_SET_ACL, false, {"op", "path", "acl", "version"}},
+    [MULTI_MARK_UNFINISHED] = {"mark_unfinished",
+                               OP_MARK_UNFINISHED,
+                               false,
+                               {"op", "path", "name", "mzxid"}},
+    [MULTI_MARK_FINISHED] = {"mark_finished", OP_MARK_FINISHED, false, {"op", "path", "mzxid"}},
     [MULTI_GET] = {"get", 0, true, {"op", "path"}},
     [MULTI_CHILDREN] = {"children", 0, true, {"op", "path"}},
 };
@@ -81,7 +86,9 @@ static enum error parse_kind(struct json_object *object, const char *where,
     }
     return problem_set(
         problem, ERROR_BAD_JSON,
-        "\"op\" of %s must be check, create, set, put, delete, set_acl, get or children", where);
+        "\"op\" of %s must be check, create, set, put, delete, set_acl, mark_unfinished, "
+        "mark_finished, get or children",
+        where);
 }
 
 static enum error parse_path(struct json_object *object, const char *where, struct op *op,
@@ -165,6 +172,21 @@ static enum error parse_data(struct json_object *object, const char *where, bool
     }
     op->data = text.length > 0 ? (const uint8_t *)text.text : NULL;
     op->data_length = text.length;
+    return error;
+}
+
+static enum error parse_name(struct json_object *object, const char *where, struct op *op,
+                             struct problem *problem)
+{
+    struct json_string_value name = {0};
+    enum json_presence presence;
+
+    enum error error = json_get_string(object, "name", false, where, &name, &presence, problem);
+    if (error == ERROR_OK && (name.length == 0 || name.length > CHANGE_NAME_MAX))
+        return problem_set(problem, ERROR_BAD_JSON, "%s needs a \"name\" of 1 to %d bytes", where,
+                           CHANGE_NAME_MAX);
+    op->data = (const uint8_t *)name.text;
+    op->data_length = name.length;
     return error;
 }
 
@@ -254,10 +276,10 @@ static enum error parse_op(struct json_object *object, const char *where,
                            const struct multi_limits *limits, struct multi_op *into,
                            struct problem *problem)
 {
-    static const char *const any[] = {
-        "op",         "path",          "data",      "encoding",  "parents",
-        "sequential", "next_sequence", "ephemeral", "container", "ttl_ms",
-        "version",    "acl",           "mzxid",     "stat",      NULL};
+    static const char *const any[] = {"op",        "path",       "data",          "encoding",
+                                      "parents",   "sequential", "next_sequence", "ephemeral",
+                                      "container", "ttl_ms",     "version",       "acl",
+                                      "mzxid",     "stat",       "name",          NULL};
     enum json_presence presence;
 
     into->op = (struct op){.version = -1};
@@ -288,6 +310,8 @@ static enum error parse_op(struct json_object *object, const char *where,
                               &presence, problem);
     if (error == ERROR_OK && into->type == MULTI_SET_ACL && presence == JSON_ABSENT)
         error = problem_set(problem, ERROR_BAD_JSON, "%s has no \"acl\"", where);
+    if (error == ERROR_OK && into->type == MULTI_MARK_UNFINISHED)
+        return parse_name(object, where, &into->op, problem);
     if (error == ERROR_OK && op_entry(into->op.type)->takes_data)
         error = parse_data(object, where, into->type != MULTI_CREATE, &into->op, &into->decoded,
                            problem);
@@ -319,6 +343,19 @@ static enum error parse_ops(struct json_object *array, const struct multi_limits
     return error;
 }
 
+// A mark at the end does not count, so that a part of a change can be as large as a whole one.
+static bool has_too_many(struct json_object *array, const struct multi_limits *limits)
+{
+    size_t count = json_length(array);
+    enum multi_op_type last = MULTI_CHECK;
+
+    if (count == limits->ops + 1 && count <= COMMAND_OPS_MAX &&
+        json_check_object(json_array_at(array, count - 1), kinds[MULTI_MARK_UNFINISHED].members, "",
+                          &(struct problem){0}) == ERROR_OK)
+        parse_kind(json_array_at(array, count - 1), "", &last, &(struct problem){0});
+    return count > limits->ops && last != MULTI_MARK_UNFINISHED;
+}
+
 enum error multi_parse(const void *text, size_t length, const struct multi_limits *limits,
                        struct multi *multi, struct problem *problem)
 {
@@ -344,7 +381,7 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
     if (error != ERROR_OK)
         return error;
     size_t count = json_length(array);
-    if (count == 0 || count > limits->ops)
+    if (count == 0 || has_too_many(array, limits))
         return problem_set(problem, ERROR_BAD_JSON,
                            "\"ops\" has %zu operations; it must have 1 to %u", count, limits->ops);
     multi->count = count;

@@ -13,6 +13,8 @@ enum multi_op_type {
     MULTI_PUT,
     MULTI_DELETE,
     MULTI_SET_ACL,
+    MULTI_MARK_UNFINISHED,
+    MULTI_MARK_FINISHED,
     MULTI_GET,
     MULTI_CHILDREN
 };

@@ -12,6 +12,7 @@
 #include "api/resources/znodes/znode_export.h"
 #include "api/resources/znodes/znode_list.h"
 #include "api/resources/znodes/znode_object.h"
+#include "api/resources/znodes/znode_unfinished.h"
 #include "base/utf8.h"
 #include "storage/view/timeline.h"
 
@@ -42,6 +43,9 @@ static enum error check_fits(const struct request *request, enum view_kind view,
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"at\" works only for a single znode, not with a list, an object or "
                            "\"wait\"");
+    if (view == VIEW_UNFINISHED && (query_has(query, QUERY_AT) || poll_wanted(request)))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "view=unfinished takes neither \"at\" nor \"wait\"");
     if (list && znode_export_wanted(request) &&
         (query_has(query, QUERY_LIMIT) || query_has(query, QUERY_CURSOR) ||
          query_has(query, QUERY_MATCH) || query_has(query, QUERY_CONTAINS)))
@@ -176,6 +180,8 @@ void znode_get(struct request *request)
         read_then(request, answer_at);
     else if (kind == VIEW_OBJECT)
         znode_object(request);
+    else if (kind == VIEW_UNFINISHED)
+        read_then(request, znode_unfinished_list);
     else if (kind != VIEW_CHILDREN && kind != VIEW_TREE)
         poll_get(request, POLL_NODE, answer);
     else if (znode_export_wanted(request))

@@ -9,6 +9,7 @@
 #include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/znodes/znode_export.h"
+#include "api/resources/znodes/znode_unfinished.h"
 #include "api/watching/poll.h"
 #include "base/utf8.h"
 
@@ -119,6 +120,8 @@ static bool visit(void *context, const struct znode *node, bool denied)
 
 static void work(struct request *request, struct view *view)
 {
+    if (znode_unfinished_refuses(request, view))
+        return;
     struct object object = {.request = request, .json = reply_json(request, 200)};
     const struct visible_tree tree = {.principal = &request->auth.principal,
                                       .top = request_path(request),

@@ -460,6 +460,8 @@ static void execute_op(struct model *model, const struct entry *entry,
         erase_model_note(&model->erased, op, model->zxid);
         break;
     case OP_SET_ACL:
+    case OP_MARK_UNFINISHED:
+    case OP_MARK_FINISHED:
     case OP_QUOTA_PUT:
     case OP_QUOTA_DELETE:
     case OP_QUOTA_COUNT:

@@ -12,6 +12,7 @@
 #include "storage/state/history.h"
 #include "storage/command/path.h"
 #include "storage/view/quota.h"
+#include "storage/view/unfinished.h"
 #include "tests/sim/clients/tenant.h"
 
 enum { ROOT = TENANT_ZNODES, LIST_BYTES = 200, KEPT_BYTES = 16 };
@@ -24,6 +25,7 @@ struct tenant_znode {
     int32_t version;
     int32_t list_version;
     uint64_t mzxid;
+    uint64_t marked, remarked; // the zxids of its unfinished change; 0: none
     uint64_t ttl_ms;
     uint64_t due_us;
     uint8_t list[LIST_BYTES];
@@ -403,6 +405,21 @@ static enum error set_list_of(struct trial *trial)
     return ERROR_OK;
 }
 
+// All tenants are operators, so no access list refuses a mark.
+static enum error mark(struct trial *trial)
+{
+    struct tenant_znode *znode = &trial->now->znodes[trial->at];
+
+    if (!znode->exists)
+        trial->result.flags |= RESULT_NO_EFFECT;
+    else if ((trial->op->flags & OP_MUST_NOT_EXIST) != 0 && znode->marked != 0)
+        return ERROR_PRECONDITION_FAILED;
+    znode->remarked = trial->op->type == OP_MARK_FINISHED ? 0 : trial->zxid;
+    if (znode->marked == 0 || znode->remarked == 0)
+        znode->marked = znode->remarked;
+    return ERROR_OK;
+}
+
 // ---- Deletes ------------------------------------------------------------------------------------
 
 static void remove_znode(struct trial *trial, size_t at)
@@ -494,6 +511,14 @@ static enum error delete_tree(struct trial *trial)
     return ERROR_OK;
 }
 
+static enum error delete_and_mark(struct trial *trial)
+{
+    enum error error = delete_tree(trial);
+    bool is_part = trial->result.deleted > 0 && (trial->result.flags & RESULT_MORE) != 0;
+
+    return is_part && trial->format >= FORMAT_21 ? mark(trial) : error;
+}
+
 // The tenants' containers with an odd retention stand for those of locks and groups.
 static bool is_claimed(const struct tenant_znode *znode)
 {
@@ -582,7 +607,10 @@ static enum error execute(struct trial *trial)
     case OP_PUT:
         return put(trial);
     case OP_DELETE_TREE:
-        return delete_tree(trial);
+        return delete_and_mark(trial);
+    case OP_MARK_UNFINISHED:
+    case OP_MARK_FINISHED:
+        return mark(trial);
     case OP_REAP:
         return reap(trial);
     case OP_SET_ACL:
@@ -691,6 +719,15 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
 
 // ---- Comparing ----------------------------------------------------------------------------------
 
+static bool find_mark(void *context, const struct unfinished *mark)
+{
+    struct unfinished *wanted = context;
+
+    if (mark->path_length == wanted->path_length) // neither above nor below
+        *wanted = *mark;
+    return true;
+}
+
 static void compare_znode(const struct tenant_model *model, struct view *view, size_t at)
 {
     const struct tenant_znode *expected = &model->now.znodes[at];
@@ -700,6 +737,11 @@ static void compare_znode(const struct tenant_model *model, struct view *view, s
 
     if (exists != expected->exists)
         DIFFERS(model, "%s %s", path, exists ? "exists" : "does not exist");
+    struct unfinished mark = {.path_length = strlen(path)};
+    if (view_unfinished(view, path, strlen(path), find_mark, &mark) != ERROR_OK ||
+        mark.czxid != (exists ? expected->marked : 0) ||
+        (exists && mark.mzxid != expected->remarked))
+        DIFFERS(model, "%s has the wrong mark of an unfinished change", path);
     if (!exists)
         return;
     if (found.stat.version != expected->version || found.stat.mzxid != expected->mzxid ||

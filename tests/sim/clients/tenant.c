@@ -159,6 +159,15 @@ static struct op make_set_acl(struct world *world, struct text *text)
     return op;
 }
 
+static struct op make_mark(struct world *world, struct text *text)
+{
+    uint32_t kind = choose(&world->choices, 4);
+    struct op op = on_subtree(world, kind >= 2 ? OP_MARK_FINISHED : OP_MARK_UNFINISHED, text);
+
+    op.flags = kind == 1 ? OP_MUST_NOT_EXIST : 0;
+    return op;
+}
+
 // Deletes a znode that an earlier operation of the multi has written, or empties its value. So the
 // multi can exceed a quota in the middle and still fit at the end.
 static struct op make_relief(struct world *world, const struct op *earlier)
@@ -174,6 +183,8 @@ static struct op make_part(struct world *world, const struct op *ops, uint32_t i
 {
     uint32_t kind = choose(&world->choices, 16);
 
+    if (kind == 7 && releases_reach(world, FORMAT_21))
+        return make_mark(world, text);
     if (kind >= 10 && i > 0)
         return make_relief(world, &ops[choose(&world->choices, i)]);
     if (kind < 8 || kind >= 10)
@@ -279,6 +290,8 @@ static struct op make_alone(struct world *world, struct text *text)
 
     if (kind >= 40)
         return make_erase(world, text);
+    if (kind < 3 && releases_reach(world, FORMAT_21))
+        return make_mark(world, text);
     if (kind < 8)
         return make_set_acl(world, text);
     if (kind < 14)

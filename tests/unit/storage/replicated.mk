@@ -9,6 +9,9 @@ check_PROGRAMS += tests/unit/storage/command/test_acl
 tests_unit_storage_command_test_acl_SOURCES = tests/unit/storage/command/test_acl.c $(STATE_FIXTURE)
 tests_unit_storage_command_test_acl_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/state/test_unfinished
+tests_unit_storage_state_test_unfinished_SOURCES = tests/unit/storage/state/test_unfinished.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_unfinished_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/storage/state/test_erase
 tests_unit_storage_state_test_erase_SOURCES = tests/unit/storage/state/test_erase.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_erase_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

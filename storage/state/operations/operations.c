@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One function per type of operation. The order of the checks is part of the rules: a create
 // reports a missing parent first, then a forbidden one, then an illegal name.
-#include "storage/state/operations.h"
+#include "storage/state/operations/operations.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,102 +10,16 @@
 #include "base/assert.h"
 #include "storage/state/access_rows.h"
 #include "storage/state/acl_rows.h"
-#include "storage/state/due.h"
-#include "storage/state/erase.h"
 #include "storage/state/lock_queue.h"
 #include "storage/state/member_rows.h"
+#include "storage/state/operations/deletion.h"
+#include "storage/state/operations/erase.h"
 #include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
 #include "storage/state/sessions.h"
-#include "storage/command/sum.h"
+#include "storage/state/unfinished_rows.h"
 
-struct step {
-    struct tree *tree;
-    const struct op *op;
-    const struct stamp *stamp;
-    struct op_result *result;
-    char sum[SUM_TEXT_MAX]; // the new value of a PUT with OP_ADDS
-};
-
-bool operation_error_is_fatal(enum error error)
-{
-    return error == ERROR_IO || error == ERROR_DISK_FULL || error == ERROR_CORRUPT;
-}
-
-// Checks the access list of `node`, whose path is the first `length` bytes of the op's path.
-static enum error may(const struct step *step, const struct node *node, size_t length,
-                      uint32_t permissions)
-{
-    return acl_check(step->tree->transaction, node->acl, step->stamp->principal, step->op->path,
-                     length, permissions);
-}
-
-// ---- Shared checks -----------------------------------------------------------------------------
-
-static void set_stat(struct step *step, const struct node *node)
-{
-    step->result->flags |= RESULT_HAS_STAT;
-    step->result->stat = node_stat(node);
-}
-
-// What ZooKeeper checks before it looks at the tree.
-static bool has_slash_and_no_nul(const struct op *op)
-{
-    return op->path_length > 0 && memchr(op->path, '/', op->path_length) != NULL &&
-           memchr(op->path, 0, op->path_length) == NULL;
-}
-
-static bool has_match(const struct op *op)
-{
-    return op->match_count > 0 || (op->flags & OP_MUST_EXIST) != 0;
-}
-
-static bool mzxid_matches(const struct op *op, uint64_t mzxid)
-{
-    for (unsigned i = 0; i < op->match_count; i++) {
-        if (op->match[i] == mzxid)
-            return true;
-    }
-    return op->match_count == 0;
-}
-
-// Returns `refusal`, and adds the znode's stat to the result if the requester may read it.
-static enum error refuse(struct step *step, const struct node *node, enum error refusal)
-{
-    enum error error = may(step, node, step->op->path_length, PERMISSION_READ);
-
-    if (error == ERROR_OK)
-        set_stat(step, node);
-    return operation_error_is_fatal(error) ? error : refusal;
-}
-
-// Checks If-Match and If-None-Match for an existing znode.
-static enum error check_match(struct step *step, const struct node *node)
-{
-    if (mzxid_matches(step->op, node->mzxid) && (step->op->flags & OP_MUST_NOT_EXIST) == 0)
-        return ERROR_OK;
-    return refuse(step, node, ERROR_PRECONDITION_FAILED);
-}
-
-static enum error check_version(struct step *step, const struct node *node)
-{
-    if (step->op->version == -1 || step->op->version == node->version)
-        return ERROR_OK;
-    return refuse(step, node, ERROR_BAD_VERSION);
-}
-
-static enum error check_node(struct step *step, const struct node *node)
-{
-    enum error error = check_match(step, node);
-
-    return error != ERROR_OK ? error : check_version(step, node);
-}
-
-// Clients change nothing at or below /zookeeper.
-static bool forbidden(const char *path, size_t length)
-{
-    return path_is_reserved(path, length);
-}
+// ---- Finding the znode -------------------------------------------------------------------------
 
 static enum error find(struct step *step, struct spot *spot, size_t *reached)
 {
@@ -117,8 +31,8 @@ static enum error absent(const struct step *step, size_t reached)
 {
     size_t parent_length = path_parent_length(step->op->path, step->op->path_length);
 
-    return has_match(step->op) && reached == parent_length ? ERROR_PRECONDITION_FAILED
-                                                           : ERROR_NO_NODE;
+    return op_has_match(step->op) && reached == parent_length ? ERROR_PRECONDITION_FAILED
+                                                              : ERROR_NO_NODE;
 }
 
 static struct content content_of(const struct step *step)
@@ -139,16 +53,6 @@ static struct content content_of(const struct step *step)
 }
 
 // ---- Create ------------------------------------------------------------------------------------
-
-// Returns the last component of a path.
-static const char *last_name(const char *path, size_t length, size_t *name_length)
-{
-    const char *slash = memrchr(path, '/', length);
-    const char *name = slash + 1;
-
-    *name_length = length - (size_t)(name - path);
-    return name;
-}
 
 // Sets and validates the result's path. For a sequential create, it appends `number`.
 static enum error make_final_path(struct step *step, int64_t number)
@@ -176,7 +80,7 @@ static enum error check_new(const struct step *step, const struct node *ancestor
 
     if (op->type == OP_PUT && (op->flags & OP_HAS_VERSION) != 0)
         return ERROR_NO_NODE;
-    if (has_match(op))
+    if (op_has_match(op))
         return ERROR_PRECONDITION_FAILED;
     if (ancestor->kind == ZNODE_EPHEMERAL || (ancestor->flags & NODE_LOCK_ENTRY) != 0)
         return ERROR_NO_CHILDREN_FOR_EPHEMERALS;
@@ -201,7 +105,7 @@ static enum error insert(struct step *step, struct spot *parent, size_t reached,
         error = session_own(step->tree->transaction, parent, &child.node, result->path,
                             result->path_length, step->stamp->principal);
     if (error == ERROR_OK)
-        set_stat(step, &child.node);
+        step_set_stat(step, &child.node);
     return error;
 }
 
@@ -215,7 +119,7 @@ static enum error find_final(const struct step *step, const struct spot *parent,
         *spot = *parent;
         return ERROR_OK;
     }
-    const char *name = last_name(result->path, result->path_length, &name_length);
+    const char *name = path_last_name(result->path, result->path_length, &name_length);
     return tree_child(step->tree->transaction, parent->node.id, name, name_length, spot);
 }
 
@@ -241,7 +145,7 @@ static enum error pass_highest(struct step *step, const struct spot *parent)
     size_t length;
 
     step->tree->work += parent->node.num_children / CHILDREN_PER_WORK;
-    const char *name = last_name(step->result->path, step->result->path_length, &length);
+    const char *name = path_last_name(step->result->path, step->result->path_length, &length);
     enum error error = lock_queue_next_number(step->tree->transaction, parent->node.id, &number);
     if (error == ERROR_OK)
         error =
@@ -289,7 +193,7 @@ static enum error check_free(struct step *step, const struct spot *parent)
     if (error == ERROR_NO_NODE)
         return ERROR_OK;
     if (error == ERROR_OK)
-        error = check_match(step, &existing.node);
+        error = step_check_match(step, &existing.node);
     return error != ERROR_OK ? error : ERROR_NODE_EXISTS; // "/" as well
 }
 
@@ -320,16 +224,16 @@ static enum error create(struct step *step)
     enum error error = check_kind(step);
     if (error != ERROR_OK)
         return error;
-    if (!has_slash_and_no_nul(op))
+    if (!op_has_slash_and_no_nul(op))
         return ERROR_BAD_PATH;
     size_t parent_length = path_parent_length(op->path, op->path_length);
     error = tree_walk(step->tree->transaction, op->path, parent_length, &parent, &reached);
     bool missing = error == ERROR_NO_NODE && (op->flags & OP_PARENTS) != 0;
     if (error != ERROR_OK && !missing)
         return error;
-    if (forbidden(op->path, parent_length))
+    if (path_is_reserved(op->path, parent_length))
         return ERROR_NO_AUTH;
-    error = reached > 0 ? may(step, &parent.node, reached, PERMISSION_CREATE) : ERROR_OK;
+    error = reached > 0 ? step_may(step, &parent.node, reached, PERMISSION_CREATE) : ERROR_OK;
     if (error == ERROR_OK && (op->flags & OP_SEQUENTIAL) != 0 && !missing)
         error = skip_taken(step, &parent);
     else if (error == ERROR_OK)
@@ -393,13 +297,13 @@ static enum error set_existing(struct step *step, struct spot *spot)
 {
     size_t length = step->op->path_length;
 
-    if (forbidden(step->op->path, length))
+    if (path_is_reserved(step->op->path, length))
         return ERROR_NO_AUTH;
-    enum error error = may(step, &spot->node, length, PERMISSION_WRITE);
+    enum error error = step_may(step, &spot->node, length, PERMISSION_WRITE);
     if (error == ERROR_OK && (step->op->flags & OP_ADDS) != 0)
-        error = may(step, &spot->node, length, PERMISSION_READ);
+        error = step_may(step, &spot->node, length, PERMISSION_READ);
     if (error == ERROR_OK)
-        error = check_node(step, &spot->node);
+        error = step_check_node(step, &spot->node);
     if (error == ERROR_OK)
         error = add_up(step, spot);
     if (error == ERROR_OK && spot->node.kind == ZNODE_EPHEMERAL)
@@ -410,7 +314,7 @@ static enum error set_existing(struct step *step, struct spot *spot)
     error =
         tree_set(step->tree, spot, step->op->path, step->op->path_length, &content, step->stamp);
     if (error == ERROR_OK)
-        set_stat(step, &spot->node);
+        step_set_stat(step, &spot->node);
     return error;
 }
 
@@ -452,9 +356,9 @@ static enum error put(struct step *step)
         return error;
     if (reached != parent_length && (op->flags & OP_PARENTS) == 0)
         return ERROR_NO_NODE;
-    if (forbidden(op->path, parent_length))
+    if (path_is_reserved(op->path, parent_length))
         return ERROR_NO_AUTH;
-    error = may(step, &spot.node, reached, PERMISSION_CREATE);
+    error = step_may(step, &spot.node, reached, PERMISSION_CREATE);
     if (error == ERROR_OK)
         error = principal_permits_path(step->stamp->principal, op->path, reached, parent_length);
     if (error == ERROR_OK)
@@ -469,58 +373,7 @@ static enum error put(struct step *step)
     return insert(step, &spot, reached, parent_length);
 }
 
-// ---- Delete and check --------------------------------------------------------------------------
-
-// Finds the znode and its parent, and runs the checks that DELETE and DELETE_TREE share.
-static enum error find_for_delete(struct step *step, struct spot *parent, struct spot *spot)
-{
-    struct transaction *transaction = step->tree->transaction;
-    const struct op *op = step->op;
-    size_t name_length;
-
-    if (!has_slash_and_no_nul(op) || path_is_special(op->path, op->path_length))
-        return ERROR_BAD_ARGUMENTS;
-    size_t parent_length = path_parent_length(op->path, op->path_length);
-    enum error error = tree_find(transaction, op->path, parent_length, parent);
-    if (error != ERROR_OK)
-        return error;
-    if (forbidden(op->path, parent_length))
-        return ERROR_NO_AUTH;
-    error = may(step, &parent->node, parent_length, PERMISSION_DELETE);
-    if (error != ERROR_OK)
-        return error;
-    const char *name = last_name(op->path, op->path_length, &name_length);
-    error = tree_child(transaction, parent->node.id, name, name_length, spot);
-    if (error == ERROR_NO_NODE && has_match(op))
-        return ERROR_PRECONDITION_FAILED;
-    return error != ERROR_OK ? error : check_node(step, &spot->node);
-}
-
-// Also removes an ephemeral from its session, and a TTL lock entry from the index of tokens.
-static enum error remove_node(struct step *step, struct spot *parent, const struct spot *spot,
-                              const char *path, size_t length)
-{
-    enum error error = ERROR_OK;
-
-    if (spot->node.kind == ZNODE_EPHEMERAL)
-        error = session_disown(step->tree->transaction, &spot->node, path, length);
-    else if ((spot->node.flags & NODE_LOCK_ENTRY) != 0)
-        error = owned_remove(step->tree->transaction, spot->node.czxid, spot->node.id);
-    return error != ERROR_OK ? error
-                             : tree_remove(step->tree, parent, spot, path, length, step->stamp);
-}
-
-static enum error delete_node(struct step *step)
-{
-    struct spot parent, spot;
-
-    enum error error = find_for_delete(step, &parent, &spot);
-    if (error != ERROR_OK)
-        return error;
-    if (spot.node.num_children > 0)
-        return ERROR_NOT_EMPTY;
-    return remove_node(step, &parent, &spot, step->op->path, step->op->path_length);
-}
+// ---- Check -------------------------------------------------------------------------------------
 
 static enum error check(struct step *step)
 {
@@ -528,8 +381,8 @@ static enum error check(struct step *step)
     enum error error = find_existing(step, &spot);
 
     if (error == ERROR_OK)
-        error = may(step, &spot.node, step->op->path_length, PERMISSION_READ);
-    return error != ERROR_OK ? error : check_node(step, &spot.node);
+        error = step_may(step, &spot.node, step->op->path_length, PERMISSION_READ);
+    return error != ERROR_OK ? error : step_check_node(step, &spot.node);
 }
 
 // ---- Setting an access list --------------------------------------------------------------------
@@ -540,180 +393,68 @@ static enum error set_acl(struct step *step)
     struct spot spot;
     enum error error = find_existing(step, &spot);
 
-    if (error == ERROR_OK && forbidden(op->path, op->path_length))
+    if (error == ERROR_OK && path_is_reserved(op->path, op->path_length))
         error = ERROR_NO_AUTH;
     if (error == ERROR_OK)
-        error = may(step, &spot.node, op->path_length, PERMISSION_ADMIN);
+        error = step_may(step, &spot.node, op->path_length, PERMISSION_ADMIN);
     if (error == ERROR_OK && op->version != -1 && op->version != spot.node.aversion)
         error = ERROR_BAD_VERSION;
     if (error == ERROR_OK)
         error = tree_set_acl(step->tree, &spot, op, step->stamp);
     if (error == ERROR_OK)
-        set_stat(step, &spot.node);
+        step_set_stat(step, &spot.node);
     return error;
 }
 
-// ---- Deleting a subtree ------------------------------------------------------------------------
+// ---- Marking a change ---------------------------------------------------------------------------
 
-// Checks that the requester may delete the children of a znode in the subtree. `admin` overrides
-// the access list only if it covers the whole subtree.
-static enum error may_empty(const struct step *step, const struct node *node)
+// An operator may always end a mark, whatever access list the change has left behind.
+static enum error may_mark(const struct step *step, const struct node *node)
+{
+    if (path_is_reserved(step->op->path, step->op->path_length))
+        return ERROR_NO_AUTH;
+    if (principal_operates(step->stamp->principal))
+        return ERROR_OK;
+    return step_may(step, node, step->op->path_length,
+                    PERMISSION_WRITE | PERMISSION_CREATE | PERMISSION_DELETE);
+}
+
+// With the condition, a writer notices that another one has taken over its mark.
+static enum error check_mark(const struct step *step)
 {
     const struct op *op = step->op;
-    struct acl acl;
+    struct unfinished found = {0};
 
-    if (node->num_children == 0 || node->acl == ACL_ALL ||
-        principal_lowest(step->stamp->principal, op->path, op->path_length, NULL) == LEVEL_ADMIN)
-        return ERROR_OK;
-    enum error error = acl_read(step->tree->transaction, node->acl, &acl);
-    bool may = (acl_given(acl, step->stamp->principal) & PERMISSION_DELETE) != 0;
-    return error != ERROR_OK || may ? error : principal_refusal(step->stamp->principal);
-}
-
-// Sums the work of a subtree until it exceeds `limit`, and checks the permission to delete it. The
-// queue holds the ids whose children are still to be counted, so depth costs no stack.
-static enum error count_work(const struct step *step, const struct node *top, uint64_t limit,
-                             uint64_t *work)
-{
-    struct tree *tree = step->tree;
-    struct buffer queue = {0};
-    enum error error = may_empty(step, top);
-    struct children child;
-    struct spot spot;
-
-    *work = node_work(top->data_length) + path_stems(step->op->path, step->op->path_length);
-    if (top->num_children > 0)
-        buffer_u64(&queue, top->id);
-    for (size_t at = 0; at < queue.length && *work <= limit && error == ERROR_OK; at += 8) {
-        error = children_after(&child, tree->transaction, bytes_get_u64(queue.data + at), NULL, 0);
-        while (error == ERROR_OK && *work <= limit) {
-            error = node_decode(child.row.key, child.row.value, &spot);
-            *work += node_work(spot.node.data_length) + name_stems(child.length);
-            if (error == ERROR_OK)
-                error = may_empty(step, &spot.node);
-            if (error == ERROR_OK && spot.node.num_children > 0)
-                buffer_u64(&queue, spot.node.id);
-            if (error == ERROR_OK)
-                error = children_next(&child);
-        }
-        if (error == ERROR_MISSING)
-            error = ERROR_OK;
-    }
-    buffer_deinit(&queue);
-    return error;
-}
-
-// The stack holds the keys of the znodes on the way down, each followed by its length, so that the
-// way back up needs neither recursion nor searching.
-static void push_key(struct buffer *stack, const struct spot *spot)
-{
-    buffer_u64(stack, spot->parent);
-    buffer_append(stack, spot->key, spot->key_length);
-    buffer_u16(stack, (uint16_t)spot->key_length);
-}
-
-static enum error pop_spot(struct tree *tree, struct buffer *stack, struct spot *spot)
-{
-    struct bytes value;
-
-    spot->key_length = bytes_get_u16(stack->data + stack->length - 2);
-    stack->length -= 8 + spot->key_length + 2;
-    spot->parent = bytes_get_u64(stack->data + stack->length);
-    memcpy(spot->key, stack->data + stack->length + 8, spot->key_length);
-    struct bytes key = {.data = spot->key, .length = spot->key_length};
-    enum error error = table_get(tree->transaction, TABLE_NODE, key, &value);
-    if (error != ERROR_OK)
-        return error == ERROR_MISSING ? ERROR_CORRUPT : error;
-    return node_decode(key, value, spot);
-}
-
-// Removes znodes at and below *spot, leaves first, until their work reaches `limit`. Sets
-// RESULT_MORE if znodes are left. *parent is the parent of *spot.
-static enum error remove_leaves(struct step *step, struct spot *parent, struct spot *spot,
-                                uint64_t limit)
-{
-    struct buffer above = {0}; // ancestors of *parent, up to the parent of the subtree
-    struct buffer *path = &step->tree->path;
-    enum error error = ERROR_OK;
-    uint64_t end = step->tree->work + limit;
-    uint32_t depth = 0;
-    bool more = true;
-
-    buffer_clear(path);
-    buffer_append(path, step->op->path, step->op->path_length);
-    while (more && step->tree->work < end && error == ERROR_OK) {
-        if (spot->node.num_children > 0) {
-            error = may_empty(step, &spot->node);
-            if (error != ERROR_OK)
-                break;
-            push_key(&above, parent);
-            *parent = *spot;
-            depth++;
-            error = tree_first_child(step->tree->transaction, parent->node.id, spot, path);
-            if (error == ERROR_NO_NODE)
-                error = ERROR_CORRUPT;
-            continue;
-        }
-        error = remove_node(step, parent, spot, (const char *)path->data, path->length);
-        if (error != ERROR_OK)
-            break;
-        step->result->deleted++;
-        more = depth-- > 0;
-        if (!more)
-            break;
-        path->length = path_parent_length((const char *)path->data, path->length);
-        *spot = *parent;
-        error = pop_spot(step->tree, &above, parent);
-    }
-    buffer_deinit(&above);
-    if (more)
-        step->result->flags |= RESULT_MORE;
-    bool refused = error == ERROR_NO_AUTH || error == ERROR_UNAUTHENTICATED;
-    return refused && step->result->deleted > 0 ? ERROR_OK
-                                                : error; // the next command reports the refusal
-}
-
-static enum error delete_tree(struct step *step)
-{
-    uint64_t limit = step->op->limit, work = 0;
-    struct spot parent, spot;
-
-    enum error error = find_for_delete(step, &parent, &spot);
-    if (error == ERROR_OK)
-        error = (step->op->flags & OP_PARTIAL) != 0 ? past_foresee(step->tree, step->op, &spot.node)
-                                                    : count_work(step, &spot.node, limit, &work);
-    if (error != ERROR_OK)
+    enum error error = unfinished_get(step->tree->transaction, op->path, op->path_length, &found);
+    if (error != ERROR_OK && error != ERROR_MISSING)
         return error;
-    return work > limit ? ERROR_TOO_MANY_NODES : remove_leaves(step, &parent, &spot, limit);
+    bool holds =
+        (op->flags & OP_MUST_NOT_EXIST) != 0 ? found.mzxid == 0 : op_mzxid_matches(op, found.mzxid);
+    return holds ? ERROR_OK : ERROR_PRECONDITION_FAILED;
 }
 
-// ---- Reaping -----------------------------------------------------------------------------------
-
-// Whether the znode is unchanged since the leader saw it, and has expired at this log time.
-static bool still_due(const struct step *step, const struct node *node)
-{
-    return node->kind == step->op->kind && mzxid_matches(step->op, node->mzxid) &&
-           due_has_expired(node, step->stamp->log_time_us, step->tree->position->format);
-}
-
-static enum error reap(struct step *step)
+static enum error mark(struct step *step)
 {
     struct transaction *transaction = step->tree->transaction;
     const struct op *op = step->op;
-    struct spot parent, spot;
+    struct spot spot;
 
-    enum error error = tree_find(transaction, op->path, op->path_length, &spot);
-    if (error == ERROR_NO_NODE || (error == ERROR_OK && !still_due(step, &spot.node))) {
+    enum error error = path_validate(op->path, op->path_length, step->tree->position->format, NULL);
+    if (error == ERROR_OK)
+        error = tree_find(transaction, op->path, op->path_length, &spot);
+    if (error == ERROR_NO_NODE) { // the change may have deleted its top
         step->result->flags |= RESULT_NO_EFFECT;
         return ERROR_OK;
     }
     if (error == ERROR_OK)
-        error = tree_find(transaction, op->path, path_parent_length(op->path, op->path_length),
-                          &parent);
+        error = may_mark(step, &spot.node);
+    if (error == ERROR_OK)
+        error = check_mark(step);
     if (error != ERROR_OK)
-        return error == ERROR_NO_NODE ? ERROR_CORRUPT : error;
-    step->result->deleted = 1;
-    return remove_node(step, &parent, &spot, op->path, op->path_length);
+        return error;
+    return op->type == OP_MARK_FINISHED
+               ? unfinished_end(transaction, op->path, op->path_length, step->stamp->zxid)
+               : unfinished_set(transaction, op, step->stamp->zxid);
 }
 
 // ---- Dispatch ----------------------------------------------------------------------------------
@@ -743,15 +484,18 @@ static enum error znode_execute(struct step *step)
     case OP_SET:
         return set(step);
     case OP_DELETE:
-        return delete_node(step);
+        return deletion_of_znode(step);
     case OP_PUT:
         return put(step);
     case OP_DELETE_TREE:
-        return delete_tree(step);
+        return deletion_of_subtree(step);
     case OP_REAP:
-        return reap(step);
+        return deletion_of_expired(step);
     case OP_SET_ACL:
         return set_acl(step);
+    case OP_MARK_UNFINISHED:
+    case OP_MARK_FINISHED:
+        return mark(step);
     default:
         return ERROR_CORRUPT;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // history.c and past.c erase their own rows, because only they know the encodings.
-#include "storage/state/erase.h"
+#include "storage/state/operations/erase.h"
 
 #include "storage/state/former_lists.h"
 #include "storage/state/past.h"

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header, and storage/state/unfinished.h.
+#include "api/resources/znodes/znode_unfinished.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "api/access/visible.h"
+#include "api/reply.h"
+#include "storage/view/unfinished.h"
+
+enum {
+    SHOWN_MAX = 80, // bytes of a path in a detail, which has it up to three times
+    LISTED_MAX = 100,
+};
+
+static bool is_hidden(const struct request *request, struct view *view,
+                      const struct unfinished *mark)
+{
+    return mark->path_length > request->path_length &&
+           visible_hiding_length(&request->auth.principal, view, request->path_length, mark->path,
+                                 mark->path_length) != 0;
+}
+
+static void explain(const struct unfinished *mark, struct problem *problem)
+{
+    int shown = (int)MIN(mark->path_length, SHOWN_MAX);
+
+    if (mark->name_length == 0)
+        problem_set(problem, ERROR_UNFINISHED_CHANGE,
+                    "the deletion of %.*s is unfinished. If it has stopped, run `curlew rm -r "
+                    "%.*s`, or go back with `curlew undo --to %" PRIu64 " %.*s`",
+                    shown, mark->path, shown, mark->path, mark->czxid - 1, shown, mark->path);
+    else
+        problem_set(problem, ERROR_UNFINISHED_CHANGE,
+                    "the change `%.*s` is unfinished. If it has stopped, run it again, or go back "
+                    "with `curlew undo --to %" PRIu64 " %.*s`",
+                    (int)mark->name_length, mark->name, mark->czxid - 1, shown, mark->path);
+    problem->path = mark->path;
+    problem->path_length = mark->path_length;
+}
+
+bool znode_unfinished_refuses(struct request *request, struct view *view)
+{
+    struct unfinished mark;
+    struct problem problem = {
+        .error = view_first_unfinished(view, request_path(request), request->path_length, &mark)};
+
+    if (problem.error == ERROR_MISSING)
+        return false;
+    if (problem.error == ERROR_OK && is_hidden(request, view, &mark))
+        problem_set(&problem, ERROR_UNFINISHED_CHANGE,
+                    "a change of znodes that are hidden from you is unfinished");
+    else if (problem.error == ERROR_OK)
+        explain(&mark, &problem);
+    reply_problem(request, &problem);
+    return true;
+}
+
+struct listing {
+    const struct request *request;
+    struct view *view;
+    struct json_writer json;
+    unsigned visited;
+};
+
+static bool write_mark(void *context, const struct unfinished *mark)
+{
+    struct listing *listing = context;
+    struct json_writer *json = &listing->json;
+
+    if (!is_hidden(listing->request, listing->view, mark)) {
+        json_open(json, '{');
+        json_member_text(json, "path", mark->path, mark->path_length);
+        json_member_text(json, "name", mark->name, mark->name_length);
+        json_member_number(json, "czxid", mark->czxid);
+        json_member_number(json, "mzxid", mark->mzxid);
+        json_close(json, '}');
+    }
+    return ++listing->visited < LISTED_MAX;
+}
+
+void znode_unfinished_list(struct request *request, struct view *view)
+{
+    struct problem problem = {0};
+
+    if (view_position(view)->format < FORMAT_21) {
+        problem_set(&problem, ERROR_UPGRADE_UNFINISHED,
+                    "changes are marked as unfinished from format 21 on; see `curlew upgrade`");
+        reply_problem(request, &problem);
+        return;
+    }
+    struct listing listing = {.request = request, .view = view, .json = reply_json(request, 200)};
+    json_open(&listing.json, '{');
+    json_member_text(&listing.json, "path", request_path(request), request->path_length);
+    json_key(&listing.json, "unfinished");
+    json_open(&listing.json, '[');
+    problem.error =
+        view_unfinished(view, request_path(request), request->path_length, write_mark, &listing);
+    json_close(&listing.json, ']');
+    json_close(&listing.json, '}');
+    json_end(&listing.json);
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+}
