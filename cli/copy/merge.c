@@ -64,6 +64,7 @@ static enum status enqueue(struct merge *merge, const struct step *steps, size_t
     if (merge->count > 0 && (alone || merge->count + count > MERGE_OPS_MAX ||
                              merge->ops.length > merge->target->bytes_max)) {
         merge->ops.length = before;
+        merge->splits = true;
         enum status status = flush(merge);
         return status == STATUS_DONE ? enqueue(merge, steps, count) : status;
     }
@@ -90,14 +91,14 @@ static enum status count_up(struct merge *merge, const struct step *step)
     return status;
 }
 
-static enum status send_plan(struct merge *merge)
+static enum status send_steps(struct merge *merge, size_t begin, size_t end)
 {
     enum status status = STATUS_DONE;
     size_t changes = 0;
 
     for (size_t i = 0; i < merge->plan.count; i++)
         changes += merge->plan.steps[i].sign != 0;
-    for (size_t i = 0; i < merge->plan.count && status == STATUS_DONE;) {
+    for (size_t i = begin; i < end && status == STATUS_DONE;) {
         size_t count = merge->plan.steps[i].joined ? 2 : 1;
         progress_show("writing: %zu of %zu changes", merge->done, changes);
         status = enqueue(merge, &merge->plan.steps[i], count);
@@ -107,6 +108,19 @@ static enum status send_plan(struct merge *merge)
     }
     status = status == STATUS_DONE ? flush(merge) : status;
     progress_end();
+    return status;
+}
+
+// The mark ends before the last access lists, because these may take away the right to end it.
+static enum status send_plan(struct merge *merge)
+{
+    size_t values = merge->plan.count;
+
+    while (values > 0 && merge->plan.steps[values - 1].kind == STEP_LIST)
+        values--;
+    enum status status = unfinished_end(&merge->change, send_steps(merge, 0, values));
+    if (status == STATUS_DONE)
+        status = send_steps(merge, values, merge->plan.count);
     if (merge->done > 0 &&
         (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_CONFLICT))
         fprintf(stderr, "%zu changes made%s\n", merge->done,
@@ -433,10 +447,24 @@ static enum status carry_out(struct merge *merge)
     return check_result(merge);
 }
 
+// With --delete, an import leaves nothing of an earlier change.
+static enum status plan_marks(struct merge *merge)
+{
+    char *name = memory_format("curlew import %s%s %s", merge->deletes ? "--delete " : "",
+                               merge->call->operands.at[0], merge_path(merge, ""));
+    enum status status =
+        unfinished_plan(&merge->change, merge->top, name, merge->deletes ? 0 : INT64_MAX);
+
+    free(name);
+    return status;
+}
+
 enum status merge_run(struct merge *merge)
 {
     enum status status = compare(merge);
 
+    if (status == STATUS_DONE && merge->ensemble == NULL)
+        status = plan_marks(merge);
     if (status == STATUS_DONE)
         status = check_plan(merge);
     progress_end();
@@ -444,6 +472,7 @@ enum status merge_run(struct merge *merge)
         status = carry_out(merge);
     progress_end();
     forget(merge);
+    unfinished_deinit(&merge->change);
     buffer_deinit(&merge->ops);
     buffer_deinit(&merge->path);
     return status;

@@ -2,6 +2,7 @@
 // Makes a subtree in a cluster or in ZooKeeper equal to a copy. Only the differences are sent.
 #pragma once
 
+#include "cli/client/unfinished.h"
 #include "cli/copy/copy_foreign.h"
 #include "cli/copy/ensemble.h"
 #include "cli/copy/plan.h"
@@ -39,6 +40,8 @@ struct merge {
     size_t count;                       // number of pending steps
     struct buffer ops;                  // the pending steps, encoded
     const struct item *tried;           // the item that the pending steps test; NULL: not a trial
+    struct unfinished change;           // only for a cluster
+    bool splits;                        // the values take several transactions
     size_t unequal; // znodes on both sides for which ZooKeeper keeps its own value or list
     size_t dropped; // access lists of the source that `drops_lists` has removed
     bool rechecks;  // the final comparison is running

@@ -2,7 +2,7 @@
 // One run of `curlew undo`, and its requests to /v1/history and /v1/znodes.
 #pragma once
 
-#include "cli/client/call.h"
+#include "cli/client/unfinished.h"
 #include "cli/subcommands/undo_file.h"
 
 enum { UNDO_STEP = 1000 }; // operations in one part
@@ -18,6 +18,7 @@ struct undo {
     int64_t seen;                 // the zxid of the dry run
     char cluster[CLUSTER_ID_MAX]; // "": not read yet
     struct undo_folder folder;
+    struct unfinished change;
     struct reply reply; // of the last undo_post
 };
 

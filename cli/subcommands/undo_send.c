@@ -141,10 +141,14 @@ static bool send_ops(struct undo *undo, struct json_object *ops, size_t count)
 
     buffer_text(&body, "{\"ops\":[");
     for (size_t i = 0; i < count; i++)
-        json_append(&body, json_object_get(op_at(ops, i)), i + 1 < count ? "," : "]}");
+        json_append(&body, json_object_get(op_at(ops, i)), i + 1 < count ? "," : "");
+    unfinished_encode(&undo->change, &body, ",");
+    buffer_text(&body, "]}");
     const struct request request = {
         .method = "POST", .target = "/v1/multi", .body = body.data, .length = body.length};
     bool done = client_send(&undo->call->client, &request, &undo->reply);
+    if (done)
+        unfinished_sent(&undo->change, &undo->reply);
     buffer_deinit(&body);
     return done;
 }
@@ -182,7 +186,7 @@ static enum status send_part(void *context, struct json_object *ops)
             sender->begun = true;
             json_object_array_del_idx(ops, 0, last.end);
             most = 2 * last.end;
-        } else if ((conflict = find_conflict(undo)) >= 0) {
+        } else if ((conflict = find_conflict(undo)) >= 0 && (size_t)conflict < last.end) {
             const struct span failed = span_at(ops, (size_t)conflict);
             status = judge(sender, &failed, &kept);
             json_object_array_del_idx(ops, failed.begin, failed.end - failed.begin);
@@ -222,7 +226,7 @@ enum status undo_send(struct undo *undo, struct undo_file *file, bool resumed)
 
     if (!resumed)
         explain_finish(undo, file, "this undo takes several transactions. If it is interrupted");
-    enum status status = undo_file_each(file, send_part, &sender);
+    enum status status = unfinished_end(&undo->change, undo_file_each(file, send_part, &sender));
     if (status != STATUS_DONE && sender.begun) {
         notify("%" PRIu64 " of %" PRIu64 " parts are done", file->progress.done,
                file->progress.parts);

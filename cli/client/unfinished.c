@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header.
+#include "cli/client/unfinished.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/utf8.h"
+#include "cli/client/target.h"
+#include "storage/command/command.h"
+#include "storage/command/path.h"
+
+enum status unfinished_read(struct unfinished *change, struct call *call, const char *path)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    target_path(&target, "/v1/znodes", path[0] != '\0' ? path : "/");
+    buffer_text(&target, "?view=unfinished");
+    const struct request request = {.method = "GET", .target = target_text(&target)};
+    *change =
+        (struct unfinished){.call = call, .possible = client_send(&call->client, &request, &reply)};
+    // While a node does not know the view, its cluster has an earlier format too.
+    bool fails = !change->possible && problem_error(&reply) != ERROR_UPGRADE_UNFINISHED &&
+                 problem_error(&reply) != ERROR_BAD_QUERY;
+    enum status status = fails ? call_fail(call, &request, &reply) : STATUS_DONE;
+    change->found = json_read(reply.body.data, reply.body.length);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return status;
+}
+
+static struct json_object *make_op(const char *name, const char *path, int64_t mzxid)
+{
+    struct json_object *op = json_object_new_object();
+
+    json_add_text(op, "op", name);
+    json_add_text(op, "path", path);
+    json_add_number(op, "mzxid", mzxid);
+    return op;
+}
+
+// ---- Marks of earlier changes -------------------------------------------------------------------
+
+static bool is_within(const char *path, const char *top)
+{
+    return path_is_within(path, strlen(path), top, strlen(top));
+}
+
+static void tell_of(struct json_object *mark, const char *consequence)
+{
+    const char *name = json_text(mark, "name");
+    const struct brief path = brief(json_text(mark, "path"));
+
+    notify(
+        "`%s%s` is unfinished, so %s. If it has stopped, run it again, or go back with `curlew "
+        "undo --to %" PRId64 " %s`",
+        name[0] != '\0' ? name : "curlew rm -r ", name[0] != '\0' ? "" : path.text, consequence,
+        json_number(mark, "czxid") - 1, path.text);
+}
+
+static enum status judge(struct unfinished *change, struct json_object *mark,
+                         int64_t replaces_after)
+{
+    const char *path = json_text(mark, "path");
+    bool is_inside = is_within(path, change->top), is_top = strcmp(path, change->top) == 0;
+    bool finishes = is_inside && (strcmp(json_text(mark, "name"), change->name) == 0 ||
+                                  json_number(mark, "czxid") > replaces_after);
+
+    if (!finishes && is_top) {
+        tell_of(mark, "nothing was changed");
+        return STATUS_CONFLICT;
+    }
+    if (is_top) {
+        change->czxid = json_number(mark, "czxid");
+        change->mzxid = json_number(mark, "mzxid");
+    } else if (finishes) {
+        json_object_array_add(change->ending,
+                              make_op("mark_finished", path, json_number(mark, "mzxid")));
+    } else if (is_inside || is_within(change->top, path)) {
+        tell_of(mark, "programs do not get that subtree");
+    }
+    return STATUS_DONE;
+}
+
+enum status unfinished_plan(struct unfinished *change, const char *top, const char *name,
+                            int64_t replaces_after)
+{
+    struct json_object *marks = json_member(change->found, "unfinished");
+    enum status status = STATUS_DONE;
+
+    change->name = memory_format("%.*s", CHANGE_NAME_MAX, name);
+    for (size_t length = strlen(change->name); !utf8_valid(change->name, length);)
+        change->name[--length] = '\0';
+    change->top = top[0] != '\0' ? top : "/";
+    change->ending = json_object_new_array();
+    for (size_t i = 0; i < json_length(marks) && status == STATUS_DONE; i++)
+        status = judge(change, json_object_array_get_idx(marks, i), replaces_after);
+    return status;
+}
+
+// ---- The mark of this change --------------------------------------------------------------------
+
+void unfinished_encode(struct unfinished *change, struct buffer *ops, const char *before)
+{
+    if (!change->possible && !change->marking)
+        notify(
+            "this takes several transactions, so a program can get half of it. A cluster prevents "
+            "that from format 21 on; see `curlew upgrade`");
+    change->marking = true;
+    if (!change->possible)
+        return;
+    struct json_object *op = make_op("mark_unfinished", change->top, change->mzxid);
+    json_add_text(op, "name", change->name);
+    buffer_text(ops, before);
+    json_append(ops, op, "");
+}
+
+void unfinished_sent(struct unfinished *change, const struct reply *reply)
+{
+    if (!change->possible || !change->marking)
+        return;
+    change->mzxid = strtoll(reply->zxid, NULL, 10);
+    change->czxid = change->czxid != 0 ? change->czxid : change->mzxid;
+}
+
+// Completes and sends the body, and frees it.
+static enum status send_ops(struct unfinished *change, struct buffer *body)
+{
+    struct reply reply = {0};
+
+    buffer_text(body, "]}");
+    const struct request request = {
+        .method = "POST", .target = "/v1/multi", .body = body->data, .length = body->length};
+    enum status status = call_send(change->call, &request, &reply);
+    if (status == STATUS_DONE)
+        unfinished_sent(change, &reply);
+    reply_deinit(&reply);
+    buffer_deinit(body);
+    return status;
+}
+
+enum status unfinished_mark(struct unfinished *change)
+{
+    struct buffer body = {0};
+
+    unfinished_encode(change, &body, "{\"ops\":[");
+    return change->possible ? send_ops(change, &body) : STATUS_DONE;
+}
+
+enum status unfinished_end(struct unfinished *change, enum status status)
+{
+    struct json_object *ops = change->ending;
+    struct buffer body = {0};
+
+    if (change->mzxid != 0)
+        json_object_array_add(ops, make_op("mark_finished", change->top, change->mzxid));
+    for (size_t i = 0; i < json_length(ops) && status == STATUS_DONE; i++) {
+        buffer_text(&body, i == 0 ? "{\"ops\":[" : ",");
+        json_append(&body, json_object_get(json_object_array_get_idx(ops, i)), "");
+    }
+    if (body.length > 0)
+        status = send_ops(change, &body);
+    if (status != STATUS_DONE && change->mzxid != 0)
+        notify(
+            "programs do not get %s until this change is finished, or you go back with `curlew "
+            "undo --to %" PRId64 " %s`",
+            brief(change->top).text, change->czxid - 1, brief(change->top).text);
+    return status;
+}
+
+void unfinished_deinit(struct unfinished *change)
+{
+    free(change->name);
+    json_object_put(change->found);
+    json_object_put(change->ending);
+}
