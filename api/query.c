@@ -96,6 +96,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_OPS] = {.name = "ops", .kind = FLAG},
     [QUERY_LEASES] = {.name = "leases", .kind = FLAG},
     [QUERY_WIDEN] = {.name = "widen", .kind = FLAG},
+    [QUERY_PERSISTENT] = {.name = "persistent", .kind = FLAG},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,

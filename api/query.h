@@ -61,6 +61,7 @@ enum query_name {
     QUERY_LEASES,
     QUERY_WIDEN,
     QUERY_UNTIL,
+    QUERY_PERSISTENT,
     QUERY_COUNT
 };
 

@@ -9,7 +9,7 @@
 #define QUERIES_READ                                                                               \
     (QUERY_BIT(RAW) | QUERY_BIT(VIEW) | QUERY_BIT(DETAIL) | QUERY_BIT(ENCODING) |                  \
      QUERY_BIT(DEPTH) | QUERY_BIT(MATCH) | QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) |                  \
-     QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID) | QUERY_BIT(CONTAINS))
+     QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID) | QUERY_BIT(CONTAINS) | QUERY_BIT(PERSISTENT))
 #define QUERIES_POLL (QUERIES_READ | QUERY_BIT(AT) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE))
 #define QUERIES_WATCH                                                                              \
     (QUERY_BIT(RECURSIVE) | QUERY_BIT(INITIAL) | QUERY_BIT(DATA) | QUERY_BIT(SINCE) |              \

@@ -91,6 +91,37 @@ def test_parameters_of_other_views_are_refused(api, top, query):
     expect(read(api, top, **query), 400, 'bad-query')
 
 
+def test_persistent_gives_the_same_object_while_clients_come_and_go(start):
+    api = Client(start('--max-list-items', '8').port)
+    plant(api, '/app', {'empty': '', 'own': 'a "value"', 'z': '1'})
+    for path in 'box', 'box/inner', 'box/unused':
+        expect(api.post(f'/app/{path}', container=True), 201)
+    expect(api.post('/app/named', 'kept', container=True), 201)
+    expect(api.post('/app/box/inner/lease', '2', ttl='1h'), 201)
+    before = expect(read(api, '/app', persistent=True), 200)
+    assert before.json == {'box': {'inner': {'lease': '2'}}, 'empty': '', 'named': 'kept', 'own': 'a "value"', 'z': '1'}
+
+    session = {'Curlew-Session': api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}').json['credential']}
+    for path in 'a', 'empty/a', 'own/a', 'named/a', 'box/a', 'box/unused/a':
+        expect(api.post(f'/app/{path}', b'\xff', headers=session, ephemeral=True), 201)
+    for path in 'groups/app/own', 'groups/app/agents', 'locks/app/lock':
+        expect(api.request('POST', f'/v1/{path}?ttl=1h', b'there'), 200)
+    protect(api, '/app/lock/' + api.get('/app/lock', view='children').json['children'][0], 'world:anyone:a')
+    after = expect(read(api, '/app', persistent=True), 200)
+    assert (after.body, after.etag) == (before.body, before.etag)
+    expect_culprit(read(api, '/app'), 422, 'wrong-value', '/app/a')
+    expect_culprit(read(api, '/app/a', persistent=True), 404, 'no-node', '/app/a')
+    assert read(api, '/app/lock', persistent=True).json == {}
+
+    protect(api, '/app/a', 'world:anyone:a')  # the reply must not show that it is ephemeral
+    expect_culprit(read(api, '/app', persistent=True), 403, 'no-auth', '/app/a')
+
+
+@pytest.mark.parametrize('view', ['data', 'stat', 'children', 'tree'])
+def test_other_views_refuse_persistent(api, top, view):
+    assert 'needs view=object' in expect(api.get(top, view=view, persistent=True), 400, 'bad-query').json['detail']
+
+
 def test_the_tag_follows_the_object(api, top):
     plant(api, top, {'a/b': '1'})
     condition = {'If-None-Match': read(api, top).etag}

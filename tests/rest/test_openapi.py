@@ -250,7 +250,7 @@ ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&vie
             'ephemeral': '', 'container': '', 'ttl': '1h', 'grace': '500ms', 'match': '*&view=children',
             'sample': '20', 'shared': '', 'slots': '2', 'timeout': '5s', 'token': '1', 'add': '1', 'user': 'web',
             'at': '0', 'dry': 'true', 'contains': 'a&view=tree', 'summary': '&since=24h', 'passive': '',
-            'lastEventId': '0', 'widen': ''}
+            'lastEventId': '0', 'widen': '', 'persistent': '&view=object'}
 ACCEPTED_BY_PATCH = {'raw': '&add=1'}
 ACCEPTED_BY_WATCH = {'since': '0'}
 ACCEPTED_BY_HISTORY = {'until': '5&at=5&dry',

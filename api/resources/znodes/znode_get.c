@@ -33,6 +33,8 @@ static enum error check_fits(const struct request *request, enum view_kind view,
         return problem_set(problem, ERROR_BAD_QUERY, "\"depth\" needs view=tree");
     if (view != VIEW_TREE && query_has(query, QUERY_CONTAINS))
         return problem_set(problem, ERROR_BAD_QUERY, "\"contains\" needs view=tree");
+    if (view != VIEW_OBJECT && query->value[QUERY_PERSISTENT])
+        return problem_set(problem, ERROR_BAD_QUERY, "\"persistent\" needs view=object");
     if (view != VIEW_DATA && query->value[QUERY_RAW])
         return problem_set(problem, ERROR_BAD_QUERY, "\"raw\" needs the data view");
     bool data = view == VIEW_DATA || query->value[QUERY_DETAIL] == DETAIL_DATA;

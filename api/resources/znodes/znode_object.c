@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The walk visits parents first, so the depth of each znode says how many objects end before it.
+// A znode is written as a leaf, and becomes an object when its first child is written.
 #include "api/resources/znodes/znode_object.h"
 
 #include <inttypes.h>
@@ -21,7 +22,8 @@ enum {
 struct object {
     struct request *request;
     struct json_writer json;
-    size_t open;    // objects that have begun and not ended
+    size_t open;    // levels of the present path that are written, from the top down
+    size_t leaf_at; // where the value of the lowest one begins, if that is a leaf; otherwise 0
     uint64_t count; // znodes so far
     struct problem problem;
     struct buffer culprit; // the path of the problem
@@ -71,27 +73,80 @@ static bool check_size(struct object *object)
 
 static void close_objects(struct object *object, size_t depth)
 {
-    for (; object->open > depth; object->open--)
-        json_close(&object->json, '}');
+    for (; object->open > depth; object->open--) {
+        if (object->leaf_at == 0)
+            json_close(&object->json, '}');
+        object->leaf_at = 0;
+    }
+}
+
+// Turns the leaf at the end into an open object, which has the value under the name "".
+static void open_leaf(struct object *object)
+{
+    static const char start[] = "{\"\":";
+    struct buffer *body = object->json.into;
+    size_t at = object->leaf_at, length = body->length - at;
+
+    object->leaf_at = 0;
+    if (length == strlen("\"\"")) {
+        body->length = at;
+        object->json.comma = false;
+        json_open(&object->json, '{');
+        return;
+    }
+    buffer_text(body, start);
+    memmove(body->data + at + strlen(start), body->data + at, length);
+    memcpy(body->data + at, start, sizeof start - 1);
+}
+
+// Writes the name of the znode, or of its ancestor, on the first level that is not written yet.
+static void begin_level(struct object *object, const struct znode *node, size_t depth)
+{
+    const char *name = node->name + node->name_length, *end = name;
+
+    for (size_t level = depth; level >= object->open && object->open > 0; level--) {
+        end = name;
+        name = memrchr(node->name, '/', (size_t)(end - node->name));
+    }
+    if (object->leaf_at != 0)
+        open_leaf(object);
+    if (object->open > 0)
+        json_key_text(&object->json, name + 1, (size_t)(end - name - 1));
+    object->open++;
+    object->count++;
+}
+
+static bool is_empty_container(const struct znode *node)
+{
+    return node->kind == ZNODE_CONTAINER && node->stat.data_length == 0;
 }
 
 static void write_znode(struct object *object, const struct znode *node, size_t depth)
 {
-    const char *name = (const char *)memrchr(node->name, '/', node->name_length) + 1;
     size_t length = node->stat.data_length;
-    bool is_empty_container = node->kind == ZNODE_CONTAINER && length == 0;
 
-    close_objects(object, depth);
-    if (depth > 0)
-        json_key_text(&object->json, name, node->name_length - (size_t)(name - node->name));
-    if (depth > 0 && node->stat.num_children == 0 && !is_empty_container) {
+    while (object->open < depth) { // containers that were left out until now
+        begin_level(object, node, depth);
+        json_open(&object->json, '{');
+    }
+    begin_level(object, node, depth);
+    if (depth > 0 && !is_empty_container(node)) {
+        object->leaf_at = object->json.into->length;
         json_put_text(&object->json, node->data, length);
         return;
     }
     json_open(&object->json, '{');
-    object->open++;
     if (length > 0)
         json_member_text(&object->json, "", node->data, length);
+}
+
+// Returns whether ?persistent leaves the znode out. Of a hidden znode, the reader may know only the
+// name, which shows an entry but no other kind.
+static bool is_passing(const struct znode *node, size_t depth, bool denied)
+{
+    if (node->lock_entry || denied)
+        return node->lock_entry;
+    return node->kind == ZNODE_EPHEMERAL || (depth > 0 && is_empty_container(node));
 }
 
 static bool visit(void *context, const struct znode *node, bool denied)
@@ -102,6 +157,10 @@ static bool visit(void *context, const struct znode *node, bool denied)
 
     if (!znode_is_exported(request_path(request), request->path_length, node))
         return true;
+    close_objects(object, depth);
+    if (request->query.value[QUERY_PERSISTENT] && is_passing(node, depth, denied))
+        return depth > 0 || refuse(object, ERROR_NO_NODE, node,
+                                   "is ephemeral or an entry, so \"persistent\" leaves it out");
     if (denied)
         return refuse(object, ERROR_NO_AUTH, node,
                       "is hidden from you by a grant or an access list, so the object would not be "
@@ -114,7 +173,6 @@ static bool visit(void *context, const struct znode *node, bool denied)
         return refuse(object, ERROR_TOO_MANY_NODES, node,
                       "lies more than 30 levels deep in the object; read smaller subtrees");
     write_znode(object, node, depth);
-    object->count++;
     return check_size(object);
 }
 
