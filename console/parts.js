@@ -19,7 +19,7 @@ import {isJson, markOf} from './text.js';
  */
 /** @typedef {(content: string) => number} Numbering */
 
-const DEPTH_MAX = 200; // of JSON; a deeper value counts as lines
+const DEPTH_MAX = 200; // deeper JSON counts as lines, and deeper lines lie side by side
 const PARTS_MAX = 100000; // JSON with more counts as lines, and a text with more lines as one part
 const NAME = /^\s*(?:export\s+)?("[^"]*"|[\w./-]+)\s*(?:=(?!=*\s*$)|:(?:\s|$))|^(\[.*\])\s*$/; // not base64, which ends with =
 const NONE = [];
@@ -93,19 +93,19 @@ function splitLines(whole, idOf, withNames) {
 	const depths = depthsOf(lines);
 	let at = 0;
 
-	/** @param {Part[]} parts @param {number} depth @param {string} [name] @returns {Part} */
-	function withDeeperLines(parts, depth, name) {
-		while (depths[at] > depth) {
+	/** @param {Part[]} parts @param {number} depth @param {number} level of parts around it @param {string} [name] @returns {Part} */
+	function withDeeperLines(parts, depth, level, name) {
+		while (level <= DEPTH_MAX && depths[at] > depth) {
 			const text = lines[at++];
 			const [, key, section] = (withNames && text.match(NAME)) || [];
 			const own = partWith({name: '', text, line: at, id: idOf(text.slice(0, text.endsWith('\r\n') ? -2 : -1))});
-			parts.push(withDeeperLines([own], depths[at - 1], key ?? section));
+			parts.push(withDeeperLines([own], depths[at - 1], level + 1, key ?? section));
 		}
 		const id = parts.length === 1 && !parts[0].type ? parts[0].id : idOf(`\n${parts.map((part) => part.id)}`);
 		return partWith({type: 'lines', name, parts, line: parts[0].line, text: parts.reduce((all, {text}) => all + text, ''), id});
 	}
 
-	const all = withDeeperLines([], -Infinity);
+	const all = withDeeperLines([], -Infinity, 0);
 	return Object.assign(all, {head, text: head + all.text});
 }
 

@@ -174,3 +174,11 @@ EXAMPLES = [  # base, wanted, now, the clashes, the result without them
 def test_lists_sections_and_moved_lines(merge):
     for case, result in zip(EXAMPLES, merge([case[:3] for case in EXAMPLES])):
         assert (result['clashes'], result['safe']) == case[3:], case[:3]
+
+
+def test_lines_of_any_depth_are_merged(merge):
+    def stairs(first, last):
+        return f'a: {first}\n' + ''.join(' ' * depth + 'k:\n' for depth in range(1500)) + ' ' * 1500 + f'z: {last}\n'
+
+    result, = merge([[stairs(1, 1), stairs(1, 2), stairs(2, 1)]])
+    assert (result['clashes'], result['safe'] == stairs(2, 2)) == ([], True)
