@@ -35,13 +35,13 @@ function changesIn(before, after) {
 const short = (text) => text.length > PIECE_MAX ? `${text.slice(0, PIECE_MAX)}…` : text;
 const tell = ({name, was, is}, i) => [i > 0 && ', ', name && make('span.soft', `${name} `), was && make('s', short(was)), ` ${short(is)}`];
 const tellFirst = (pieces) => [...pieces.slice(0, 3).map(tell), ...pieces.length > 3 ? [make('span.soft', ` and ${pieces.length - 3} more`)] : []];
-export const isText = (...values) => values.every((value) => value && value.encoding !== 'base64');
+const isText = (...values) => values.every((value) => value && value.encoding !== 'base64');
 
 // Describes a summary's change in one line. Empty if its values are unknown.
 /** @param {Partial<Change>} item */
-export const describe = ({before, after}) => isText(before, after) ? tellFirst(changesIn(before.data, after.data)) : [];
+const describe = ({before, after}) => isText(before, after) ? tellFirst(changesIn(before.data, after.data)) : [];
 
-export const valuesAround = ({path, zxid}) => Promise.all([zxid - 1, zxid].map((at) => read(`${znode(path)}?at=${at}`)));
+const valuesAround = ({path, zxid}) => Promise.all([zxid - 1, zxid].map((at) => read(`${znode(path)}?at=${at}`)));
 
 // Describes any change in several lines. Needs the old values.
 export async function whatChanged(event) {
