@@ -19,12 +19,14 @@ import {drawResult} from './text.js';
  * @property {boolean} [grave] in a red cluster, the user must type the cluster's name
  * @property {() => Result[]} [results]
  * @property {() => boolean} [isEmpty] whether the ticks leave nothing to write
- * @property {() => Promise<boolean>} [holds] checks what the conditions of `send` cannot
+ * @property {() => Promise<boolean>} [holds] checks what the conditions of `send` cannot, before the first write
  * @property {(send: Send) => Promise<unknown>} [send] must fail if the data has changed since
  */
 
 const WAITS_MS = 2000; // until a dialog says that it waits
-const PATIENCE_MS = 60000; // for the check before a write, as for the write
+const PATIENCE_MS = 60000; // for a write that is certainly not applied, as for one in doubt
+const PAUSE_MS = 500; // before its second attempt; each further pause is twice as long
+const PAUSE_MAX_MS = 8000;
 const NAMED = 10; // paths in a list
 const OUTDATED = ['bad-version', 'precondition-failed', 'no-node', 'node-exists', 'not-empty'];
 
@@ -85,13 +87,32 @@ const confirmed = (body, plan, name, close) => new Promise((done) => {
 	if (typed) typed.focus({preventScroll: true});
 });
 
-/** Runs a plan's own check, and waits for the node as a write does. @param {Plan} plan @param {AbortSignal} signal */
-async function check({holds = async () => true}, signal) {
-	for (const end = Date.now() + PATIENCE_MS; ; await new Promise((done) => setTimeout(done, 500))) {
-		const outcome = await holds().catch((problem) => problem);
-		if (outcome === true) return;
-		if (outcome === false) throw new AskAgain();
-		if (!mayPass(outcome) || signal.aborted || Date.now() > end) throw Object.assign(outcome, {outcome: 'not_applied'});
+/** Runs a plan's own check. @param {Plan} plan */
+async function check({holds = async () => true}) {
+	if (!await holds().catch((problem) => Promise.reject(Object.assign(problem, {outcome: 'not_applied', passes: mayPass(problem)})))) throw new AskAgain();
+}
+
+/** Keeps change() from repeating a write that is certainly not applied. @param {any} problem */
+function stopUnlessInDoubt(problem) {
+	if (problem.outcome !== 'unknown') throw Object.assign(problem, {passes: true});
+}
+
+/**
+ * Makes a plan's first write, with the plan's check before each attempt. Once an attempt may have been
+ * applied, the check could fail because of it. From then on, change() repeats the write by itself.
+ * @param {Plan} plan @param {(waits: (problem: any) => void) => Promise<any>} write @param {AbortSignal} signal
+ */
+async function writeChecked(plan, write, signal) {
+	const aborted = new Promise((done) => signal.addEventListener('abort', done));
+	for (let pause = PAUSE_MS, end = Date.now() + PATIENCE_MS; ; pause = Math.min(2 * pause, PAUSE_MAX_MS)) {
+		try {
+			await check(plan);
+			return await write(stopUnlessInDoubt);
+		} catch (problem) {
+			if (!problem.passes || Date.now() > end) throw problem;
+			await Promise.race([new Promise((done) => setTimeout(done, pause)), aborted]);
+			if (signal.aborted) throw problem;
+		}
 	}
 }
 
@@ -101,10 +122,14 @@ async function check({holds = async () => true}, signal) {
  */
 async function carryOut(plan, note, signal, close) {
 	let begun = false; // a plan of several writes has made the first
-	const send = (method, target, options) => change(method, target, {...options, signal}).then((reply) => (begun = true, reply));
+	/** @type {Send} */
+	const send = (method, target, options) => {
+		const write = (waits) => change(method, target, {...options, signal}, waits);
+		return (begun ? write() : writeChecked(plan, write, signal)).then((reply) => (begun = true, reply));
+	};
 	const timer = after(WAITS_MS, () => note.replaceChildren('No answer yet. It is sent again, and done only once. ', button('Stop waiting', '', close, '.act')));
 	note.textContent = 'Sending…';
-	const problem = await check(plan, signal).then(() => plan.send(send)).then(() => null, (error) => error);
+	const problem = await plan.send(send).then(() => null, (error) => error);
 	clearTimeout(timer);
 	if (!problem || problem instanceof AskAgain || (!begun && OUTDATED.includes(problem.slug))) return {again: problem && ((problem instanceof AskAgain && problem.message) || 'the data has changed in the meantime')};
 	return {failure: `${begun ? 'Only a part is known to be done' : problem.outcome === 'unknown' ? 'It may have been done' : 'Nothing was changed'}: ${problem.message}`};
