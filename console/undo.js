@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Undoes one change and keeps the later ones, or restores a subtree as it was.
 import {ask, button, identity, isWithin, linkTo, make, parentOf, pathText, plural, read, readAll, resource, rootsOf} from './base.js';
+import {mayPass} from './history.js';
 import {planValues, readValue, shownOf, valueOf} from './write-values.js';
 import {listOf, propose} from './write.js';
 
@@ -25,10 +26,20 @@ const commandFor = ({path, at, until}, options = '') => make('code', `curlew und
 /** @param {string} path @param {number} at */
 const linkToOld = (path, at) => make('a.go-on', {href: `${linkTo(path)}?at=${at}`, onclick: ({target}) => target.closest('dialog').close()}, pathText(path));
 
-/** Says what a dry run leaves alone. @param {any} dry @param {Span} span */
-const whatStays = ({spared, newer, newer_count: all}, span) => [
-	all > 0 && make('p', make('b.own', `${plural(all, 'znode')} ${all === 1 ? 'stays' : 'stay'} because of later changes: `), listOf(newer, (path) => linkToOld(path, span.at)),
-		`${all > newer.length ? ', and others' : ''}. Each link shows the znode as it was. There you can undo this change in its History, or restore it.`),
+/**
+ * Returns the zxids at which a span has created the znodes that did not exist before it.
+ * @param {Span} span @returns {Promise<Map<string, number>>}
+ */
+async function readCreations({path, at, until}) {
+	const changes = await readAll(`${resource('history', path)}?at=${until}&since=${at}&limit=1000`, 'changes');
+	const oldest = new Map(changes.map((change) => [change.path, change]));
+	return new Map([...oldest.values()].filter(({event}) => event === 'created').map((change) => [change.path, change.zxid]));
+}
+
+/** Says what a dry run leaves alone. @param {any} dry @param {Span} span @param {Map<string, number>} [creations] */
+const whatStays = ({spared, newer, newer_count: all}, span, creations) => [
+	all > 0 && make('p', make('b.own', `${plural(all, 'znode')} ${all === 1 ? 'stays' : 'stay'} because of later changes: `), listOf(newer, (path) => linkToOld(path, creations.get(path) ?? span.at)),
+		`${all > newer.length ? ', and others' : ''}. Each link shows the znode as it was before this change, or as this change created it. There you can undo this change in its History, or restore it.`),
 	spared > 0 && make('p', `${plural(spared, 'znode')} with a ttl ${spared === 1 ? 'stays' : 'stay'} unchanged, to protect the leases of other clients. To restore leases too, run `, commandFor(span, '--leases '))];
 
 /** Reads the operations that a dry run has planned, by their kind. @param {Span} span @param {number} seen */
@@ -58,7 +69,7 @@ const whatHappens = ({lists, opened}, kinds, span) => [
 async function planSpan(action, span) {
 	const dry = await ask('POST', `${targetOf(span)}&dry`).then(({data}) => data, (problem) => problem.slug === 'too-many-nodes' ? null : Promise.reject(problem));
 	if (!dry) return {text: [`Nothing was changed, because ${plural((await dryRunOfAnySize(span)).paths.length, 'znode')} are too much for one transaction. To do it in parts, run `, commandFor(span)]};
-	const stays = whatStays(dry, span);
+	const stays = whatStays(dry, span, dry.newer_count > 0 ? await readCreations(span) : undefined);
 	if (!dry.paths.length) return {text: stays.some(Boolean) ? ['Nothing can be undone here.', stays] : `Nothing to ${span.until ? 'undo' : 'restore'}: the data is as it was before, apart from leases and ephemeral znodes.`};
 	const kinds = await readOperations(span, dry.zxid);
 	const results = await Promise.all(kinds.set.slice(0, VALUES_SHOWN).map(async (op) => ({path: op.path, before: shownOf(await readValue(op.path)), after: shownOf(valueOf(op))})));
@@ -74,7 +85,7 @@ async function planSpan(action, span) {
  * @param {Item} item
  */
 async function mayWriteBack({path, zxid}) {
-	const dry = await dryRunOfAnySize({path, at: zxid - 1}).catch((problem) => problem.status >= 400 && problem.status < 500 ? null : Promise.reject(problem));
+	const dry = await dryRunOfAnySize({path, at: zxid - 1}).catch((problem) => mayPass(problem) ? Promise.reject(problem) : null);
 	return dry !== null && !dry.opened && !dry.lists?.includes(path) && (dry.paths.includes(path) || !dry.spared);
 }
 

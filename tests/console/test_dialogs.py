@@ -43,3 +43,20 @@ def test_the_pauses_grow_while_the_node_is_overloaded(play):
     page = play(FREE, ['busy', 'held', *['busy'] * 20])
     assert page['times'] == [0, 500, 500, 1500, 3500, *range(7500, 68000, 8000)]
     assert 'Nothing was changed: overloaded' in page['text']
+
+
+def test_undo_does_not_take_a_rate_limit_for_a_refusal(play):
+    """After a refusal, it would offer to undo the whole value instead of a part."""
+    page = play('''
+        serve((request) => request.startsWith('POST') ? problem(429, 'rate-limited') : {data: request, stat: {mzxid: 9}});
+        (await import('./undo.js')).undo({path: '/a', zxid: 5, event: 'changed'});''')
+    assert 'rate-limited' in page['text'] and sum(request.startswith('POST') for request in page['requests']) == 1
+
+
+def test_a_znode_that_stays_is_linked_to_a_moment_at_which_it_existed(play):
+    changes = [('/a/replaced', 'created', 7), ('/a/new', 'changed', 7), ('/a/new', 'created', 6), ('/a/replaced', 'deleted', 5), ('/a/old', 'changed', 5)]
+    page = play('''
+        serve((request) => request.startsWith('POST') ? {paths: [], newer: ['/a/new', '/a/old', '/a/replaced'], newer_count: 3} : {changes: input});
+        (await import('./undo.js')).undo({path: '/a', zxid: 7, batch: {path: '/a', first: 5, last: 7}});''',
+                [dict(zip(('path', 'event', 'zxid'), change)) for change in changes])
+    assert page['links'] == ['#/a/new?at=6', '#/a/old?at=4', '#/a/replaced?at=4']
