@@ -51,7 +51,8 @@ export function remove(path) {
 			action: `Delete ${nodes.length === 1 ? pathTitle(path) : all}`, grave: true,
 			text: [make('p', nodes.length === 1 ? 'Its value is deleted too.' : [pathText(path), ` is deleted with everything below it, ${all}: `, listOf(nodes.map((node) => node.path)), '.']),
 				inParts && make('p.own', 'That may take several transactions. What is added while they run is deleted too, and the history may be too small to undo them.'),
-				again && make('label.tick', whatever, 'Also delete what is added or changed until then')],
+				next ? make('p.own', 'The subtree is too large to be read again first. What is added or changed while you read this is deleted too.')
+					: again && make('label.tick', whatever, 'Also delete what is added or changed until then')],
 			holds: async () => !inParts || whatever.checked || Boolean(next) || JSON.stringify({ops: deletionsOf(await readSubtree(path))}) === body,
 			send: (send) => inParts || whatever.checked ? deleteInParts(path, send) : send('POST', 'v1/multi', {body}).catch((problem) => {
 				isLarge = isTooLarge(problem);

@@ -60,3 +60,11 @@ def test_a_znode_that_stays_is_linked_to_a_moment_at_which_it_existed(play):
         (await import('./undo.js')).undo({path: '/a', zxid: 7, batch: {path: '/a', first: 5, last: 7}});''',
                 [dict(zip(('path', 'event', 'zxid'), change)) for change in changes])
     assert page['links'] == ['#/a/new?at=6', '#/a/old?at=4', '#/a/replaced?at=4']
+
+
+@pytest.mark.parametrize('more', [False, True])
+def test_delete_says_if_it_will_not_read_the_subtree_again(play, more):
+    page = play('''
+        serve(() => ({nodes: Array.from({length: 10000}, (_, i) => ({path: `/a/${i}`})), next: input ? 'cursor' : undefined}));
+        (await import('./delete.js')).remove('/a');''', more)
+    assert 'several transactions' in page['text'] and ('too large to be read again' in page['text']) == more
