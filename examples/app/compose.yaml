@@ -4,7 +4,7 @@ services:
   app:
     build: {context: ., target: app}
     deploy: {replicas: 2}
-    environment: {CURLEW_URL: "n1,n2,n3"}
+    environment: {CURLEW_URL: "n1,n2,n3", NETWORK: &network curlew_default}
     restart: unless-stopped
   nginx:
     build: {context: ., target: nginx}
@@ -14,4 +14,4 @@ services:
 
 # Do not `include:` the cluster's file instead. That ignores its .env, and so describes nodes without TLS.
 networks:
-  default: {external: true, name: curlew_default}
+  default: {external: true, name: *network}

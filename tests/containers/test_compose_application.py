@@ -19,13 +19,14 @@ LOCK_LOST = 123
 
 
 class Application:
-    """A copy of examples/app in the site's checkout, with the site's names and address."""
+    """A copy of examples/app in the site's checkout, with the site's names and address. The replicas have a second network."""
 
     def __init__(self, site):
         self.site, self.name = site, f'{site.project.name}app'
         folder = shutil.copytree(engine.SOURCE / 'examples/app', site.checkout / 'examples/app')
         (folder / '.env').write_text(f'COMPOSE_PROJECT_NAME={self.name}\n')
-        (folder / 'compose.yaml').write_text(site.on_project((folder / 'compose.yaml').read_text()))
+        text = site.on_project((folder / 'compose.yaml').read_text()) + '  database: {internal: true}\n'
+        (folder / 'compose.yaml').write_text(text.replace('  app:\n', '  app:\n    networks: [database, default]\n'))
         text = (folder / 'Dockerfile').read_text().replace('debian:bookworm-slim', engine.base_image())
         (folder / 'Dockerfile').write_text(text.replace('--from=curlew', f'--from={site.project.image}'))
 
@@ -81,6 +82,7 @@ class Application:
         """Keeps the images under names that the next run replaces, so that it need not install their packages."""
         for container in self.containers():
             engine.docker('rm', '-f', container)
+        engine.docker('network', 'rm', f'{self.name}_database', check=False)
         for image in engine.docker('image', 'ls', '--format', '{{.Repository}}', f'{self.name}*').split():
             kept = f'curlew-test-example-{image[len(self.name) + 1:]}:{engine.TAG}'
             engine.docker('image', 'rm', kept, check=False)
