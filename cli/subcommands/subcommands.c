@@ -33,13 +33,13 @@ const struct subcommand subcommands[] = {
      "--wait or standard error is a terminal.\n",
      subcommand_watch},
     {"run", "PATH... -- CMD...", "Run a command with the values of subtrees as its environment",
-     "PATH/db/max-size becomes DB_MAX_SIZE. A later PATH overrides an earlier one, and\n"
-     "a variable that is already set stays. curlew replaces itself with CMD, and does\n"
-     "not restart it after a change. If a PATH is missing or empty, or a znode cannot\n"
-     "be a variable, it starts nothing and exits with 125. --dry-run prints the names.\n"
-     "Without --prefix, a user who can write PATH can run code through variables such\n"
-     "as NODE_OPTIONS. run waits for the cluster without a limit, unless you give\n"
-     "--wait or standard error is a terminal.\n",
+     "PATH/db/max-size becomes DB_MAX_SIZE. A later PATH overrides an earlier one.\n"
+     "curlew replaces itself with CMD, and does not restart it after a change. It\n"
+     "starts nothing and exits with 125 if a PATH is missing or empty, a znode cannot\n"
+     "be a variable, or a variable is already set to another value. --dry-run prints\n"
+     "the names. Without --prefix, a user who can write PATH can run code through\n"
+     "variables such as NODE_OPTIONS. run waits for the cluster and for an unfinished\n"
+     "change without a limit, unless you give --wait or standard error is a terminal.\n",
      subcommand_run},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
      "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
