@@ -32,6 +32,7 @@ base_libbase_a_SOURCES = \
 	base/files/directory_lock.c base/files/directory_lock.h \
 	base/files/file.c base/files/file.h \
 	base/files/small_file.c base/files/small_file.h \
+	base/json/strict.c base/json/strict.h base/json/tokens.h \
 	base/credentials/cluster_key.c base/credentials/cluster_key.h \
 	base/credentials/java_subject.c base/credentials/java_subject.h \
 	base/credentials/loader.c base/credentials/loader.h \
