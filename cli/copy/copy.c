@@ -219,6 +219,11 @@ bool copy_is_denied(const struct item *item)
     return item != NULL && item->left_out != NULL && !item->live;
 }
 
+bool copy_is_unreadable(const struct item *item)
+{
+    return copy_is_denied(item) && item->file == NULL && strcmp(item->left_out, COPY_DENIED) == 0;
+}
+
 size_t copy_count_named(const struct copy *copy, size_t from)
 {
     size_t count = 0;
@@ -246,7 +251,7 @@ void copy_report_left_out(const struct copy *copy, const char *top)
         const struct item *item = &copy->items[i];
         if (!copy_is_denied(item))
             continue;
-        if (item->file == NULL && strcmp(item->left_out, COPY_DENIED) == 0)
+        if (copy_is_unreadable(item))
             pages_warn_denied(copy_path(&path, strcmp(top, "/") != 0 ? top : "", item->path));
         else if (count++ < COPY_SHOWN_MAX)
             notify("left out %s%s: %s", brief(item->file != NULL ? item->file : top).text,

@@ -76,6 +76,8 @@ struct item *copy_parent(const struct copy *copy, const char *path);
 bool copy_is_named(const struct item *item);
 // Returns whether the item is left out, but not `live`. The item may be NULL.
 bool copy_is_denied(const struct item *item);
+// Returns whether the item is left out because a cluster has denied access. The item may be NULL.
+bool copy_is_unreadable(const struct item *item);
 size_t copy_count_named(const struct copy *copy, size_t from);
 size_t copy_count_lists(const struct copy *copy);
 // Lists the items that are left out on standard error, except `live` ones.

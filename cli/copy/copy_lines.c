@@ -17,7 +17,7 @@
 #define UNREADABLE "has a value that cannot be read"
 #define NO_ZNODE                                                                                   \
     "is not a znode. Expected a line like {\"path\":\"/app/name\",\"data\":\"text\"}, or an "      \
-    "export of Consul or etcd"
+    "export of Consul or etcd. " LINE_OR_OBJECT
 
 enum { ATTEMPTS = 3, SILENCE_MS = 12000 };
 

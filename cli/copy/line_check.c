@@ -196,10 +196,11 @@ static const char *check_is_znode(struct json_object *line, struct json_place *p
     json_object_object_foreach(line, name, value)
     {
         if (is_unknown(name, value) && !json_object_object_get_ex(line, "data", NULL))
-            return json_fault(place,
-                              "is not a znode: it has the unknown member \"%s\", and no \"data\". "
-                              "Write each znode as {\"path\":\"/app/port\",\"data\":\"9090\"}",
-                              brief(name).text);
+            return json_fault(
+                place,
+                "is not a znode: it has the unknown member \"%s\", and no \"data\". "
+                "Write each znode as {\"path\":\"/app/port\",\"data\":\"9090\"}. " LINE_OR_OBJECT,
+                brief(name).text);
     }
     return NULL;
 }

@@ -6,6 +6,9 @@
 
 #include "cli/text/json_input.h"
 
+// Advice for input that is not a znode's line.
+#define LINE_OR_OBJECT "For one object of settings, write its file or /dev/stdin in place of -"
+
 // Returns NULL, or what is wrong with the line of a znode. The line must be an object.
 // `has_values`: the values are in the lines, and not in files beside them.
 const char *line_check(struct json_object *line, bool has_values, struct json_place *place);

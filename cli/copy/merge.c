@@ -4,12 +4,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/memory.h"
 #include "cli/copy/acl.h"
 #include "cli/copy/openings.h"
 #include "cli/copy/plan_doubts.h"
+#include "cli/copy/plan_print.h"
 #include "cli/copy/sizes.h"
 #include "cli/text/progress.h"
 #include "storage/command/command.h"
@@ -121,10 +121,7 @@ static enum status send_plan(struct merge *merge)
     enum status status = unfinished_end(&merge->change, send_steps(merge, 0, values));
     if (status == STATUS_DONE)
         status = send_steps(merge, values, merge->plan.count);
-    if (merge->done > 0 &&
-        (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_CONFLICT))
-        fprintf(stderr, "%zu changes made%s\n", merge->done,
-                status != STATUS_DONE ? "; run the command again to make the rest" : "");
+    plan_print_done(merge, status);
     if (merge->last_zxid != merge->first_zxid)
         problem_report_undo(&merge->call->client, merge->first_zxid, merge->top);
     return status;
@@ -299,6 +296,7 @@ static void forget(struct merge *merge)
     copy_deinit(&merge->wanted);
     copy_deinit(&merge->there);
     free(merge->plan.steps);
+    free(merge->plan.unknown);
     merge->plan = (struct plan){0};
 }
 
@@ -350,7 +348,7 @@ static enum status check_plan(struct merge *merge)
             STATUS_NO,
             "%s is empty, so nothing was deleted; use `curlew rm -r` to delete a subtree",
             merge->source);
-    if (plan->obstacle != NULL)
+    if (plan->obstacle != NULL && (plan->obstacle->live || !merge->call->common.dry_run))
         return complain(plan->obstacle->live ? STATUS_CONFLICT : STATUS_DENIED,
                         "%s %s, so it cannot be set",
                         brief(merge_path(merge, plan->obstacle->path)).text,
@@ -369,24 +367,6 @@ static enum status check_plan(struct merge *merge)
     return status;
 }
 
-// Prints at most `most` differences: values, then deletions, then access lists. Returns their total
-// number.
-static size_t print_plan(struct merge *merge, FILE *to, size_t most)
-{
-    const struct plan *plan = &merge->plan;
-    int server = merge->url[0] != '\0' ? (int)(ensemble_path(merge->url) - merge->url) : 0;
-    size_t count = 0;
-
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct step *step =
-            &plan->steps[i < plan->lists ? (i + plan->deletions) % plan->lists : i];
-        if (step->sign != 0 && count++ < most)
-            fprintf(to, "%c %.*s%s\n", step->sign, server, merge->url,
-                    merge_path(merge, step->path));
-    }
-    return count;
-}
-
 // ---- Running a merge ----------------------------------------------------------------------------
 
 static enum status check_result(struct merge *merge)
@@ -395,7 +375,7 @@ static enum status check_result(struct merge *merge)
     merge->rechecks = true;
     enum status status = compare(merge);
     progress_end();
-    size_t left = print_plan(merge, stderr, COPY_SHOWN_MAX);
+    size_t left = plan_print(merge, stderr, COPY_SHOWN_MAX);
 
     if (left > 0)
         return complain(
@@ -418,10 +398,8 @@ static enum status carry_out(struct merge *merge)
             "are not deleted; --yes deletes them too",
             plan->withheld, brief(merge_path(merge, merge->wanted.last)).text);
     size_t opened = openings_report(merge);
-    if (merge->call->common.dry_run) {
-        print_plan(merge, stdout, SIZE_MAX);
-        return STATUS_DONE;
-    }
+    if (merge->call->common.dry_run)
+        return plan_print_for_review(merge);
     char opening[64] = "";
     if (opened > 0)
         snprintf(opening, sizeof opening, " and opening %zu to all clients", opened);
@@ -439,11 +417,8 @@ static enum status carry_out(struct merge *merge)
         ensemble_close(merge->ensemble); // reading both sides can outlast the session timeout
     if (status != STATUS_DONE || !merge->with_zookeeper)
         return status;
-    for (size_t i = 0; i < plan->deletions && i < COPY_SHOWN_MAX; i++)
-        notify("deleted %s", brief(merge_path(merge, plan->steps[i].path)).text);
-    if (plan->deletions + plan->kept > 0)
-        notify("znodes deleted: %zu; kept although the source lacks them: %zu", plan->deletions,
-               plan->kept);
+    if (plan->kept > 0)
+        notify("znodes that are kept although the source lacks them: %zu", plan->kept);
     return check_result(merge);
 }
 

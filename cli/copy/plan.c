@@ -170,7 +170,7 @@ static void add_changes(struct plan *plan, struct pair *pair, bool all_lists)
     const struct item *wanted = pair->wanted, *there = pair->there;
 
     if (is_left_out(there)) {
-        if (there->live || wanted->valued)
+        if (there->live || (wanted->valued && plan->obstacle == NULL))
             plan->obstacle = there;
         return;
     }
@@ -181,6 +181,24 @@ static void add_changes(struct plan *plan, struct pair *pair, bool all_lists)
         add_write(plan, STEP_COUNT, 0, pair);
     else if (pair->other_list)
         add(plan, STEP_CHECK, 0, pair);
+}
+
+// An unreadable znode may have any value, access list and descendants. No user deletes anything at
+// or below a znode that the source has left out.
+static void find_unknown(struct plan *plan, const struct pair *pairs, size_t count, bool all_lists,
+                         bool deletes)
+{
+    const char *ignored = NULL;
+
+    plan->unknown = memory_alloc(count * sizeof *plan->unknown);
+    for (const struct pair *pair = pairs; pair < pairs + count; pair++) {
+        const struct item *wanted = pair->wanted;
+        if (ignored == NULL || !copy_is_below(pair->path, ignored))
+            ignored = is_left_out(wanted) ? pair->path : NULL;
+        bool sets = copy_is_named(wanted) && (wanted->valued || wanted->acl != NULL || all_lists);
+        if (copy_is_unreadable(pair->there) && (sets || (deletes && ignored == NULL)))
+            plan->unknown[plan->unknown_count++] = pair->there->path;
+    }
 }
 
 struct plan plan_make(struct copy *wanted, const struct copy *there, bool deletes)
@@ -204,6 +222,7 @@ struct plan plan_make(struct copy *wanted, const struct copy *there, bool delete
         if (is_hidden(&pairs[i]))
             add_write(&plan, STEP_SET, '~', &pairs[i]);
     }
+    find_unknown(&plan, pairs, count, wanted->all_lists, deletes);
     free(pairs);
     return plan;
 }

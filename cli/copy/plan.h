@@ -36,6 +36,9 @@ struct plan {
     size_t withheld;  // deletions after wanted->last, which are not in the plan
     size_t kept;      // other znodes that only `there` has, and that the plan must not delete
     const struct item *obstacle; // a znode that cannot be set, because it is left out of `there`
+    // The paths that may not be read, and that a user with more rights might change or delete.
+    const char **unknown; // owned; they borrow from `there`
+    size_t unknown_count;
 };
 
 // Builds the plan. `wanted` must contain all parents (copy_add_parents), and `created` must be 0 in

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew diff: compares two subtrees or directories. Both are read as copies and written to
-// temporary files in the same way; diff(1) compares those.
+// curlew diff: compares two subtrees, directories or JSON files. Both are read as copies and
+// written to temporary files in the same way; diff(1) compares those.
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,6 +9,7 @@
 #include "cli/copy/acl.h"
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
+#include "cli/copy/copy_object.h"
 #include "cli/copy/ensemble.h"
 #include "cli/copy/hidden.h"
 #include "cli/text/process.h"
@@ -40,18 +41,54 @@ static enum status load_other(const struct call *call, const char *source, struc
     return status;
 }
 
+// A shell passes a pipe as an absolute path, as in `curlew diff <(yq -o json a.yaml) /a`.
+static bool is_znode(const char *source)
+{
+    bool is_descriptor = strcmp(source, "/dev/stdin") == 0 ||
+                         strstr(source, "/dev/fd/") == source ||
+                         strstr(source, "/proc/self/fd/") == source;
+
+    return source[0] == '/' && !(is_descriptor && copy_is_object_file(source));
+}
+
 static enum status load_side(struct call *call, const char *source, struct copy *copy)
 {
     if (ensemble_is_url(source))
         return ensemble_load(source, copy);
     if (source[0] == '@')
         return load_other(call, source, copy);
-    if (source[0] == '/' && source[1] != '\0' && access(source, F_OK) == 0)
-        notify("%s is read as a znode; for the directory write " FILE_URL "%s", source, source);
-    if (source[0] == '/')
+    if (is_znode(source)) {
+        if (source[1] != '\0' && access(source, F_OK) == 0)
+            notify("%s is read as a znode; for the %s write " FILE_URL "%s", source,
+                   copy_is_object_file(source) ? "file" : "directory", source);
         return copy_load(call, source, copy);
-    return copy_read_directory(source + (strstr(source, FILE_URL) == source ? strlen(FILE_URL) : 0),
-                               false, SIZE_MAX, copy);
+    }
+    const char *file = source + (strstr(source, FILE_URL) == source ? strlen(FILE_URL) : 0);
+    return copy_is_object_file(file) ? copy_read_object(file, true, copy)
+                                     : copy_read_directory(file, false, SIZE_MAX, copy);
+}
+
+// Prints a line for each znode of a cluster that may not be read, and returns their number. Takes
+// the znode out of the other side too, or diff(1) would show a difference that may not exist.
+static size_t print_unknown(const char *source, const struct copy *side, struct copy *other)
+{
+    int length = (int)strlen(source);
+    size_t count = 0;
+
+    if (source[0] != '@' && !is_znode(source))
+        return 0;
+    while (length > 0 && source[length - 1] == '/')
+        length--;
+    for (size_t i = 0; i < side->count; i++) {
+        if (!copy_is_unreadable(&side->items[i]))
+            continue;
+        struct item *twin = copy_find(other, side->items[i].path);
+        if (twin != NULL)
+            twin->implied = true;
+        printf("? %.*s%s\n", length, source, side->items[i].path);
+        count++;
+    }
+    return count;
 }
 
 // Writes one side into the directory, with only its names, values and access lists. Always creates
@@ -141,7 +178,7 @@ static enum status compare(struct copy *sides)
 enum status subcommand_diff(struct call *call)
 {
     struct copy sides[2] = {0};
-    unsigned missing = 0;
+    size_t missing = 0, unknown = 0;
     enum status status;
 
     if (!call_begin(call, NULL, 2, 2, &status))
@@ -157,17 +194,24 @@ enum status subcommand_diff(struct call *call)
     }
     for (int i = 0; i < 2 && status == STATUS_DONE; i++) {
         char *top = copy_top(call->operands.at[i]);
-        if (call->operands.at[i][0] == '/')
+        if (is_znode(call->operands.at[i]))
             status = copy_load_named(call, top, &sides[1 - i], &sides[i]);
         free(top);
     }
     if (status == STATUS_DONE && missing < 2) {
         report_uncompared(call, sides);
+        progress_end();
+        for (int i = 0; i < 2; i++)
+            unknown += print_unknown(call->operands.at[i], &sides[i], &sides[1 - i]);
         skip_equal_files(sides);
-        status = compare(sides);
+        status = output_flush() ? compare(sides) : STATUS_OUTPUT;
     }
     progress_end();
     copy_deinit(&sides[0]);
     copy_deinit(&sides[1]);
+    if (unknown > 0 && (status == STATUS_DONE || status == STATUS_NO))
+        return complain(STATUS_DENIED,
+                        "the comparison is incomplete: you may not read the znodes with ?. Use a "
+                        "token that may read them, or compare smaller subtrees");
     return status == STATUS_DONE && missing > 0 ? STATUS_NO : status;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew import: copies files, JSON lines or a subtree of ZooKeeper into a subtree of the cluster.
+// curlew import: copies a directory, JSON or a subtree of ZooKeeper into a subtree of the cluster.
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "cli/copy/copy_files.h"
 #include "cli/copy/copy_lines.h"
+#include "cli/copy/copy_object.h"
 #include "cli/copy/merge.h"
 #include "cli/copy/sizes.h"
 #include "cli/subcommands/subcommands.h"
@@ -13,15 +13,13 @@
 static enum status load(const struct merge *merge, struct copy *copy)
 {
     const char *source = merge->call->operands.at[0];
-    struct stat file;
 
     if (ensemble_is_url(source))
         return ensemble_load(source, copy);
     if (strcmp(source, "-") == 0)
         return copy_read_input(merge->top, &merge->keys, copy);
-    if (stat(source, &file) == 0 && S_ISREG(file.st_mode))
-        return complain(STATUS_OUTPUT, "%s is a file; use `curlew import - PATH <FILE`",
-                        brief(source).text);
+    if (copy_is_object_file(source))
+        return copy_read_object(source, merge->deletes, copy);
     return copy_read_directory(source, merge->all_files, SIZES_VALUE_MAX, copy);
 }
 

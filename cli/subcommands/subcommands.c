@@ -56,19 +56,21 @@ const struct subcommand subcommands[] = {
      "unless you give --leases. If a large undo is interrupted, run the same command\n"
      "again to finish it.\n",
      subcommand_undo},
-    {"import", "DIR PATH", "Import a directory into a subtree",
+    {"import", "FILE|DIR PATH", "Import a JSON file or a directory into a subtree",
+     "FILE has one JSON object, as `curlew get --object` prints it, and may be a pipe.\n"
      "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"
      "input, and zookeeper://HOST:PORT/PATH reads from ZooKeeper. --delete needs a\n"
-     "complete copy. JSON lines without child counts need --yes to count as complete.\n",
+     "complete copy. JSON lines without child counts need --yes to count as complete.\n"
+     "--dry-run marks znodes that it may not read with ?, and then exits with 77.\n",
      subcommand_import},
     {"export", "PATH DIR", "Export a consistent copy of a subtree to a directory",
      "Instead of DIR, - prints JSON lines, and zookeeper://HOST:PORT/PATH writes to\n"
      "ZooKeeper.\n",
      subcommand_export},
-    {"diff", "A B", "Compare two subtrees or directories",
+    {"diff", "A B", "Compare two subtrees, directories or JSON files",
      "Each side is /PATH in this cluster, @CLUSTER:/PATH in another cluster,\n"
-     "zookeeper://HOST:PORT/PATH, or a directory: DIR, ./DIR or file:///DIR.\n"
-     "Exits with status 1 if they differ.\n",
+     "zookeeper://HOST:PORT/PATH, or a directory or JSON file: NAME or file:///NAME.\n"
+     "Exits with status 1 if they differ, and with 77 if it may not read a znode.\n",
      subcommand_diff},
     {"lock", "PATH [--] CMD...", "Run a command while holding a cluster-wide lock",
      "Exits with the status of CMD. If the lock is lost, ends CMD and exits with 123.\n"

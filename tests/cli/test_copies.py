@@ -235,8 +235,8 @@ def test_a_missing_source_is_an_error(curlew, words, status):
     assert curlew.run(*words).returncode == status
 
 
-def test_import_of_a_plain_file_names_the_command_that_reads_it(curlew, top, tmp_path):
-    (tmp_path / 'lines').write_bytes(b'{"path":"/a"}')
+def test_import_of_a_file_of_lines_names_the_command_that_reads_it(curlew, top, tmp_path):
+    (tmp_path / 'lines').write_bytes(b'{"path":"/a"}\n{"path":"/a/b"}\n')
     ended = curlew.run('import', tmp_path / 'lines', top)
     assert ended.returncode == 74 and '`curlew import - PATH <FILE`' in ended.stderr
 

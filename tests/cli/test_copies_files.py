@@ -11,6 +11,7 @@ import unicodedata
 
 import pytest
 
+from harness.command import warnings
 from harness.needs import needs
 from harness.pace import patience
 from harness.trees import plant, read, write_files
@@ -42,7 +43,7 @@ def test_every_znode_name_survives_export_and_import(curlew, api, top, tmp_path)
     plant(api, top, tree)
     curlew('export', top, tmp_path / 'out')
     ended = curlew.run('import', tmp_path / 'out', f'{top}-copy')
-    assert (ended.returncode, ended.stderr) == (0, '') and read(api, f'{top}-copy') == tree
+    assert (ended.returncode, warnings(ended)) == (0, '') and read(api, f'{top}-copy') == tree
     assert curlew('diff', f'{top}-copy', os.path.relpath(tmp_path / 'out')) == ''
     api.put(f'{top}/only/' + 'x' * 300, 'other')
     assert curlew.run('diff', top, f'{top}-copy').returncode == 1
@@ -51,8 +52,8 @@ def test_every_znode_name_survives_export_and_import(curlew, api, top, tmp_path)
 def test_import_decodes_and_reports_escaped_names_outside_an_export(curlew, api, top, tmp_path):
     directory = write_files(tmp_path / 'in', {'100%25.txt': b'1', 'a%20b/plain': b'2'})
     ended = curlew.run('import', directory, top)
-    assert ended.stderr.splitlines() == [f'curlew: {directory}/100%25.txt is read as the znode "100%.txt"',
-                                         f'curlew: {directory}/a%20b is read as the znode "a b"']
+    assert warnings(ended).splitlines() == [f'curlew: {directory}/100%25.txt is read as the znode "100%.txt"',
+                                            f'curlew: {directory}/a%20b is read as the znode "a b"']
     assert api.children(top) == ['100%.txt', 'a b']
 
 

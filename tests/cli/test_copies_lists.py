@@ -7,7 +7,7 @@ import os
 import pytest
 
 from harness.client import Client, expect
-from harness.command import Curlew, root_token
+from harness.command import Curlew, root_token, warnings
 from harness.needs import needs
 from harness.trees import plant, read, write_files
 from .relay import Relay
@@ -43,7 +43,7 @@ def conf(curlew, api, top, tmp_path):
 def test_a_subdirectory_has_the_access_lists_of_its_export(curlew, api, top, conf):
     api.delete(f'{top}/db', recursive=True)
     ended = curlew.run('import', conf / 'db', f'{top}/db')
-    assert (ended.returncode, ended.stderr) == (0, '') and list_of(api, f'{top}/db/pw') == MINE
+    assert (ended.returncode, warnings(ended)) == (0, '') and list_of(api, f'{top}/db/pw') == MINE
     assert curlew('diff', f'{top}/db', f'file://{conf}/db') == ''
     protect(api, f'{top}/db/pw', OPEN)
     assert curlew.run('diff', f'{top}/db', f'file://{conf}/db').returncode == 1
@@ -104,7 +104,7 @@ def test_import_refuses_a_moved_file_without_its_list(curlew, api, top, conf, ol
     assert curlew.run('import', '--dry-run', '--drop-acl', conf, top).returncode == 0
     (conf / '.acl').write_text((conf / '.acl').read_text().replace(f'"/{old}', f'"/{new}'))
     ended = curlew.run('import', '--delete', conf, top)
-    assert (ended.returncode, ended.stderr) == (0, '') and list_of(api, top + '/db/pw'.replace(old, new)) == MINE
+    assert (ended.returncode, warnings(ended)) == (0, '') and list_of(api, top + '/db/pw'.replace(old, new)) == MINE
 
 
 @pytest.mark.parametrize('part', ['', '/database'])
@@ -125,7 +125,7 @@ def test_a_deleted_file_is_named_and_stops_nothing(curlew, api, top, conf):
     write_files(conf, {'db/user': b'new'})
     for words in (['diff', f'file://{conf}', top], ['import', conf, f'{top}-copy'], ['import', '--delete', conf, top]):
         ended = curlew.run(*words)
-        assert ended.returncode == (words[0] == 'diff') and ended.stderr.splitlines() == \
+        assert ended.returncode == (words[0] == 'diff') and warnings(ended).splitlines() == \
             [f'curlew: {conf}/.acl: the access list for "/db/pw" matches no file. Correct its path, or remove the line']
     assert api.children(f'{top}/db') == ['host', 'user']
 
@@ -158,7 +158,7 @@ def test_import_names_each_wider_list(curlew, api, top, acl, why, more):
     protect(api, top, [*MINE, 'sasl:web:r'])
     for options, verb in ((['--dry-run'], 'would open'), (['--yes'] * (acl == OPEN), 'opening')):
         ended = curlew.run('import', *options, '-', top, stdin=lines({'path': '/a', 'data': '', 'acl': acl, **more}))
-        assert (ended.returncode, ended.stderr) == (0, f'curlew: {verb} {top}: {why}\n' if why else '')
+        assert (ended.returncode, warnings(ended)) == (0, f'curlew: {verb} {top}: {why}\n' if why else '')
     assert list_of(api, top) == acl
 
 
@@ -192,8 +192,8 @@ def test_a_value_waits_for_a_stricter_list_although_digests_are_hidden(daemon, a
 
 
 def test_drop_acl_counts_the_lists_if_it_changes_something(curlew, top, conf):
-    assert curlew.run('import', '--drop-acl', conf, f'{top}-copy').stderr == 'curlew: access lists that --drop-acl leaves out: 1\n'
-    assert curlew.run('import', '--drop-acl', conf, f'{top}-copy').stderr == ''
+    assert curlew.run('import', '--drop-acl', conf, f'{top}-copy').stderr.startswith('curlew: access lists that --drop-acl leaves out: 1\n+ ')
+    assert curlew.run('import', '--drop-acl', conf, f'{top}-copy').stderr == f'curlew: nothing to change at or below {top}-copy\n'
 
 
 def test_a_later_line_without_a_list_keeps_the_earlier_list(curlew, api, top):

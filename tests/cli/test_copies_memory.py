@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from harness.client import Client
-from harness.command import Curlew
+from harness.command import Curlew, warnings
 from harness.pace import patience
 from harness.trees import write_files
 
@@ -32,7 +32,7 @@ def test_memory_follows_the_number_of_files(curlew, api, top, tmp_path, count):
     most = 25 * MB + 1200 * count
     for words in (['import', source, top], ['import', '--delete', source, top], ['export', top, '-']):
         ended = limited(curlew, most, *words)
-        assert (ended.returncode, ended.stderr) == (0, '')
+        assert (ended.returncode, warnings(ended)) == (0, '')
     write_files(tmp_path, {'lines': ended.stdout.encode()})
     for name in ('lines', 'consul'):
         with open(tmp_path / name, 'rb') as stdin:

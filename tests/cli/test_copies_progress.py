@@ -28,5 +28,5 @@ def test_progress_is_shown_only_at_a_terminal_and_erased_before_other_output(dae
         runs = [slowly(words) for words in (['import', source, f'{top}-copy'], ['export', top, '-'], ['backup', tmp_path / 'backup'])]
     assert scripted.result() == '' and all(ERASE in shown for shown in runs), runs
     imported, exported, saved = ([line.split(ERASE)[-1] for line in shown.split('\n')] for shown in runs)
-    assert imported[0].startswith('curlew: left out') and imported[1:] == ['2 changes made', '']
+    assert imported[0].startswith('curlew: left out') and imported[1:] == [f'+ {top}-copy', f'+ {top}-copy/b', 'curlew: 2 changes made: 2 created', '']
     assert [line[:8] for line in exported] == ['{"path":', '{"path":', ''] and saved == ['']

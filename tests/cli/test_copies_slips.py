@@ -6,7 +6,7 @@ import json
 import pytest
 
 from harness.client import Client
-from harness.command import Curlew
+from harness.command import Curlew, warnings
 from harness.trees import plant, read, write_files
 from .terminal import at_terminal
 
@@ -19,7 +19,7 @@ def test_keys_that_begin_with_the_target_need_yes_in_a_script(curlew, api, top):
     ended = curlew.run('import', '--delete', '-', top, stdin=text)
     assert ended.returncode == 1 and f'`--strip-prefix {top}`' in ended.stderr and read(api, top) == {'': b'', '/db': b'1'}
     ended = curlew.run('import', '--delete', '--strip-prefix', top, '-', top, stdin=text)
-    assert (ended.returncode, ended.stderr) == (0, '') and read(api, top) == {'': b'', '/db': b'2'}
+    assert (ended.returncode, warnings(ended)) == (0, '') and read(api, top) == {'': b'', '/db': b'2'}
     ended = curlew.run('import', '-', top, stdin=text)
     assert ended.returncode == 1 and f'land in {top}{top}' in ended.stderr and api.stat(f'{top}{top}') is None
     curlew('import', '--delete', '--yes', '-', top, stdin=text)

@@ -54,7 +54,7 @@ def test_every_list_warns_once_of_a_private_znode_and_fails_if_that_is_its_top(s
     hide(api, '/app/svc')
     for words in LISTS + [['import', '--delete', '--dry-run', '-', '/app']]:
         ended = curlew.run(*words, stdin=b'{"path":"/app"}\n{"path":"/app/a"}\n')
-        status = 77 if words[0] == 'export' else 0
+        status = 77 if words[0] in ('export', 'import', 'diff') else 0
         assert (ended.returncode, ended.stderr.count(WARNING.format('/app/svc'))) == (status, 1) and b'/svc/' not in ended.stdout, ended
     assert first_warning(curlew, 'watch', '-r', '/app') == WARNING.format('/app/svc')
     assert 'and nothing below it' in curlew.run('tree', '/app').stderr
@@ -136,6 +136,6 @@ def test_export_updates_the_files_below_a_private_znode(site, tmp_path, options)
 def test_diff_compares_the_files_below_a_private_znode(site, tmp_path):
     site.curlew('export', '/app', tmp_path / 'out')
     hide(site.api, '/app/svc')
-    assert site.curlew('diff', f'file://{tmp_path}/out', '/app') == ''
+    assert site.curlew.run('diff', f'file://{tmp_path}/out', '/app').stdout == b'? /app/svc\n'
     site.api.put('/app/svc/db', 'new')
     assert b'+new' in site.curlew.run('diff', f'file://{tmp_path}/out', '/app').stdout

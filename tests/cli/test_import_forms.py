@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from harness.command import warnings
 from harness.trees import api_lines, plant, read, write_files
 
 TOP = '{"path":"/e"}\n'
@@ -108,21 +109,21 @@ FORMS = {
 def test_input_is_read_as_meant_or_refused(curlew, api, top, form):
     text, options, expected, parts = FORMS[form]
     ended = curlew.run('import', *options, '-', top, stdin=text if isinstance(text, bytes) else text.encode())
-    assert [part for part in parts if part not in ended.stderr] == [] and bool(ended.stderr) == bool(parts), ended.stderr
+    assert [part for part in parts if part not in ended.stderr] == [] and bool(warnings(ended)) == bool(parts), ended.stderr
     if isinstance(expected, int):
         assert ended.returncode == expected and api.stat(top) is None
     else:
         assert ended.returncode == 0 and read(api, top) == expected
 
 
-def test_what_curlew_prints_is_imported_without_a_message(curlew, api, top):
+def test_what_curlew_prints_is_imported_without_a_warning(curlew, api, top):
     api.multi({'op': 'create', 'path': f'{top}/a', 'parents': True, 'data': '/w==', 'encoding': 'base64', 'ttl_ms': 3600000},
               {'op': 'create', 'path': f'{top}/b', 'data': None, 'container': True, 'acl': ['world:anyone:rd']})
     printed = [curlew(*words).encode() for words in (['export', top, '-'], ['tree', '-j', top], ['tree', '-jd', top], ['get', '-j', f'{top}/a'],
                                                      ['put', '-j', f'{top}/c', 'word'], ['find', '-j', '--text', 'word', top])]
     for number, text in enumerate([api_lines(api, top), *printed]):
         ended = curlew.run('import', '-', f'{top}-{number}', stdin=text)
-        assert (ended.returncode, ended.stderr) == (0, '')
+        assert (ended.returncode, warnings(ended)) == (0, '')
 
 
 def test_values_of_any_length_survive_the_pieces_in_which_input_is_read(curlew, api, top):

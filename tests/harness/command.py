@@ -2,6 +2,7 @@
 """Finds the `curlew` program under test, and runs it as a script would."""
 import os
 import pathlib
+import re
 import subprocess
 
 from harness.node import binary, environment
@@ -16,6 +17,11 @@ def command():
 def root_token(daemon):
     """Returns the node's root token."""
     return subprocess.run([binary(), 'token', '--data-dir', daemon.directory], capture_output=True, check=True, text=True).stdout
+
+
+def warnings(ended):
+    """Returns the standard error of an import, without its report of the changes."""
+    return re.sub(r'(?m)^([-+~@] /.*|and \d+ more|curlew: (\d+ changes? made:|nothing to change) .*)\n', '', ended.stderr)
 
 
 class Curlew:

@@ -78,7 +78,9 @@ def test_import_and_export_keep_both_trees_equal(run, source, zk, top):
         [f'{sign} zookeeper://127.0.0.1:{source.hosts[0][1]}{top}x/{name}' for sign, name in (('~', 'n1'), ('-', 'n2'))]
     ended = run('export', '--delete', f'{top}/y', f'@{top}x')
     assert succeed(ended) == '307 znodes are the same on both sides\n'
-    assert ended.stderr == f'curlew: deleted {top}x/n2\ncurlew: znodes deleted: 1; kept although the source lacks them: 1\n'
+    url = f'zookeeper://127.0.0.1:{source.hosts[0][1]}{top}x'
+    assert ended.stderr.splitlines() == [f'- {url}/n2', f'~ {url}/n1', 'curlew: 2 changes made: 1 deleted, 1 changed',
+                                         'curlew: znodes that are kept although the source lacks them: 1']
     assert source.get(f'{top}x/n1')[0] == b'changed' and not source.exists(f'{top}x/n2') and source.exists(f'{top}x/n7/mine')
     succeed(run('export', f'{top}/y', f'@{top}x/new/place'))
     assert tree(source, f'{top}x/new/place') == tree(zk, f'{top}/y')

@@ -79,8 +79,9 @@ def test_names_too_long_for_the_active_format_are_kept(run, daemon, theirs, zk, 
     ended = run('export', '--delete', '--yes', top, f'@{top}')
     assert below(theirs, top) == kept | {'new'} and ended.stdout == '2 znodes are the same on both sides\n'
     assert ended.stderr.startswith(planned.stderr) and ended.stderr.count('cannot store') == (2 if number == 18 else 1)
-    assert f'deleted {top}/gone/plain\n' in ended.stderr
-    assert ended.stderr.endswith(f'znodes deleted: {7 - len(kept)}; kept although the source lacks them: {len(kept)}\n')
+    assert f'{top}/gone/plain\n' in ended.stderr and ended.stderr.count('- zookeeper://') == 7 - len(kept)
+    assert f' made: {7 - len(kept)} deleted' in ended.stderr
+    assert ended.stderr.endswith(f'kept although the source lacks them: {len(kept)}\n')
 
 
 def test_values_too_large_for_curlew_are_kept(run, theirs, zk, top):
