@@ -1,15 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A first scan refuses the invalid texts that json-c would accept. Then json-c builds the tree.
-// Duplicate names are found by counting: the text then has more members than the tree.
-//
-// JSON_TOKENER_STRICT is not used, because it differs between versions: with it, json-c 0.18
-// refuses all text that is not ASCII.
+// See the header.
 #include "api/wire/json_reader.h"
 
-#include <inttypes.h>
 #include <json.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,26 +12,6 @@
 struct json_document {
     struct json_object *root; // owned; NULL stands for JSON null
 };
-
-struct scan {
-    const char *start;
-    const char *at;
-    const char *end;
-    const struct json_limits *limits;
-    size_t members; // names seen
-    size_t containers;
-    size_t scalars;
-    uint32_t depth;
-    bool after_comma;         // the last token is a comma
-    bool last_string_has_nul; // the string just scanned has a \u0000
-    const char *wrong;
-    char too_deep[80]; // `wrong` may point to it
-};
-
-bool json_is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
 
 struct json_string_value json_trim(const void *text, size_t length)
 {
@@ -52,267 +25,19 @@ struct json_string_value json_trim(const void *text, size_t length)
     return (struct json_string_value){start, (size_t)(end - start)};
 }
 
-static bool is_digit(const struct scan *scan)
-{
-    return scan->at < scan->end && *scan->at >= '0' && *scan->at <= '9';
-}
-
-static size_t skip_digits(struct scan *scan)
-{
-    const char *start = scan->at;
-
-    while (is_digit(scan))
-        scan->at++;
-    return (size_t)(scan->at - start);
-}
-
-static bool skip_char(struct scan *scan, const char *set)
-{
-    if (scan->at == scan->end || *scan->at == '\0' || strchr(set, *scan->at) == NULL)
-        return false;
-    scan->at++;
-    return true;
-}
-
-// json-c silently clamps an integer that does not fit.
-static bool fits_in_64_bits(const char *digits, size_t count, bool negative)
-{
-    uint64_t most = negative ? (uint64_t)1 << 63 : UINT64_MAX, sum = 0;
-
-    for (size_t i = 0; i < count; i++) {
-        uint64_t digit = (uint64_t)(digits[i] - '0');
-        if (sum > (most - digit) / 10)
-            return false;
-        sum = 10 * sum + digit;
-    }
-    return true;
-}
-
-static void scan_number(struct scan *scan)
-{
-    bool negative = skip_char(scan, "-");
-    bool zero = scan->at < scan->end && *scan->at == '0';
-    const char *first = scan->at;
-    size_t digits = skip_digits(scan);
-    bool whole = scan->at == scan->end || strchr(".eE", *scan->at) == NULL || *scan->at == '\0';
-
-    if (scan->limits->exact && whole && !fits_in_64_bits(first, digits, negative))
-        scan->wrong = "a whole number has more than 64 bits";
-    if (digits == 0 || (zero && digits > 1))
-        scan->wrong = "a number is malformed";
-    if (skip_char(scan, ".") && skip_digits(scan) == 0)
-        scan->wrong = "a number has no digits after its decimal point";
-    if (skip_char(scan, "eE")) {
-        skip_char(scan, "+-");
-        if (skip_digits(scan) == 0)
-            scan->wrong = "a number has no digits in its exponent";
-    }
-}
-
-// Reads the four digits after \u.
-static bool scan_hex(struct scan *scan, uint32_t *unit)
-{
-    *unit = 0;
-    for (int i = 0; i < 4; i++) {
-        if (scan->at == scan->end)
-            return false;
-        char c = *scan->at++;
-        uint32_t digit = c >= '0' && c <= '9'   ? (uint32_t)(c - '0')
-                         : c >= 'a' && c <= 'f' ? (uint32_t)(c - 'a' + 10)
-                         : c >= 'A' && c <= 'F' ? (uint32_t)(c - 'A' + 10)
-                                                : UINT32_MAX;
-        if (digit == UINT32_MAX)
-            return false;
-        *unit = *unit << 4 | digit;
-    }
-    return true;
-}
-
-static void scan_unicode_escape(struct scan *scan)
-{
-    uint32_t unit, second;
-
-    if (!scan_hex(scan, &unit)) {
-        scan->wrong = "\\u is not followed by four hexadecimal digits";
-        return;
-    }
-    scan->last_string_has_nul |= unit == 0;
-    if (unit < 0xd800 || unit > 0xdfff)
-        return;
-    bool pair = unit < 0xdc00 && skip_char(scan, "\\") && skip_char(scan, "u") &&
-                scan_hex(scan, &second) && second >= 0xdc00 && second <= 0xdfff;
-    if (!pair)
-        scan->wrong = "a string has half of a surrogate pair";
-}
-
-static void scan_string(struct scan *scan)
-{
-    scan->last_string_has_nul = false;
-    for (scan->at++; scan->at < scan->end && scan->wrong == NULL;) {
-        unsigned char c = (unsigned char)*scan->at++;
-        if (c == '"')
-            return;
-        if (c < 0x20)
-            scan->wrong = "a string has a control character; it must be escaped";
-        if (c != '\\')
-            continue;
-        if (skip_char(scan, "u"))
-            scan_unicode_escape(scan);
-        else if (!skip_char(scan, "\"\\/bfnrt"))
-            scan->wrong = "a string has an invalid escape sequence";
-    }
-    if (scan->wrong == NULL)
-        scan->wrong = "a string has no closing quote";
-}
-
-static void scan_literal(struct scan *scan)
-{
-    static const char *const literals[] = {"true", "false", "null"};
-
-    for (size_t i = 0; i < 3; i++) {
-        size_t length = strlen(literals[i]);
-        if ((size_t)(scan->end - scan->at) >= length &&
-            memcmp(scan->at, literals[i], length) == 0) {
-            scan->at += length;
-            return;
-        }
-    }
-    scan->wrong = "unexpected character";
-}
-
-static void scan_structure(struct scan *scan, char c)
-{
-    scan->at++;
-    if (c == '{' || c == '[') {
-        scan->depth++;
-        if (scan->depth > scan->limits->depth) {
-            snprintf(scan->too_deep, sizeof scan->too_deep,
-                     "objects and arrays are nested too deeply; the limit is %" PRIu32 " levels",
-                     scan->limits->depth);
-            scan->wrong = scan->too_deep;
-        }
-        if (++scan->containers > scan->limits->containers)
-            scan->wrong = scan->limits->too_many;
-    } else if ((c == '}' || c == ']') && scan->depth > 0) {
-        scan->depth--;
-        if (scan->after_comma)
-            scan->wrong = "an object or array ends with a comma";
-    } else if (c == ':') {
-        scan->members++;
-        if (scan->last_string_has_nul)
-            scan->wrong = "a member's name has a NUL";
-    }
-}
-
-static void scan_token(struct scan *scan)
-{
-    char c = *scan->at;
-
-    if (c != '\0' && strchr("{}[]:,", c) != NULL) {
-        scan_structure(scan, c);
-        scan->after_comma = c == ',';
-        return;
-    }
-    if (json_is_space(c)) {
-        scan->at++;
-        return;
-    }
-    scan->after_comma = false;
-    if (++scan->scalars > scan->limits->scalars)
-        scan->wrong = scan->limits->too_many;
-    else if (c == '"')
-        scan_string(scan);
-    else if (c == '-' || is_digit(scan))
-        scan_number(scan);
-    else
-        scan_literal(scan);
-}
-
-static size_t count_members(struct json_object *value)
-{
-    size_t count = 0;
-
-    if (json_object_is_type(value, json_type_array)) {
-        for (size_t i = 0; i < json_object_array_length(value); i++)
-            count += count_members(json_object_array_get_idx(value, i));
-    } else if (json_object_is_type(value, json_type_object)) {
-        json_object_object_foreach(value, name, member)
-        {
-            (void)name;
-            count += 1 + count_members(member);
-        }
-    }
-    return count;
-}
-
-struct place {
-    const char *unit;
-    size_t number;
-};
-
-static struct place place_of(const struct scan *scan, size_t offset)
-{
-    size_t line = 1;
-
-    if (!scan->limits->lines)
-        return (struct place){"byte", offset};
-    for (size_t i = 0; i < offset && scan->start + i < scan->end; i++)
-        line += scan->start[i] == '\n';
-    return (struct place){"line", line};
-}
-
-static enum error build(const struct scan *scan, struct json_object **root, struct problem *problem)
-{
-    struct json_tokener *tokener = json_tokener_new_ex((int)scan->limits->depth + 2);
-    size_t length = (size_t)(scan->end - scan->start);
-    char *text = memory_alloc(length + 1);
-
-    // Pass the NUL to json-c too, or it cannot tell that a number at the end is complete.
-    memcpy(text, scan->start, length);
-    text[length] = '\0';
-    *root = json_tokener_parse_ex(tokener, text, (int)length + 1);
-    enum json_tokener_error wrong = json_tokener_get_error(tokener);
-    size_t offset = json_tokener_get_parse_end(tokener);
-    json_tokener_free(tokener);
-    free(text);
-    if (wrong == json_tokener_continue)
-        return problem_set(problem, ERROR_BAD_JSON, "the JSON text ends too early");
-    if (wrong == json_tokener_success && offset >= length)
-        return ERROR_OK;
-    struct place place = place_of(scan, offset);
-    return problem_set(problem, ERROR_BAD_JSON, "the JSON text is malformed at %s %zu", place.unit,
-                       place.number);
-}
-
 enum error json_parse(const void *text, size_t length, const struct json_limits *limits,
                       struct json_document **document, struct problem *problem)
 {
-    struct json_object *root = NULL;
+    struct json_object *root;
+    struct failure failure;
     size_t mark = utf8_mark_length(text, length);
 
     *document = NULL;
     if (length == mark)
         return problem_set(problem, ERROR_BAD_JSON, "the body is empty; it must be JSON");
-    text = (const char *)text + mark;
-    length -= mark;
-    struct scan scan = {
-        .start = text, .at = text, .end = (const char *)text + length, .limits = limits};
-    if (length >= INT_MAX || !utf8_valid(text, length))
-        return problem_set(problem, ERROR_BAD_JSON, "the JSON text is not UTF-8");
-    while (scan.at < scan.end && scan.wrong == NULL)
-        scan_token(&scan);
-    if (scan.wrong != NULL) {
-        struct place place = place_of(&scan, (size_t)(scan.at - scan.start));
-        return problem_set(problem, ERROR_BAD_JSON, "at %s %zu of the JSON text: %s", place.unit,
-                           place.number, scan.wrong);
-    }
-    enum error error = build(&scan, &root, problem);
-    if (error == ERROR_OK && !scan.limits->duplicates && count_members(root) != scan.members)
-        error = problem_set(problem, ERROR_BAD_JSON, "an object has two members of the same name");
-    if (error != ERROR_OK) {
-        json_object_put(root);
-        return error;
-    }
+    if (json_parse_strictly((const char *)text + mark, length - mark, limits, &root, &failure) !=
+        ERROR_OK)
+        return problem_set(problem, ERROR_BAD_JSON, "%s", failure.text);
     *document = memory_zalloc(sizeof **document);
     (*document)->root = root;
     return ERROR_OK;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A strict JSON parser (RFC 8259) on top of json-c. By itself, json-c accepts single quotes, NaN,
-// "1.", duplicate names, overlong UTF-8, lone surrogates, numbers out of range and numbers as
-// strings.
+// Parses JSON strictly, and reads its members. Errors are problems that name the member.
 #pragma once
 
 #include <stdbool.h>
@@ -9,21 +7,10 @@
 #include <stdint.h>
 
 #include "api/wire/problem.h"
-#include "base/json_tree.h"
+#include "base/json/strict.h"
+#include "base/json/tokens.h"
 
 struct json_document;
-
-// A parsed value takes up to 700 times the memory of its text, so a text with too many values is
-// refused before the tree is built.
-struct json_limits {
-    uint32_t depth;       // of nested objects and arrays
-    uint32_t containers;  // objects and arrays
-    uint32_t scalars;     // all other values, and member names
-    const char *too_many; // the error text if `containers` or `scalars` is exceeded
-    bool exact;           // refuse integers beyond 64 bits, which would change when written back
-    bool duplicates;      // allow members of the same name; the tree has the last one
-    bool lines;           // errors name a line instead of a byte, as suits a file
-};
 
 // Parses a whole text. Every error is BAD_JSON with a detail.
 enum error json_parse(const void *text, size_t length, const struct json_limits *limits,
@@ -48,7 +35,6 @@ struct json_string_value {
     const char *text; // may hold NUL
     size_t length;
 };
-bool json_is_space(char c);
 // Returns the text without a byte order mark, and without white space at both ends. `text` must not
 // be NULL.
 struct json_string_value json_trim(const void *text, size_t length);

@@ -45,42 +45,15 @@ static struct span span_of(const char *text)
 
 // ---- Reading the value --------------------------------------------------------------------------
 
-static const char *skip_space(const char *at, const char *end)
-{
-    while (at < end && json_is_space(*at))
-        at++;
-    return at;
-}
-
-static bool is_punctuation(char c)
-{
-    return c == '{' || c == '}' || c == '[' || c == ']' || c == ',' || c == ':';
-}
-
-// Returns the end of the string, number, literal or punctuation mark at `at`.
-static const char *skip_token(const char *at, const char *end)
-{
-    if (is_punctuation(*at))
-        return at + 1;
-    if (*at == '"') {
-        for (at++; *at != '"'; at++)
-            at += *at == '\\';
-        return at + 1;
-    }
-    while (at < end && !is_punctuation(*at) && !json_is_space(*at))
-        at++;
-    return at;
-}
-
 static struct span take_value(struct merge *merge)
 {
     const char *start = merge->at;
     int depth = 0;
 
     do {
-        const char *token = skip_space(merge->at, merge->end);
+        const char *token = json_skip_space(merge->at, merge->end);
         depth += (*token == '{' || *token == '[') - (*token == '}' || *token == ']');
-        merge->at = skip_token(token, merge->end);
+        merge->at = json_skip_token(token, merge->end);
     } while (depth > 0);
     return (struct span){start, merge->at};
 }
@@ -90,9 +63,9 @@ static struct span take_gap(struct merge *merge, char mark)
 {
     const char *start = merge->at;
 
-    merge->at = skip_space(start, merge->end);
+    merge->at = json_skip_space(start, merge->end);
     if (*merge->at == mark)
-        merge->at = skip_space(merge->at + 1, merge->end);
+        merge->at = json_skip_space(merge->at + 1, merge->end);
     return (struct span){start, merge->at};
 }
 
@@ -154,7 +127,7 @@ static struct layout layout_of(struct span gap, struct span colon, const struct 
     layout.line_end = line_end_in(gap);
     if (layout.line_end != NULL) {
         layout.indent.start = (const char *)memrchr(gap.start, '\n', length_of(gap)) + 1;
-        layout.indent.end = skip_space(layout.indent.start, gap.end);
+        layout.indent.end = json_skip_space(layout.indent.start, gap.end);
         if (length_of(layout.indent) >= length_of(outer->indent))
             layout.step =
                 (struct span){layout.indent.start + length_of(outer->indent), layout.indent.end};
@@ -342,8 +315,8 @@ static void merge_object(struct merge *merge, struct json_object *patch, const s
 static bool is_same(struct span text, struct span plain)
 {
     while (text.start < text.end) {
-        struct span token = {skip_space(text.start, text.end), NULL};
-        text.start = token.end = skip_token(token.start, text.end);
+        struct span token = {json_skip_space(text.start, text.end), NULL};
+        text.start = token.end = json_skip_token(token.start, text.end);
         if (length_of(token) > length_of(plain) ||
             memcmp(token.start, plain.start, length_of(token)) != 0)
             return false;
@@ -370,7 +343,7 @@ static void merge_value(struct merge *merge, struct json_object *patch, const st
     bool objects = *merge->at == '{' && json_object_is_type(patch, json_type_object);
     struct layout layout = *outer;
 
-    if (objects && *skip_space(merge->at + 1, merge->end) != '}') {
+    if (objects && *json_skip_space(merge->at + 1, merge->end) != '}') {
         merge_object(merge, patch, outer);
         return;
     }
