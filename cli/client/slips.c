@@ -23,7 +23,7 @@ static const struct row {
     {"put", 0, REST_VALUE},   {"edit", 0, REST_NONE},    {"rm", 0, REST_NONE},
     {"log", 0, REST_NONE},    {"undo", 0, REST_NONE},    {"import", 1, REST_NONE},
     {"join", 0, REST_NONE},   {"lock", 0, REST_COMMAND}, {"elect", 0, REST_COMMAND},
-    {"unlock", 0, REST_NONE},
+    {"unlock", 0, REST_NONE}, {"rollout", 0, REST_NONE},
 };
 
 static const struct row *find_row(const char *subcommand)

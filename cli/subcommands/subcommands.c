@@ -41,6 +41,12 @@ const struct subcommand subcommands[] = {
      "variables such as NODE_OPTIONS. run waits for the cluster and for an unfinished\n"
      "change without a limit, unless you give --wait or standard error is a terminal.\n",
      subcommand_run},
+    {"rollout", "GROUP", "Wait until all agents of a group have taken the current value",
+     "The agents are those of `curlew watch --report GROUP`. Exits with status 1 at\n"
+     "the first refusal, or when the time is over. Prints the agents that have refused\n"
+     "or are behind, and a sum. rollout does not know of agents that have left before\n"
+     "it starts, so give the expected number with --least.\n",
+     subcommand_rollout},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
      "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
      "zxid of the change, for `curlew undo --to`.\n"

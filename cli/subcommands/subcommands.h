@@ -31,6 +31,7 @@ enum status subcommand_members(struct call *call);
 enum status subcommand_new_cluster(struct call *call);
 enum status subcommand_put(struct call *call);
 enum status subcommand_rm(struct call *call);
+enum status subcommand_rollout(struct call *call);
 enum status subcommand_run(struct call *call);
 enum status subcommand_sessions(struct call *call);
 enum status subcommand_status(struct call *call);

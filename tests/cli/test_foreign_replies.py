@@ -101,6 +101,10 @@ class Place:
     def add_member(self):
         assert self.ask('POST', f'/v1/groups{self.top}/group?ttl=600s', b'there').status == 200
 
+    def add_report(self):
+        report = {'host': 'there', 'object': f'{self.top}/a', 'etag': self.api.get(f'{self.top}/a', view='object').etag}
+        assert self.ask('POST', f'/v1/groups{self.top}/group?ttl=600s', json.dumps(report).encode()).status == 200
+
     def entries(self, kind, name):
         return self.ask('GET', f'/v1/{kind}{self.top}/{name}?raw').body
 
@@ -151,6 +155,7 @@ ROWS = [
     Row('join {0.top}/group here', until=lambda place: b'here' in place.entries('groups', 'group'),
         survives='cut'),
     Row('groups', '/group', prepare=Place.add_member),
+    Row('rollout {0.top}/group', '^1 current', prepare=Place.add_report),
     Row('who {0.top}/lock', 'holds', prepare=Place.add_lock),
     Row('unlock {0.top}/lock', 'holds', prepare=Place.add_lock,
         changed=lambda place: b'holder' not in place.entries('locks', 'lock')),
