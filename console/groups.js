@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// The groups screen: each group with its members and their addresses.
+// The groups screen: each group with its members and their addresses, or the states of its agents.
 import {count, encodePath, leftOut, linkTo, make, pathText, plural, read, readAll, since} from './base.js';
 import {isWhole, openList} from './list.js';
+import {judge, readValues, reportOf, sumOf} from './reports.js';
 
 const READ = 50; // groups whose addresses are read for the list
 const IN_ROW = 20; // addresses shown in the list
 const IN_DETAILS = 1000;
+const STATE_ELEMENTS = {refused: 'span.gone', behind: 'span', unknown: 'span.soft', current: 'span.made'};
 const targetOf = (id) => `v1/groups${id && `/${encodePath(id)}`}`;
 const idOf = (group) => group.path.slice(1);
 
-// The value is any text, or {"address","port"}, as Curator writes it.
+// The value is any text, an agent's report, or {"address","port"}, as Curator writes it.
 function addressOf({value}) {
+	const host = reportOf(value)?.host;
+	if (host) return host;
 	try {
 		const {address, port} = JSON.parse(value);
 		if (address && typeof address === 'string') return port && typeof port !== 'object' ? `${address}:${port}` : address;
@@ -41,11 +45,26 @@ function drawMember(member) {
 		member.value && member.value !== address && make('p.soft', member.value));
 }
 
+const drawList = (items, draw) => [make('ol.members', items.slice(0, IN_DETAILS).map(draw)), items.length > IN_DETAILS && make('p.soft', `and ${count(items.length - IN_DETAILS)} more`)];
+
+const drawMembers = (members, denied) => [
+	make('p', members.length ? `${denied ? 'At least ' : ''}${plural(members.length, 'member')}, and for how long:` : !denied && 'It has no members.'), drawList(members, drawMember)];
+
+// The watched path is shown for each agent only if they differ.
+async function drawAgents(members, denied) {
+	const agents = judge(members, await readValues(members));
+	const paths = [...new Set(agents.map(({report}) => report?.path).filter(Boolean))];
+	const link = (path) => make('a.mono.go-on', {href: linkTo(path)}, pathText(path));
+	const draw = ({member, report, state, why}) => make('li',
+		make('p', make('a.mono.own', {href: linkTo(member.path)}, addressOf(member)), make(STATE_ELEMENTS[state], state)),
+		paths.length > 1 && report && make('div', link(report.path)), why && make('p.soft', why));
+	return [make('p', make('b', `${denied ? 'At least ' : ''}${sumOf(agents)}`)), paths.length === 1 && make('p.soft', 'The agents watch ', link(paths[0]), '.'), drawList(agents, draw)];
+}
+
 async function details(id) {
 	const {members, denied} = await read(targetOf(id));
-	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), denied && make('p', leftOut(denied)),
-		make('p', members.length ? `${denied ? 'At least ' : ''}${plural(members.length, 'member')}, and for how long:` : !denied && 'It has no members.'),
-		make('ol.members', members.slice(0, IN_DETAILS).map(drawMember)), members.length > IN_DETAILS && make('p.soft', `and ${count(members.length - IN_DETAILS)} more`))];
+	const shown = members.some(({value}) => reportOf(value)) ? await drawAgents(members, denied) : drawMembers(members, denied);
+	return [make('section', make('h2', make('b.mono', pathText(`/${id}`))), denied && make('p', leftOut(denied)), shown)];
 }
 
 function sentence(groups) {

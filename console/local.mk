@@ -29,6 +29,7 @@ CONSOLE_FILES = \
 	console/merge.js \
 	console/node.js \
 	console/parts.js \
+	console/reports.js \
 	console/search.js \
 	console/sessions.js \
 	console/share.js \
