@@ -27,7 +27,7 @@ struct scan {
     uint32_t depth;
     bool after_comma;         // the last token is a comma
     bool last_string_has_nul; // the string just scanned has a \u0000
-    bool has_misread_pair;    // see decode_pairs
+    bool has_misread_pair;    // see json_decode_pairs
     const char *wrong;
     char too_deep[80]; // `wrong` may point to it
 };
@@ -253,24 +253,27 @@ static struct place place_of(const struct scan *scan, size_t offset)
     return (struct place){"line", line};
 }
 
-// json-c 0.16 reads an escaped character as U+FFFD if its low 16 bits look like a surrogate, as
-// with U+2D800. Copies the text with each surrogate pair as UTF-8, and returns the new length.
-static size_t decode_pairs(struct scan scan, char *into)
+// Reads \u and a half of a surrogate pair. `first` is the lowest value of that half.
+static bool scan_half(struct scan *scan, uint32_t first, uint32_t *unit)
 {
+    return skip_char(scan, "\\") && skip_char(scan, "u") && scan_hex(scan, unit) &&
+           (*unit & 0xfc00) == first;
+}
+
+size_t json_decode_pairs(const char *text, size_t text_length, char *into)
+{
+    struct scan scan = {.end = text + text_length};
     size_t length = 0;
     uint32_t high, low;
 
-    for (const char *at = scan.start; at < scan.end;) {
+    for (const char *at = text; at < scan.end;) {
         scan.at = at;
-        if (!skip_char(&scan, "\\") || !skip_char(&scan, "u") || !scan_hex(&scan, &high) ||
-            (high & 0xfc00) != 0xd800) {
-            if (*at == '\\')
+        if (!scan_half(&scan, 0xd800, &high) || !scan_half(&scan, 0xdc00, &low)) {
+            if (*at == '\\' && at + 1 < scan.end)
                 into[length++] = *at++;
             into[length++] = *at++;
             continue;
         }
-        scan.at += 2;
-        scan_hex(&scan, &low);
         at = scan.at;
         uint32_t code_point = 0x10000 + ((high & 0x3ff) << 10 | (low & 0x3ff));
         for (int shift = 18; shift >= 0; shift -= 6)
@@ -286,7 +289,7 @@ static enum error build(const struct scan *scan, struct json_object **root, stru
     char *text = memory_alloc(length + 1);
 
     if (scan->has_misread_pair)
-        length = decode_pairs(*scan, text);
+        length = json_decode_pairs(scan->start, length, text);
     else
         memcpy(text, scan->start, length);
     // Pass the NUL to json-c too, or it cannot tell that a number at the end is complete.

@@ -27,3 +27,7 @@ struct json_limits {
 // for JSON's null. Every error is BAD_JSON.
 enum error json_parse_strictly(const char *text, size_t length, const struct json_limits *limits,
                                struct json_object **root, struct failure *failure);
+// json-c 0.16 reads an escaped character as U+FFFD if its low 16 bits look like a surrogate, as
+// with U+2D800. Copies the text with each surrogate pair as UTF-8, and returns the new length,
+// which is not larger.
+size_t json_decode_pairs(const char *text, size_t length, char *into);

@@ -159,3 +159,9 @@ def test_a_ttl_for_a_file_that_was_renamed_is_not_dropped_silently(curlew, top, 
     files = {'new': b'1', '.curlew': b'{"path":"/old","ttl_ms":60000}\n{"complete":true}\n'}
     ended = curlew.run('import', write_files(tmp_path / 'in', files), top)
     assert ended.returncode == 0 and '.curlew: line 1 gives "/old" a ttl or container flag, but matches no file' in ended.stderr
+
+
+def test_escaped_characters_arrive_as_they_are(curlew, top):
+    text = '\U0002d800 \U0001f600 \\ud876'
+    curlew('import', '-', top, stdin=json.dumps({'path': '/', 'data': text}).encode())
+    assert curlew('get', top) == text
