@@ -70,7 +70,7 @@ bool holder_is_done(const struct holder *holder)
            count_open(holder, HOLDER_REQUESTS) == 0;
 }
 
-// Cancels the streams and the renewals of the entry with this token, or all if it is 0.
+// Cancels the requests for the entry with this token, or all if it is 0. A removal stays.
 static void cancel(struct holder *holder, uint64_t token)
 {
     for (unsigned i = 0; i < HOLDER_REMOVAL; i++) {
@@ -133,6 +133,7 @@ static void take_token(struct holder *holder, uint64_t token)
         if (holder->token != 0)
             holder->stray = holder->token;
         holder->token = token;
+        holder->outdated = false; // that was said of another entry
         holder->renew_ms = HOLDER_NEVER;
     }
     if (holder->stray == holder->token) // the cluster has lost its data, and counts again
@@ -152,6 +153,8 @@ static void take_line(struct holder *holder, const struct holder_event *event, u
     } else {
         holder->node = event->node;
     }
+    if (event->kind == HOLDER_GRANT)
+        holder->revise_ms = 0;
     if (event->kind == HOLDER_QUEUED && holder->state == HOLDER_ASKING)
         holder->state = HOLDER_WAITING;
     if (event->kind == HOLDER_GRANT && holder->state < HOLDER_GRANTED) {
@@ -290,6 +293,10 @@ static void end_request(struct holder *holder, const struct holder_event *event,
             holder->renew_ms = 0;
     } else if (request.work == HOLDER_ENTER) {
         end_stream(holder, &request, event, now_ms);
+    } else if (request.work == HOLDER_REVISE) { // the stream shows whether the entry has ended
+        if (event->kind != HOLDER_DONE)
+            holder->revise_ms =
+                now_ms + (event->kind == HOLDER_UNKNOWN ? event->pause_ms : REFUSED_MS);
     } else {
         end_renewal(holder, &request, event, now_ms);
     }
@@ -423,6 +430,20 @@ static void keep_renewing(struct holder *holder, uint64_t now_ms)
     is_due(holder, holder->requests[index].silent_ms, now_ms);
 }
 
+// A new value waits until a stream is heard, so that it adds no requests to an outage.
+static void keep_value(struct holder *holder, uint64_t now_ms)
+{
+    bool is_heard = false;
+
+    for (unsigned i = 0; i < HOLDER_RENEWAL; i++) {
+        const struct holder_request *stream = &holder->requests[i];
+        is_heard |= is_wanted(stream) && stream->token != 0 && stream->silent_ms > now_ms;
+    }
+    if (holder->outdated && is_heard && holder->requests[HOLDER_REVISION].work == HOLDER_IDLE &&
+        is_due(holder, holder->revise_ms, now_ms))
+        start(holder, HOLDER_REVISION, HOLDER_REVISE, holder->token, now_ms);
+}
+
 // A stream that is under way first reveals the token. A member needs none, because it ends with
 // its stream.
 static void keep_leaving(struct holder *holder, uint64_t now_ms)
@@ -469,5 +490,6 @@ void holder_step(struct holder *holder, struct holder_event event, uint64_t now_
     } else {
         keep_stream(holder, now_ms);
         keep_renewing(holder, now_ms);
+        keep_value(holder, now_ms);
     }
 }

@@ -13,7 +13,7 @@
 
 // Indexes of holder.requests. Those below HOLDER_RENEWAL are streams or the poll. A renewal stays
 // open while it can succeed. If it is slow, a second one tries the other nodes.
-enum { HOLDER_RENEWAL = 9, HOLDER_OTHER_RENEWAL, HOLDER_REMOVAL, HOLDER_REQUESTS };
+enum { HOLDER_RENEWAL = 9, HOLDER_OTHER_RENEWAL, HOLDER_REVISION, HOLDER_REMOVAL, HOLDER_REQUESTS };
 
 struct holder_rules {
     uint64_t timeout_ms; // how long the entry survives without contact
@@ -41,6 +41,7 @@ enum holder_work {
     HOLDER_POLL,   // waits for a change of the lock, if the holder can have no stream
     HOLDER_RENEW,  // PUT
     HOLDER_CHECK,  // GET, because a renewal would restart the ttl of a kept lock
+    HOLDER_REVISE, // PUT with a new value
     HOLDER_REMOVE, // DELETE
 };
 
@@ -89,6 +90,7 @@ struct holder_event {
 // Starts zeroed, except for `rules`, `node` and `stray`.
 struct holder {
     struct holder_rules rules;
+    bool outdated; // the entry needs another value; the caller sets this before a step
 
     // Results:
     enum holder_state state;
@@ -103,7 +105,7 @@ struct holder {
     bool leaving;
     enum holder_removal removal;
 
-    uint64_t open_ms, renew_ms, remove_ms; // when the next request of each kind is due
+    uint64_t open_ms, renew_ms, revise_ms, remove_ms; // when the next request of each kind is due
     uint64_t heard_ms, granted_ms;
     uint64_t defer_ms;  // until then, a new stream waits for a renewal
     uint64_t took_ms;   // of the last renewal that a node has confirmed, plus 1; 0: there is none

@@ -33,6 +33,10 @@ struct lock_entry_spec {
     int64_t keep_ms;
     bool member;           // a group member, which tries again even after HOLDER_FAILED
     struct outage *outage; // an agent's; NULL: failures are retried only once the entry exists
+    // A member beside the program's main work, without `outage`. It sends no signals, and never
+    // stops trying. It reports a failure once, and its return after that.
+    bool background;
+    size_t fixed_length; // lock_entry_set_value keeps so many bytes of `value`; 0: all
 };
 
 // What the entry's threads publish. Reading it takes no lock, so nothing can delay a guard.
@@ -46,8 +50,14 @@ struct lock_entry {
     atomic_bool has_left;
 };
 
+// Returns the path as nodes write it, with a slash at its start and none at its end, or NULL if it
+// is invalid. The caller frees it.
+char *lock_entry_whole_path(const char *path);
 // Starts to take the lock or join the group. `call` and `spec` are borrowed until lock_entry_free.
 struct lock_entry *lock_entry_take(struct call *call, const struct lock_entry_spec *spec);
+// Gives a member another value, in the background. It keeps its token, and joins with this value if
+// its entry ends.
+void lock_entry_set_value(struct lock_entry *entry, const char *value);
 // Returns the age of a held lock's last *proof*, a renewal that a node has confirmed. The entry
 // cannot expire before this age reaches the timeout. Also works in a forked process.
 uint64_t lock_entry_proof_age_ns(const struct lock_entry *entry);

@@ -3,6 +3,7 @@
 // lock, this one needs no guard. So it stays in this program's process group and shares its
 // terminal.
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -13,10 +14,7 @@
 #include "cli/jobs/guarded.h"
 #include "cli/jobs/health.h"
 #include "cli/text/process.h"
-#include "cli/client/target.h"
 #include "cli/subcommands/subcommands.h"
-#include "storage/command/format.h"
-#include "storage/command/path.h"
 
 enum {
     VALUE_MAX = 4096,
@@ -263,13 +261,10 @@ static const char *find_mistake(const struct lock_entry_spec *spec)
 
 static bool is_valid_path(const char *path)
 {
-    struct buffer whole = {0};
+    char *whole = lock_entry_whole_path(path);
+    bool valid = whole != NULL;
 
-    buffer_printf(&whole, "%s%s", path[0] != '/' ? "/" : "", path);
-    while (whole.length > 1 && whole.data[whole.length - 1] == '/')
-        whole.length--;
-    bool valid = path_validate(target_text(&whole), whole.length, FORMAT_NEWEST, NULL) == ERROR_OK;
-    buffer_deinit(&whole);
+    free(whole);
     return valid;
 }
 

@@ -301,6 +301,31 @@ static void member_renews_only_without_heartbeats(void **state)
     assert_int_equal(wanted(HOLDER_RENEWAL), HOLDER_IDLE);
 }
 
+static void new_value_waits_for_a_stream_and_for_the_last_write(void **state)
+{
+    (void)state;
+    join(1);
+    holder.outdated = true;
+    step(HOLDER_HEARD, 0, LATER_TOKEN); // a new entry has the value of its request
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_IDLE);
+    join(1);
+    holder.outdated = true;
+    tell(HOLDER_TIME, 0);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_REVISE);
+    tell(HOLDER_UNKNOWN, HOLDER_REVISION);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_IDLE);
+    pass(100);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_REVISE);
+    tell(HOLDER_REFUSED, HOLDER_REVISION);
+    live(29000, HOLDER_RENEW);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_IDLE);
+    tell(HOLDER_UNKNOWN, 0);
+    pass(60000);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_IDLE);
+    hear(HOLDER_GRANT);
+    assert_int_equal(wanted(HOLDER_REVISION), HOLDER_REVISE);
+}
+
 static void grant_that_is_never_confirmed_is_lost(void **state)
 {
     (void)state;
@@ -624,6 +649,7 @@ int main(void)
         cmocka_unit_test(waiter_with_a_long_timeout_renews_as_for_ten_seconds),
         cmocka_unit_test(waiter_without_a_stream_lets_its_entry_expire),
         cmocka_unit_test(member_renews_only_without_heartbeats),
+        cmocka_unit_test(new_value_waits_for_a_stream_and_for_the_last_write),
         cmocka_unit_test(grant_that_is_never_confirmed_is_lost),
         cmocka_unit_test(member_and_waiter_enter_again_with_a_new_key),
         cmocka_unit_test(entry_that_ends_before_its_first_renewal_gets_one_more_chance),
