@@ -15,6 +15,7 @@ from harness.pace import patience
 from harness.wait import wait_until
 from .agents import children_of, lines_of, service_fixture  # noqa: F401
 from .entries import join
+from .meddler import meddler
 from .relay import Relay
 
 ROUNDING_S = 0.02
@@ -148,6 +149,41 @@ def test_changes_within_the_settle_time_are_one_update(curlew, top, service, rel
         curlew('put', top, value)
     wait_until(lambda: b''.join(relay.requests).count(b'&since=') >= 4, what='a poll')
     assert service.begun() == ['first']
+
+
+@pytest.mark.parametrize('delay', ['--settle=200ms', '--spread=300ms'])
+@pytest.mark.parametrize('words', [['--object'], []])
+def test_a_busy_value_is_read_once_for_each_update(curlew, daemon, api, top, service, delay, words):
+    bodies, filtered = [], service.home / 'filtered'
+
+    def count(request):
+        reply = request.ask()
+        if reply.status == 200:
+            bodies.append(request.path)
+        request.forward(reply)
+
+    curlew('put', top, 'first')
+    with meddler(daemon, count) as url:
+        service.watch(*words, top, delay, '--into', service.file, '--filter', 'echo >>filtered; cat',
+                      by=Curlew(url, home=service.home))
+        wait_until(service.text)
+        for value in range(30):
+            api.put(top, f'value {value}')
+        wait_until(lambda: 'value 29' in service.text())
+    # A write can fall between the last poll and the read, which is then in vain.
+    assert len(bodies) - len(lines_of(filtered)) in (0, 1)
+
+
+def test_a_settling_agent_learns_why_it_cannot_read_the_value(curlew, top, service):
+    curlew('put', f'{top}/a', '1')
+    service.watch('--object', top, '--settle=100ms', '--into', service.file)
+    wait_until(service.text)
+    curlew('put', f'{top}/z', '-', stdin=b'\xff')
+    service.await_error('is not UTF-8')
+    curlew('put', f'{top}/z', '2')
+    wait_until(lambda: service.text() == '{"a":"1","z":"2"}')
+    curlew('rm', '-r', top)
+    service.await_error('does not exist')
 
 
 @pytest.mark.deep
