@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/jobs/agent.h"
+#include "cli/jobs/report.h"
 #include "cli/client/pages.h"
 #include "cli/client/stream.h"
 #include "cli/client/subtree.h"
@@ -83,6 +84,8 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
         return "--settle, --spread and --least need --into or a command";
     if (options->apply_old && (into == NULL || options->command[0] == NULL))
         return "--apply-old needs --into and a command";
+    if (options->report != NULL && (into == NULL || options->group))
+        return "--report needs --into, and excludes --group";
     if (options->settle_ms > DELAY_MAX_MS || options->spread_ms > DELAY_MAX_MS)
         return "--settle and --spread can be at most 1d";
     if (options->least < 0)
@@ -93,6 +96,16 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
     if (into != NULL && strcmp(into, "-") == 0)
         return "--into takes a file; `curlew watch PATH cat` prints each value";
     return NULL;
+}
+
+static enum status run_agent(struct call *call, const struct agent_options *options)
+{
+    struct report report;
+
+    if (options->report == NULL)
+        return agent_run(call, options, NULL);
+    report_start(&report, call, options);
+    _exit((int)agent_run(call, options, &report)); // threads still use the call
 }
 
 enum status subcommand_watch(struct call *call)
@@ -118,6 +131,8 @@ enum status subcommand_watch(struct call *call)
          "ignore a value with fewer than N lines or members"},
         {0, "apply-old", ARGUMENT_FLAG, &options.apply_old, NULL,
          "if CMD fails, run it again for the previous contents of FILE"},
+        {0, "report", ARGUMENT_TEXT, &options.report, "GROUP",
+         "tell `curlew rollout GROUP` whether each update has worked"},
         {0},
     };
     enum status status;
@@ -130,7 +145,8 @@ enum status subcommand_watch(struct call *call)
     const char *mistake = find_mistake(&options, is_agent, recursive);
     if (mistake != NULL)
         return complain(STATUS_USAGE, "%s", mistake);
-    if ((is_agent && !subtree_check_path(options.path)) || !call_prepare(call))
+    if ((is_agent && !subtree_check_path(options.path)) ||
+        (options.report != NULL && !report_check(&options)) || !call_prepare(call))
         return STATUS_USAGE;
     // Only at a terminal, because a script may read standard error together with the changes.
     if (!is_agent && !options.group && !recursive && isatty(STDERR_FILENO) == 1)
@@ -146,5 +162,5 @@ enum status subcommand_watch(struct call *call)
         call_permits(call, false, "follow %s", options.path);
         return STATUS_DONE;
     }
-    return agent_run(call, &options);
+    return run_agent(call, &options);
 }

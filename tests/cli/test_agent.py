@@ -14,7 +14,7 @@ from harness.node import Daemon, binary, environment
 from harness.pace import patience
 from harness.wait import wait_until
 from .agents import children_of, lines_of, service_fixture  # noqa: F401
-from .entries import join
+from .entries import join, members
 from .meddler import meddler
 from .relay import Relay
 
@@ -318,6 +318,21 @@ def test_an_outage_is_reported_once_and_keeps_the_file(curlew, top, service, rel
     relay.down = False
     service.await_running('2', deadline_s=40)
     assert service.errors().count('trying again until') == service.errors().count('answers again') == 1
+
+
+@pytest.mark.deep
+def test_the_report_follows_a_restart_of_the_node(node, service):
+    curlew = Curlew(node.start().listen, home=service.home)
+    curlew('put', '/a', 'good')
+    service.agent('/a', '--report', '/status', by=curlew)
+    wait_until(lambda: 'etag' in str(members(curlew, '/status')))
+    before = members(curlew, '/status')
+    node.stop()
+    node.start()
+    assert members(curlew, '/status') == before
+    curlew('put', '/a', 'bad')
+    wait_until(lambda: 'error' in str(members(curlew, '/status')))
+    assert members(curlew, '/status').keys() == before.keys()
 
 
 @pytest.mark.deep

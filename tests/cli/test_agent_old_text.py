@@ -6,7 +6,7 @@ import pytest
 
 from harness.wait import wait_until
 from .agents import service_fixture  # noqa: F401
-from .entries import join
+from .entries import join, members
 
 
 def test_apply_old_runs_the_command_for_the_restored_text(curlew, top, service):
@@ -39,6 +39,19 @@ def test_a_znode_that_returns_as_a_mere_parent_does_not_empty_the_file(curlew, t
     assert service.text() == 'text' and service.begun() == ['text']
     curlew('put', top, '')
     service.await_running('')
+
+
+def test_a_deleted_subtree_that_a_member_and_a_lock_create_again_leaves_the_file(curlew, top, service):
+    curlew('put', f'{top}/port', '80')
+    service.watch('--object', top, '--into', service.file, '--report', f'{top}-status')
+    wait_until(service.text)
+    curlew('rm', '-r', top)
+    curlew('api', 'POST', f'/v1/locks{top}/locks/job?ttl=10m', 'host')
+    join(curlew, f'{top}/web', 'a:80')
+    wait_until(lambda: 'created again without settings' in str(members(curlew, f'{top}-status')) or 'web' in service.text())
+    assert service.text() == '{"port":"80"}' and service.errors().count('created again without settings') == 1
+    curlew('put', f'{top}/port', '81')
+    wait_until(lambda: '"81"' in service.text())
 
 
 @pytest.mark.parametrize('words', [['--object'], []])
