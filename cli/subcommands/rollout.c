@@ -14,6 +14,7 @@
 #include "cli/client/outage.h"
 #include "cli/client/subtree.h"
 #include "cli/client/target.h"
+#include "cli/jobs/lock_entry.h"
 #include "cli/subcommands/rollout_agents.h"
 #include "cli/subcommands/subcommands.h"
 
@@ -319,7 +320,7 @@ enum status subcommand_rollout(struct call *call)
                         "--least must be 1 or more, because a missing group has no agents either");
     if (!subtree_check_path(given) || !call_prepare(call))
         return STATUS_USAGE;
-    rollout.group = rollout_path(given);
+    rollout.group = lock_entry_whole_path(given);
     if (rollout.group == NULL || strcmp(rollout.group, "/") == 0)
         status = complain(STATUS_USAGE, "%s cannot be a group: is a variable not set?",
                           brief(given).text);

@@ -7,22 +7,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "storage/command/path.h"
+#include "cli/jobs/lock_entry.h"
 
 enum { BYTES_MAX = 64 << 20 };
-
-char *rollout_path(const char *given)
-{
-    char *path = memory_format("%s%s", given[0] == '/' ? "" : "/", given);
-    size_t length = strlen(path);
-
-    while (length > 1 && path[length - 1] == '/')
-        path[--length] = '\0';
-    if (path_validate(path, length, FORMAT_NEWEST, NULL) == ERROR_OK)
-        return path;
-    free(path);
-    return NULL;
-}
 
 const char *etag_without_weakness(const char *etag)
 {
@@ -47,7 +34,7 @@ static char *path_of(struct json_object *report)
         !json_object_is_type(json_member(report, "host"), json_type_string) ||
         !is_text_or_missing(report, "etag") || !is_text_or_missing(report, "error"))
         return NULL;
-    return rollout_path(given);
+    return lock_entry_whole_path(given);
 }
 
 static void free_watched(struct json_object *holder, void *watched)

@@ -53,7 +53,5 @@ bool reporters_has_left(const struct reporters *reporters, const struct reporter
 enum verdict reporters_judge(const struct reporters *reporters, const struct reporter *reporter);
 void reporters_deinit(struct reporters *reporters);
 
-// Returns the path that a user means, which the caller frees, or NULL if it is invalid.
-char *rollout_path(const char *given);
 // Skips the W/ that a compressing proxy adds.
 const char *etag_without_weakness(const char *etag);
