@@ -10,7 +10,8 @@
     (QUERY_BIT(RAW) | QUERY_BIT(VIEW) | QUERY_BIT(DETAIL) | QUERY_BIT(ENCODING) |                  \
      QUERY_BIT(DEPTH) | QUERY_BIT(MATCH) | QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) |                  \
      QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID) | QUERY_BIT(CONTAINS) | QUERY_BIT(PERSISTENT))
-#define QUERIES_POLL (QUERIES_READ | QUERY_BIT(AT) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE))
+#define QUERIES_POLL (QUERIES_READ | QUERY_BIT(WAIT) | QUERY_BIT(SINCE))
+#define QUERIES_GET  (QUERIES_POLL | QUERY_BIT(AT))
 #define QUERIES_WATCH                                                                              \
     (QUERY_BIT(RECURSIVE) | QUERY_BIT(INITIAL) | QUERY_BIT(DATA) | QUERY_BIT(SINCE) |              \
      QUERY_BIT(SAMPLE) | QUERY_BIT(LAST_EVENT_ID))
@@ -44,15 +45,15 @@
 // {path}, at the end of a pattern, matches the rest of the path, including slashes. Any other
 // variable matches one segment.
 #define ROUTE_TABLE(X)                                                                             \
-    X(GET, "/v1/znodes/{path}", "znode_get", znode_get, QUERIES_POLL, false, READ, READ)           \
-    X(HEAD, "/v1/znodes/{path}", "znode_head", znode_get, QUERIES_READ, false, READ, READ)         \
+    X(GET, "/v1/znodes/{path}", "znode_get", znode_get, QUERIES_GET, false, READ, READ)            \
+    X(HEAD, "/v1/znodes/{path}", "znode_head", znode_get, QUERIES_POLL, false, READ, READ)         \
     X(PUT, "/v1/znodes/{path}", "znode_put", znode_put, QUERIES_PUT, true, WRITE, WRITE)           \
     X(POST, "/v1/znodes/{path}", "znode_post", znode_post, QUERIES_POST, true, WRITE, WRITE)       \
     X(PATCH, "/v1/znodes/{path}", "znode_patch", znode_patch, QUERIES_PATCH, true, WRITE, WRITE)   \
     X(DELETE, "/v1/znodes/{path}", "znode_delete", znode_delete, QUERIES_DELETE, false, WRITE,     \
       DELETE)                                                                                      \
-    X(GET, "/v1/znodes", "root_znode_get", znode_get, QUERIES_POLL, false, READ, READ)             \
-    X(HEAD, "/v1/znodes", "root_znode_head", znode_get, QUERIES_READ, false, READ, READ)           \
+    X(GET, "/v1/znodes", "root_znode_get", znode_get, QUERIES_GET, false, READ, READ)              \
+    X(HEAD, "/v1/znodes", "root_znode_head", znode_get, QUERIES_POLL, false, READ, READ)           \
     X(PUT, "/v1/znodes", "root_znode_put", znode_put, QUERIES_PUT, true, WRITE, WRITE)             \
     X(POST, "/v1/znodes", "root_znode_post", znode_post, QUERIES_POST, true, WRITE, WRITE)         \
     X(PATCH, "/v1/znodes", "root_znode_patch", znode_patch, QUERIES_PATCH, true, WRITE, WRITE)     \

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Long polls (GET with ?wait): which changes wake them, what they return, and how they time out."""
+import concurrent.futures
 import socket
 import threading
 import time
@@ -171,7 +172,18 @@ def test_future_positions_and_invalid_parameters_are_refused(api, top):
                   {'wait': '1s', 'view': 'children', 'detail': 'stat'},
                   {'wait': '1s', 'view': 'children', 'cursor': 'AWE'}):
         expect(api.get(top, **query), 400, 'bad-query')
-    expect(api.head(top, wait='1s'), 400)
+    expect(api.head(top, since=1), 400)
+
+
+@pytest.mark.parametrize('query', [{'raw': True}, {'view': 'object'}], ids=['raw', 'object'])
+def test_head_waits_for_the_tag_of_the_next_value(api, daemon, top, query):
+    since = position(api, top)
+    expect(api.head(top, wait='0s', since=since, **query), 204)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        poll = pool.submit(Client(daemon.port).head, top, wait='5m', since=since, **query)
+        wait_until(lambda: gauge(daemon.port, **POLLS) == 1)
+        expect(api.put(top, 'new'), 200)
+    assert expect(poll.result(), 200).etag == api.get(top, **query).etag
 
 
 @pytest.mark.parametrize('kind', ['locks', 'groups'])

@@ -309,7 +309,7 @@ def test_every_documented_parameter_is_known(api, top, template, method, name):
     reply = api.request(method, f'{url}?{name}={value}', body_of(method))
     # The reply to a HEAD has no problem body to check. A session's stream needs a credential, so it gives 403.
     assert reply.status < 400 or reply.slug != 'bad-query' if method != 'HEAD' \
-        else reply.status == (403 if template.endswith('/stream') else 200), reply
+        else reply.status in ((403,) if template.endswith('/stream') else (200, 204) if 'wait' in name + value else (200,)), reply
 
 
 @pytest.mark.parametrize('template, method, name', OPERATIONS, ids=[o[2] for o in OPERATIONS])
