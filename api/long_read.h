@@ -15,6 +15,9 @@ struct long_reads *long_reads_start(struct frontend *frontend);
 void long_reads_stop(struct long_reads *reads);
 // Returns how many reads wait for the thread. Thread: any.
 size_t long_reads_waiting(struct long_reads *reads);
+// Makes the thread call `chore` about once a second, until it returns false. All callers must pass
+// the same one. Thread: any.
+void long_reads_repeat(struct long_reads *reads, bool (*chore)(void *context), void *context);
 
 // Calls `work` as the last step of an `answer` (read.h), with its view. `work` may be called a
 // second time, on another thread and with a newer view, so it must not park the request or depend
@@ -23,9 +26,16 @@ size_t long_reads_waiting(struct long_reads *reads);
 //
 // If `work` sets no reply, `then` runs next on the worker. Otherwise `then` may be NULL.
 void long_read(struct request *request, struct view *view, read_answer work, request_step then);
+// Like long_read, for a `work` that always replies, and keeps its result for the other reads with
+// this `topic`, which is not 0. When one of them has had its turn, all that waited with it are its
+// *guests*: they look for the result in the same view. Guests that find none keep their places.
+void long_read_together(struct request *request, struct view *view, read_answer work,
+                        uint64_t topic);
 
 // ---- For `work` ---------------------------------------------------------------------------------
 
+// Call this if no result is kept. If it returns false, return: `work` will be called again.
+bool long_read_may_begin(const struct request *request);
 // Returns the most that a long read takes from the memory budget.
 uint64_t long_read_share(const struct request *request);
 // Reports that the read now uses `bytes` of memory in total. Errors: OVERLOADED (it has to stop).

@@ -140,13 +140,16 @@ static void write_own(struct buffer *text, struct service *service)
                        "Replies that repeated the outcome stored for an Idempotency-Key.",
                        counter_read(&service->metrics.replays));
     exposition_gauge(text, "curlew_bodies_bytes",
-                     "Memory used by request bodies, unread replies and long reads.",
+                     "Memory used by request bodies, unread replies, long reads and kept objects.",
                      atomic_load_explicit(&service->frontend->budget.held, memory_order_relaxed));
     exposition_counter(text, "curlew_long_reads_total",
                        "Reads that took too long for a worker, and joined the queue of long reads.",
                        counter_read(&service->metrics.long_reads));
     exposition_gauge(text, "curlew_long_reads_waiting", "Long reads that wait for their turn.",
                      long_reads_waiting(service->long_reads));
+    exposition_counter(text, "curlew_object_builds_total",
+                       "Times that the node began to read a subtree for view=object.",
+                       counter_read(&service->metrics.object_builds));
     exposition_gauge(text, "curlew_backup_last_success_seconds",
                      "Unix time when a client last read a backup to its end; 0 if none has since "
                      "the node started.",

@@ -23,6 +23,7 @@ struct api_metrics {
     struct counter events;         // written to streams
     struct counter resets;         // streams that restarted with a snapshot
     struct counter long_reads;     // reads that left their worker
+    struct counter object_builds;  // walks for view=object that have begun
     struct counter opened, closed; // client connections
     struct counter streams_opened, streams_closed; // of HTTP/2
     struct counter refused;                        // connections and streams refused by a limit

@@ -188,6 +188,13 @@ void read_elsewhere(struct request *request, read_answer answer)
     live_release(service_live(request->service), &view);
 }
 
+void read_beside(struct request *request, struct view *view, uint64_t staleness_ms,
+                 read_answer answer)
+{
+    request->reply.staleness_ms = staleness_ms;
+    answer_from(request, view, false, answer);
+}
+
 struct live_view read_take_view(struct request *request)
 {
     struct live_view view = *request->view;

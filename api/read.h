@@ -32,6 +32,10 @@ void read_lock_entry(struct request *request, uint64_t token, read_answer answer
 // Like read_again, for a thread that has taken over the parked request. `answer` must not park it,
 // and does not replace request->answer.
 void read_elsewhere(struct request *request, read_answer answer);
+// Like read_elsewhere, in the view of another request. That view must have been opened after this
+// request was taken over, and after `staleness_ms` was measured.
+void read_beside(struct request *request, struct view *view, uint64_t staleness_ms,
+                 read_answer answer);
 // Takes over the view, for an `answer` that needs it after returning. The caller must close it with
 // live_release.
 struct live_view read_take_view(struct request *request);

@@ -196,6 +196,7 @@ void reply_discard(struct request *request)
     struct reply *reply = &request->reply;
 
     buffer_deinit(&reply->body);
+    reply->fixed = NULL;
     reply->status = STATUS_NONE;
     reply->error = ERROR_OK;
     reply->content_type = NULL;

@@ -8,6 +8,7 @@
 
 #include "api/http/http.h"
 #include "api/http/http1.h"
+#include "api/kept_objects.h"
 #include "api/long_read.h"
 #include "api/request.h"
 #include "base/assert.h"
@@ -47,11 +48,13 @@ static void init_service(struct service *service, const struct api_options *opti
     atomic_init(&service->requests, 1);
     path_queues_init(&service->semaphores);
     path_queues_init(&service->merges);
+    service->kept_objects = kept_objects_new();
 }
 
 static void api_free(struct api *api)
 {
     long_reads_stop(api->service.long_reads);
+    kept_objects_free(api->service.kept_objects);
     path_queues_deinit(&api->service.semaphores);
     path_queues_deinit(&api->service.merges);
     free(api);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // One memory budget for everything that clients send or have not read yet: request bodies, commands
-// in flight, large replies, pieces of streams, and the work of long reads.
+// in flight, large replies, pieces of streams, kept objects, and the work of long reads.
 #pragma once
 
 #include <stdatomic.h>

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/access/visible.h"
+#include "api/kept_objects.h"
 #include "api/long_read.h"
 #include "api/reply.h"
 #include "api/resources/znodes/znode_export.h"
@@ -25,6 +26,7 @@ struct object {
     size_t open;    // levels of the present path that are written, from the top down
     size_t leaf_at; // where the value of the lowest one begins, if that is a leaf; otherwise 0
     uint64_t count; // znodes so far
+    struct object_walk walk;
     struct problem problem;
     struct buffer culprit; // the path of the problem
 };
@@ -153,12 +155,16 @@ static bool visit(void *context, const struct znode *node, bool denied)
 {
     struct object *object = context;
     const struct request *request = object->request;
+    bool persistent = request->query.value[QUERY_PERSISTENT] != 0;
     size_t depth = depth_of(request, node);
 
     if (!znode_is_exported(request_path(request), request->path_length, node))
         return true;
     close_objects(object, depth);
-    if (request->query.value[QUERY_PERSISTENT] && is_passing(node, depth, denied))
+    object->walk.znodes++;
+    if (!persistent || !node->lock_entry)
+        object_walk_note(&object->walk, node->acl);
+    if (persistent && is_passing(node, depth, denied))
         return depth > 0 || refuse(object, ERROR_NO_NODE, node,
                                    "is ephemeral or an entry, so \"persistent\" leaves it out");
     if (denied)
@@ -176,7 +182,7 @@ static bool visit(void *context, const struct znode *node, bool denied)
     return check_size(object);
 }
 
-static void work(struct request *request, struct view *view)
+static void build(struct request *request, struct view *view)
 {
     if (znode_unfinished_refuses(request, view))
         return;
@@ -191,6 +197,7 @@ static void work(struct request *request, struct view *view)
     struct reply *reply = &request->reply;
     bool more;
 
+    counter_add(&request->service->metrics.object_builds, 1);
     enum error error = visible_list(&tree, view, &(struct buffer){0}, &more);
     if (error == ERROR_NO_NODE)
         problem_set(&object.problem, error, "%.400s does not exist", request_path(request));
@@ -200,19 +207,31 @@ static void work(struct request *request, struct view *view)
         close_objects(&object, 0);
         json_end(&object.json);
         etag_body(reply->etag, reply->body.data, reply->body.length);
-        reply_check_unchanged(request);
-    } else {
-        reply_problem(request, &object.problem);
     }
+    if (error == ERROR_OK && object.problem.error != ERROR_NO_AUTH &&
+        object.problem.error != ERROR_NO_NODE)
+        kept_objects_add(request, view, &object.walk, &object.problem);
+    if (object.problem.error == ERROR_OK)
+        reply_check_unchanged(request);
+    else
+        reply_problem(request, &object.problem);
     buffer_deinit(&object.culprit);
+    buffer_deinit(&object.walk.lists);
 }
 
+// Runs in each view that the request gets: on its worker, and maybe again as a long read.
 static void answer(struct request *request, struct view *view)
 {
-    long_read(request, view, work, NULL);
+    if (!kept_objects_reply(request, view) && long_read_may_begin(request))
+        build(request, view);
+}
+
+static void begin(struct request *request, struct view *view)
+{
+    long_read_together(request, view, answer, kept_objects_topic(request));
 }
 
 void znode_object(struct request *request)
 {
-    poll_get(request, POLL_TREE, answer);
+    poll_get(request, POLL_TREE, begin);
 }
