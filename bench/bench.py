@@ -21,6 +21,7 @@ from harness.node import SOURCE
 import access
 import adopt
 import against
+import agents
 import beside_etcd
 import beside_zookeeper
 import browser
@@ -259,7 +260,7 @@ def parts_of(arguments):
     tables = ((arguments.starved, starved.PARTS), (arguments.distant, []),
               (arguments.etcd is not None, beside_etcd.PARTS), (arguments.zookeeper, beside_zookeeper.PARTS),
               (arguments.access, access.PARTS + edge_costs.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
-              (arguments.watch, watch.PARTS + viewers.PARTS), (arguments.locks, locks.PARTS),
+              (arguments.watch, watch.PARTS + viewers.PARTS), (arguments.locks, locks.PARTS), (arguments.agents, agents.PARTS),
               (arguments.growth, growth.PARTS), (arguments.browser, browser.PARTS), (arguments.nodes > 1, nodes.PARTS))
     return next((parts for chosen, parts in tables if chosen), ["small", "python", "connections", "long", "checkpoints", "million", "footprint"])
 
@@ -279,6 +280,7 @@ def main():
                         help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
     parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
+    parser.add_argument("--agents", action="store_true", help="what many `curlew watch --object` cost a node")
     parser.add_argument("--growth", action="store_true", help="the processor time of jobs at two sizes")
     parser.add_argument("--browser", action="store_true", help="the time from a write to the changed element of a web page")
     parser.add_argument("--against", metavar="CURLEWD",
@@ -320,6 +322,8 @@ def main():
                 viewers.table(directory)
         elif arguments.locks:
             locks.table(directory, arguments.only)
+        elif arguments.agents:
+            agents.table(directory, memory, arguments.only)
         elif arguments.growth:
             growth.table(memory, arguments.only)
         elif arguments.browser:
