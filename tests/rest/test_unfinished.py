@@ -40,6 +40,14 @@ def test_no_object_may_hold_half_of_a_change(api):
     assert expect(api.get('/half/app', view='object'), 200).json == {'db': {'host': 'v'}, 'port': 'v'}
 
 
+def test_an_object_that_the_node_has_kept_is_refused_too(api):
+    expect(api.multi(*(put(f'/kept/app/{number}') for number in range(200))), 200)
+    etag = expect(api.get('/kept/app', view='object'), 200).etag
+    expect(api.multi(mark('/kept')), 200)
+    expect(api.get('/kept/app', view='object', headers={'If-None-Match': etag}), 422, 'unfinished-change')
+    expect(api.multi(finish('/kept')), 200)
+
+
 def test_a_poll_learns_of_an_end_that_changes_no_znode(api, daemon):
     expect(api.multi(put('/polled/a/b'), mark('/polled')), 200)
     refused = expect(api.get('/polled/a', view='object'), 422).zxid

@@ -184,8 +184,6 @@ static bool visit(void *context, const struct znode *node, bool denied)
 
 static void build(struct request *request, struct view *view)
 {
-    if (znode_unfinished_refuses(request, view))
-        return;
     struct object object = {.request = request, .json = reply_json(request, 200)};
     const struct visible_tree tree = {.principal = &request->auth.principal,
                                       .top = request_path(request),
@@ -222,7 +220,8 @@ static void build(struct request *request, struct view *view)
 // Runs in each view that the request gets: on its worker, and maybe again as a long read.
 static void answer(struct request *request, struct view *view)
 {
-    if (!kept_objects_reply(request, view) && long_read_may_begin(request))
+    if (!znode_unfinished_refuses(request, view) && !kept_objects_reply(request, view) &&
+        long_read_may_begin(request))
         build(request, view);
 }
 
